@@ -95,7 +95,9 @@ public interface Archive extends AutoCloseable {
    * @param number the last record's, or a higher one if the process has received a newer state as a
    *     whole
    * @param parts the parts for {@link Recovery#snapshot}. Another thread iterates over them while
-   *     the state keeps changing, so they must be of the state at the time of this call
+   *     the state keeps changing, so they must be of the state at the time of this call. If they
+   *     throw a {@link java.util.concurrent.CancellationException}, the records stay, and that is
+   *     no {@link #trouble} unless some are missing
    */
   void snapshot(long number, Iterator<Value> parts);
 

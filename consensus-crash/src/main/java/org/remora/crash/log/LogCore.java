@@ -256,6 +256,16 @@ final class LogCore
   }
 
   @Override
+  public long applied() {
+    return state.applied();
+  }
+
+  @Override
+  public boolean hasBacklog() {
+    return state.hasBacklog();
+  }
+
+  @Override
   public Configuration configuration() {
     return state.configuration();
   }
@@ -307,6 +317,15 @@ final class LogCore
     leadership.progress().applied(index);
     health.advanced();
     comparison.advanced();
+  }
+
+  @Override
+  public void backlogShrank() {
+    requests.advanced();
+    LeaderTerm term = leadership.term();
+    if (term != null) {
+      term.fillSoon();
+    }
   }
 
   @Override
@@ -553,7 +572,8 @@ final class LogCore
   public void leave(String why, @Nullable Throwable cause) {
     leave(
         why,
-        "The other replicas continue. Restart this replica, so that it fetches the state from the others",
+        "The other replicas continue. Restart this replica, so that it fetches the state from the"
+            + " others",
         cause);
   }
 

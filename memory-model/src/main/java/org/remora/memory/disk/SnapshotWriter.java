@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Iterator;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
@@ -150,6 +151,7 @@ final class SnapshotWriter {
     Path file = ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, job.number);
     Path unfinished = ArchiveFiles.unfinished(file);
     String why = "";
+    boolean isCancelled = false;
     disk.begin();
     try {
       if (isWritten) {
@@ -178,6 +180,7 @@ final class SnapshotWriter {
       spares.refuse();
     } catch (RuntimeException e) {
       // The parts come from the application.
+      isCancelled = e instanceof CancellationException && !records.hasGap();
       why = "a snapshot for " + directory + " could not be made: " + e;
     } finally {
       disk.end();
@@ -185,7 +188,7 @@ final class SnapshotWriter {
     if (!isWritten) {
       delete(unfinished);
     }
-    trouble = why;
+    trouble = isCancelled ? trouble : why;
     ended(!why.isEmpty());
     return 0;
   }

@@ -257,6 +257,20 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
   }
 
   @Override
+  public boolean isBacklogFull() {
+    return state.isBacklogFull();
+  }
+
+  @Override
+  public void afterInstall(Runnable step) {
+    if (state.machine().isPaused()) {
+      state.keeper().offload(step);
+    } else {
+      step.run();
+    }
+  }
+
+  @Override
   public Archive.Staging stage() {
     return state.keeper().stage();
   }

@@ -134,7 +134,7 @@ final class Download {
     sender = 0;
 
     boolean installed = owner.install(from, snapshot.index, snapshot.frame(), snapshot.state());
-    snapshot.close();
+    owner.afterInstall(snapshot::close);
     over =
         installed
             ? snapshot.transfer

@@ -54,6 +54,16 @@ final class Transfer {
     /** Room for the state of another replica while it arrives. */
     Archive.Staging stage();
 
+    /** Whether further entries would soon block the event loop, because the machine pauses. */
+    default boolean isBacklogFull() {
+      return false;
+    }
+
+    /** Runs a step once the state machine has read the parts of the last {@link #install}. */
+    default void afterInstall(Runnable step) {
+      step.run();
+    }
+
     /**
      * Replaces everything by a snapshot that holds all up to {@code index}; false if that failed.
      *
@@ -358,8 +368,8 @@ final class Transfer {
   }
 
   private void ask() {
-    if (phase == Phase.SNAPSHOT && download.isBacklogged()) {
-      // More chunks would make the event loop wait for the disk.
+    if (phase == Phase.SNAPSHOT ? download.isBacklogged() : owner.isBacklogFull()) {
+      // More would make the event loop wait for the disk, or for the state machine.
       download.keepAlive();
       after(core.settings().timing().pollNanosMax(), this::ask);
       return;
@@ -555,8 +565,8 @@ final class Transfer {
           !silent.isEmpty()
               ? "replicas "
                   + silent
-                  + " do not answer, and no other has the next entries. Start them with their existing"
-                  + " data on disk, and check that they can reach this replica"
+                  + " do not answer, and no other has the next entries. Start them with their"
+                  + " existing data on disk, and check that they can reach this replica"
               : "no reachable replica has the next entries. Start all replicas with their existing"
                   + " data on disk. If no replica has these entries, the entries are lost:"
                   + " create a new group from a backup ('remora replica --restore')");

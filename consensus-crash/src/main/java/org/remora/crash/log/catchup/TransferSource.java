@@ -198,8 +198,8 @@ final class TransferSource {
   }
 
   /**
-   * Begins to send the present state to a replica; returns null, and refuses, if that fails, or has
-   * failed a short time ago.
+   * Begins to send the present state to a replica; returns null during a backlog. Also returns
+   * null, and refuses, if that fails, or has failed a short time ago.
    */
   private @Nullable SnapshotSender beginTransfer(int to, long itsLast) {
     long now = core.process().clock().now();
@@ -207,6 +207,8 @@ final class TransferSource {
     if (refusal.holds(now)) {
       core.send(to, new LogMessage.Refused(refusal.why));
       return null;
+    } else if (core.hasBacklog()) {
+      return null; // The receiver asks again after the echo of its next marker.
     }
     if (lastNumber == 0) {
       // Chunks of the previous run of this process may still arrive.

@@ -131,7 +131,7 @@ public final class HealthCheck {
   }
 
   private boolean commandsWait() {
-    return requests.appends().isWaiting() || leadership.hasUndecided();
+    return (requests.appends().isWaiting() && !core.hasBacklog()) || leadership.hasUndecided();
   }
 
   private boolean hasPassed() {

@@ -66,6 +66,9 @@ public final class Reads {
     /** Completes the answer from the present state. */
     final Runnable answers;
 
+    /** Whether it uses the state machine, and so waits for a backlog. */
+    final boolean needsState;
+
     /** This replica's term that was asked; 0 for none. */
     long askedIn;
 
@@ -75,7 +78,8 @@ public final class Reads {
      */
     long from;
 
-    Read(CompletableFuture<?> answer, Runnable answers) {
+    Read(CompletableFuture<?> answer, boolean needsState, Runnable answers) {
+      this.needsState = needsState;
       this.answer = answer;
       this.answers = answers;
     }
@@ -89,14 +93,15 @@ public final class Reads {
 
   /** Asks the state machine once everything that was answered before this call is applied. */
   public void read(Value question, CompletableFuture<Value> answer) {
-    read(answer, () -> machine.query(question, answer));
+    add(new Read(answer, true, () -> machine.query(question, answer)));
   }
 
   /**
-   * Completes with the last entry once everything that was answered before this call is applied.
+   * Completes with the last entry once everything that was answered before this call is decided
+   * here.
    */
   void confirm(CompletableFuture<Long> answer) {
-    read(answer, () -> answer.complete(core.decided()));
+    add(new Read(answer, false, () -> answer.complete(core.decided())));
   }
 
   /** Adds a read without a caller, which {@link #isWaiting} counts for at most this time. */
@@ -110,21 +115,22 @@ public final class Reads {
 
   /** Copies the state once everything that was answered before this call is applied. */
   public void capture(CompletableFuture<CapturedState> answer) {
-    read(
-        answer,
-        () -> {
-          CapturedState state;
-          try {
-            state = new CapturedState(core.decided(), machine.capture(), log.get());
-          } catch (Throwable thrown) { // goes to the caller, as in a query: nothing has changed
-            answer.completeExceptionally(thrown);
-            return;
-          }
-          answer.complete(state);
-        });
+    add(new Read(answer, true, () -> captureNow(answer)));
   }
 
-  private void read(CompletableFuture<?> answer, Runnable answers) {
+  private void captureNow(CompletableFuture<CapturedState> answer) {
+    CapturedState state;
+    try {
+      state = new CapturedState(core.applied(), machine.capture(), log.get());
+    } catch (Throwable thrown) { // goes to the caller, as in a query: nothing has changed
+      answer.completeExceptionally(thrown);
+      return;
+    }
+    answer.complete(state);
+  }
+
+  private void add(Read read) {
+    CompletableFuture<?> answer = read.answer;
     if (owner.refuses(answer)) {
       return;
     }
@@ -133,7 +139,7 @@ public final class Reads {
       return;
     }
     long id = ++last;
-    reads.put(id, new Read(answer, answers));
+    reads.put(id, read);
     push(id);
     owner.resendLater();
   }
@@ -144,6 +150,10 @@ public final class Reads {
       answer.completeExceptionally(owner.closedException());
     } else if (core.isDisputed()) {
       answer.completeExceptionally(new IllegalStateException(core.dispute()));
+    } else if (machine.isPaused()) {
+      Read read = new Read(answer, true, () -> machine.query(question, answer));
+      read.from = 1;
+      add(read);
     } else {
       machine.query(question, answer);
     }
@@ -180,7 +190,7 @@ public final class Reads {
       read.askedIn = current.proposal;
       current.read(
           () -> {
-            if (core.isDisputed()) {
+            if (core.isDisputed() || (read.needsState && core.hasBacklog())) {
               read.from = core.decided() + 1;
             } else if (reads.remove(id) != null) {
               read.answers.run();
@@ -204,7 +214,8 @@ public final class Reads {
     for (Map.Entry<Long, Read> each : new ArrayList<>(reads.entrySet())) {
       Read read = each.getValue();
       if (read.from != 0
-          && read.from <= core.decided() + 1
+          && read.from <= (read.needsState ? core.applied() : core.decided()) + 1
+          && !(read.needsState && machine.isPaused())
           && reads.remove(each.getKey()) != null) {
         read.answers.run();
       }

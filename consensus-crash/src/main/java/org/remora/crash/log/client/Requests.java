@@ -183,7 +183,10 @@ public final class Requests implements Appends.Owner, Reads.Owner {
     if (from == sentTo && echo == null && Marker.REQUESTS.echoedBy(echoed) < marker) {
       echo = echoed;
       resendLost();
-    } else if (from == sentTo && echo != null && core.decided() == decidedAtEcho) {
+    } else if (from == sentTo
+        && echo != null
+        && core.decided() == decidedAtEcho
+        && !core.hasBacklog()) {
       owner.behindOf(from); // A leader of an earlier release does not repeat a lost notice.
     }
     decidedAtEcho = core.decided();
@@ -191,7 +194,7 @@ public final class Requests implements Appends.Owner, Reads.Owner {
 
   private void resendLost() {
     LogMessage.Entries echoed = echo;
-    if (echoed != null && core.decided() >= echoed.decided()) {
+    if (echoed != null && core.applied() >= echoed.decided()) {
       echo = null;
       lost = Math.max(lost, Marker.REQUESTS.echoedBy(echoed));
       pushAll();

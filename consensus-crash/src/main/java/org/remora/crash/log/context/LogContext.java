@@ -34,8 +34,18 @@ public interface LogContext {
   /** The bound on the bytes in the ring. It outlasts terms. */
   RingPadding padding();
 
-  /** All entries up to this index are decided, and applied. */
+  /** All entries up to this index are decided, and applied unless there is a backlog. */
   long decided();
+
+  /** The last entry that the state machine and the sessions have. */
+  default long applied() {
+    return decided();
+  }
+
+  /** Whether the state machine pauses, or still lacks entries that were decided meanwhile. */
+  default boolean hasBacklog() {
+    return false;
+  }
 
   /** The members after the entry {@link #decided}. */
   Configuration configuration();

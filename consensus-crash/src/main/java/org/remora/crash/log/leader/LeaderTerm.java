@@ -533,7 +533,8 @@ public final class LeaderTerm {
       } else if (queue.isEmpty() || change != 0 || isTooFew() || !ring.mayWrite(next)) {
         break;
       } else if (queue.isFirstAlone()) {
-        if (core.decided() < next - 1) {
+        // A change cannot wait in a backlog, so it would block the event loop during a pause.
+        if (core.decided() < next - 1 || core.hasBacklog()) {
           break;
         }
         change = next;

@@ -534,7 +534,7 @@ public final class Leadership
 
   @Override
   public boolean mayReuseRing(long next) {
-    return state.keeper().mayReuseRing(next);
+    return state.keeper().mayReuseRing(next) && !state.isBacklogFull();
   }
 
   @Override

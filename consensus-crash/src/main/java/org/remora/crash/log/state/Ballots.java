@@ -318,7 +318,7 @@ final class Ballots {
     if (core.isClosed() || !core.rules().leavesIfAlone()) {
       return;
     }
-    if (topic.index() > core.decided()) {
+    if (topic.index() > core.applied()) {
       awaited = Math.min(awaited, topic.index());
       return;
     }
@@ -363,8 +363,8 @@ final class Ballots {
       }
       if (stopping.add(loser)) {
         LOG.warn(
-            "replica {} has outvoted replica {}: {}. If that replica runs an earlier release and goes on, stop it,"
-                + " upgrade it, and run 'remora resolve STORE --follow' there",
+            "replica {} has outvoted replica {}: {}. If that replica runs an earlier release and"
+                + " goes on, stop it, upgrade it, and run 'remora resolve STORE --follow' there",
             self,
             loser,
             ballot.difference());

@@ -180,8 +180,8 @@ public final class DivergenceDetector implements Ballots.Owner {
       checks.outcomes.report();
       checks.states.plan();
     }
-    failures.applied(core.decided());
-    ballots.applied(core.decided());
+    failures.applied(core.applied());
+    ballots.applied(core.applied());
   }
 
   /** Whether {@link #closing} may store a snapshot. */

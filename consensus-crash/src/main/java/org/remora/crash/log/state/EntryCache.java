@@ -3,8 +3,10 @@ package org.remora.crash.log.state;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.LogSettings;
+import org.remora.memory.Archive;
 import org.remora.memory.Value;
 
 /**
@@ -15,13 +17,19 @@ public final class EntryCache {
   /** The approximate overhead of an entry in memory. */
   private static final int OVERHEAD_BYTES = 64;
 
+  /** So many bytes beyond the usual bound stay on the heap. Older ones are spilled. */
+  private static final long MORE_HEAP_BYTES = 16 << 20;
+
+  private final SpilledEntries spilled;
   private final long bytesUsual;
   private long bytesMax;
 
   /** By index, modulo the length, which is a power of 2. */
   private @Nullable Value[] batches = new Value[16];
 
+  /** The batches on the heap. The spilled ones come directly before them. */
   private long first = 1;
+
   private long next = 1;
   private long bytes;
 
@@ -31,6 +39,11 @@ public final class EntryCache {
   }
 
   EntryCache(long bytesUsual) {
+    this(bytesUsual, Archive.Staging::inMemory);
+  }
+
+  EntryCache(long bytesUsual, Supplier<Archive.Staging> room) {
+    spilled = new SpilledEntries(room);
     this.bytesUsual = bytesUsual;
     bytesMax = bytesUsual;
   }
@@ -45,7 +58,7 @@ public final class EntryCache {
     trim();
   }
 
-  /** About how many bytes the kept batches take. */
+  /** About how many bytes the batches on the heap take. */
   public long bytes() {
     return bytes;
   }
@@ -57,14 +70,23 @@ public final class EntryCache {
   }
 
   private void trim() {
-    while (bytes > bytesMax && first < next) {
-      bytes -= Objects.requireNonNull(batches[at(first)]).length() + OVERHEAD_BYTES;
+    long heapMax = Math.min(bytesMax, bytesUsual + MORE_HEAP_BYTES);
+    while (bytes > heapMax && first < next && (bytes > bytesMax || !spilled.isBacklogged())) {
+      Value batch = Objects.requireNonNull(batches[at(first)]);
+      bytes -= batch.length() + OVERHEAD_BYTES;
+      if (heapMax < bytesMax && !spilled.isBacklogged()) {
+        spilled.add(first, batch, batch.length() + OVERHEAD_BYTES);
+      } else {
+        spilled.trim(0); // The kept batches must have no gap.
+      }
       batches[at(first++)] = null;
     }
+    spilled.trim(bytesMax - bytes);
   }
 
   /** Begins anew after a snapshot. */
   void restart(long firstIndex) {
+    spilled.trim(0);
     batches = new Value[16];
     bytes = 0;
     first = firstIndex;
@@ -78,18 +100,21 @@ public final class EntryCache {
 
   /** The first index that is kept, or will be. */
   public long first() {
-    return first;
+    return spilled.first(first);
   }
 
   /**
    * The batches from {@code index} on, which must be kept: at least one, up to {@code bytesUpTo}
-   * bytes.
+   * bytes. None if the disk fails.
    */
   public List<Value> from(long index, int bytesUpTo) {
     List<Value> found = new ArrayList<>();
     long left = bytesUpTo;
     for (long i = index; i < next; i++) {
-      Value batch = Objects.requireNonNull(batches[at(i)]);
+      Value batch = i < first ? spilled.get(i) : Objects.requireNonNull(batches[at(i)]);
+      if (batch == null) {
+        break;
+      }
       left -= batch.length() + Integer.BYTES;
       if (left < 0 && !found.isEmpty()) {
         break;
@@ -101,7 +126,7 @@ public final class EntryCache {
 
   /** Whether all batches from {@code index} on, which must be kept, have at most so many bytes. */
   public boolean fits(long index, int bytesUpTo) {
-    List<Value> found = from(index, bytesUpTo);
+    List<Value> found = index < first ? List.of() : from(index, bytesUpTo);
     return index + found.size() == next && (found.isEmpty() || found.get(0).length() <= bytesUpTo);
   }
 

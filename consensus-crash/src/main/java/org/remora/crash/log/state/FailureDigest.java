@@ -138,7 +138,7 @@ final class FailureDigest {
       if (theirs.after() == PROBE) {
         continue; // A request for a vote comes with it.
       }
-      if (index(theirs.position()) <= core.decided()) {
+      if (index(theirs.position()) <= core.applied()) {
         compare(from, theirs);
       } else if (ahead.size() < CHANGES_MAX) {
         ahead.computeIfAbsent(theirs.position(), i -> new TreeMap<>()).put(from, theirs);

@@ -106,7 +106,7 @@ final class Outcomes {
         return positions[at(next - count + i)];
       }
     }
-    return reader.isAtEnd() ? 0 : DivergenceDetector.after(core.decided());
+    return reader.isAtEnd() ? 0 : DivergenceDetector.after(core.applied());
   }
 
   /** A snapshot has replaced the state. */

@@ -19,7 +19,8 @@ import org.remora.memory.Value;
 /**
  * The state that all replicas agree on: the state machine, the sessions, the members and the
  * region, after all entries up to {@link #decided}. It changes in two ways only: the next decided
- * entry is applied, or a snapshot replaces everything.
+ * entry is applied, or a snapshot replaces everything. The state machine and the sessions may lag
+ * by a {@link Backlog}; the members and the region never do.
  */
 public final class ReplicatedState implements StateKeeper.Owner {
   /** The replica, which is notified of each change. */
@@ -27,8 +28,11 @@ public final class ReplicatedState implements StateKeeper.Owner {
     /** All entries up to this index are known now, one by one or from a snapshot. */
     void learned(long index);
 
-    /** A new entry was applied, and handed to the archive. */
+    /** A new entry was applied or put into the backlog, and handed to the archive. */
     void applied(long index);
+
+    /** A pause has ended, or entries of the backlog were applied. */
+    void backlogShrank();
 
     /** A command has opened a session. */
     void sessionOpened(Sessions.Session session);
@@ -70,13 +74,16 @@ public final class ReplicatedState implements StateKeeper.Owner {
   private final StateKeeper keeper;
   private final DivergenceDetector divergence;
   private final History history;
+  private final Backlog backlog;
   private LogIdentity identity;
 
   /** The value of {@link History#log} at the last {@link #checkLog}. */
   private long checkedLog;
 
-  /** c: all entries up to here are decided, and applied. */
+  /** c: all entries up to here are decided. Those after {@link #applied} are in the backlog. */
   private long decided;
+
+  private long applied;
 
   private Configuration configuration;
 
@@ -101,19 +108,41 @@ public final class ReplicatedState implements StateKeeper.Owner {
     this.failure = failure;
     this.machine = new UserMachine(core, machine);
     region = new LogRegion(core, settings, owner::moved);
-    cache = new EntryCache(settings);
+    cache = new EntryCache(settings.tailBytes(), archive::stage);
     sessions = new Sessions(settings, failure);
     keeper = new StateKeeper(core, this, archive);
     divergence = new DivergenceDetector(core, this, owner, machine);
     history = new History(settings.ring());
+    backlog = new Backlog(core, this.machine, this::backlogShrank);
+    this.machine.allowPauses(archive, backlog::resume);
     identity =
         new LogIdentity(
             0, core.process().processes(), core.process().memories(), configuration.memories());
   }
 
-  /** The index of the last entry that was applied. */
+  /** As {@link LogContext#decided}. */
   public long decided() {
     return decided;
+  }
+
+  /** As {@link LogContext#applied}. */
+  public long applied() {
+    return applied;
+  }
+
+  /** As {@link LogContext#hasBacklog}. */
+  public boolean hasBacklog() {
+    return backlog.exists();
+  }
+
+  /** Whether a leader should propose no more entries for now. */
+  public boolean isBacklogFull() {
+    return backlog.isFull();
+  }
+
+  @Override
+  public long pausedBytes() {
+    return machine.pausedBytes();
   }
 
   /** The members after the entry {@link #decided}. */
@@ -121,7 +150,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
     return configuration;
   }
 
-  /** The sessions after the entry {@link #decided}. A snapshot replaces the object. */
+  /** The sessions after the entry {@link #applied}. A snapshot replaces the object. */
   public Sessions sessions() {
     return sessions;
   }
@@ -234,23 +263,70 @@ public final class ReplicatedState implements StateKeeper.Owner {
     }
     cache.add(batch);
     owner.learned(index);
-    divergence.beginEntry(batch);
-    if (batch.length() > 0) {
-      List<Command> commands = known != null ? known : commandsOf(index, batch);
-      for (int i = 0; i < commands.size() && !core.isClosed(); i++) {
-        apply(index, i, commands.get(i));
-      }
-      if (core.isClosed()) {
+    List<Command> commands =
+        batch.length() == 0 ? List.of() : known != null ? known : commandsOf(index, batch);
+    if (mayWait(commands)) {
+      defer(index, batch, commands);
+    } else {
+      backlog.finish();
+      apply(index, batch, commands);
+      if (core.isClosed() || keeper.isRecovering()) {
         return;
       }
+      keeper.decided(index, divergence.endEntry(index, batch));
+      divergence.advanced();
     }
-    if (keeper.isRecovering()) {
-      return;
-    }
-    keeper.decided(index, divergence.endEntry(index, batch));
-    divergence.advanced();
     if (!core.isClosed()) {
       owner.applied(index);
+    }
+  }
+
+  /**
+   * Whether an entry goes into the backlog. A change of the members or the region must not: the
+   * next entry is decided under it. It needs the sessions, so it waits for all earlier entries.
+   */
+  private boolean mayWait(List<Command> commands) {
+    return backlog.exists()
+        && !core.isClosed()
+        && !keeper.isRecovering()
+        && !keeper.isResolving()
+        && commands.stream()
+            .noneMatch(
+                each ->
+                    each.kind() == Command.Kind.CONFIGURE || each.kind() == Command.Kind.RESIZE);
+  }
+
+  /** The store gets the entry now, without its outcomes, because the leader's ring waits for it. */
+  private void defer(long index, Value batch, List<Command> commands) {
+    boolean namesMemories = commands.size() == 1 && commands.get(0).kind() == Command.Kind.MEMORIES;
+    if (namesMemories) {
+      apply(index, 0, commands.get(0)); // It has no session.
+    }
+    backlog.add(
+        batch.length(),
+        () -> {
+          apply(index, batch, namesMemories ? List.of() : commands);
+          if (!core.isClosed()) {
+            var unused = divergence.endEntry(index, batch);
+          }
+        });
+    keeper.decided(index, batch);
+    backlog.keepUp(batch.length());
+  }
+
+  private void apply(long index, Value batch, List<Command> commands) {
+    applied = Math.min(index, decided);
+    divergence.beginEntry(batch);
+    for (int i = 0; i < commands.size() && !core.isClosed(); i++) {
+      apply(index, i, commands.get(i));
+    }
+  }
+
+  private void backlogShrank() {
+    divergence.advanced();
+    if (!core.isClosed()) {
+      owner.backlogShrank();
+      keeper.snapshotIfDue();
     }
   }
 
@@ -352,6 +428,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
   }
 
   private Value frame(Value last) {
+    backlog.finish(); // All parts of a snapshot must be of the same entry.
     return SnapshotCodec.frame(
         core.rules(), configuration, sessions, divergence.failures, region.shape(), last);
   }
@@ -396,6 +473,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
    */
   public boolean install(
       long index, SnapshotCodec.Decoded snapshot, @Nullable Iterator<Value> parts) {
+    backlog.clear();
     if (!(parts == null
         ? machine.restore(index, snapshot.state())
         : machine.restore(index, parts))) {
@@ -432,7 +510,10 @@ public final class ReplicatedState implements StateKeeper.Owner {
           "the chosen state " + otherLog(decoded),
           "Its store is unchanged. Run 'remora resolve' with a state of this log");
     } else if (machine.restore(index, state)) {
-      replace(index, decoded, decoded.state());
+      machine.awaitPause(); // The archive closes the parts after this call.
+      if (!core.isClosed()) {
+        replace(index, decoded, decoded.state());
+      }
     }
   }
 
@@ -440,6 +521,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
     sessions = decoded.sessions();
     configuration = decoded.configuration();
     decided = index;
+    applied = index;
     history.restore(index, ofHistory);
     checkLog();
     if (core.isClosed()) {

@@ -106,7 +106,12 @@ final class StateChecks {
   }
 
   private long pause() {
-    return PAUSE_SILENCES * core.settings().timing().silenceNanos() + PAUSE_NANOS_PER_BYTE * bytes;
+    return PAUSE_SILENCES * core.settings().timing().silenceNanos()
+        + PAUSE_NANOS_PER_BYTE * bytes();
+  }
+
+  private long bytes() {
+    return Math.max(bytes, state.pausedBytes());
   }
 
   private boolean isAlone() {
@@ -122,9 +127,11 @@ final class StateChecks {
               pause() + core.process().self() * core.settings().timing().silenceNanos(),
               () -> {
                 timer = null;
-                if (urgent
-                    || ++pauses >= PAUSES_MAX
-                    || work >= WORK_PER_BYTE * (bytes - SMALL_BYTES)) {
+                // The size of a state is not known while it loads.
+                if (!core.hasBacklog()
+                    && (urgent
+                        || ++pauses >= PAUSES_MAX
+                        || work >= WORK_PER_BYTE * (bytes() - SMALL_BYTES))) {
                   if (isAlone()) {
                     compare(core.decided(), true);
                   } else {

@@ -1,6 +1,7 @@
 package org.remora.crash.log.state;
 
 import java.util.Iterator;
+import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
@@ -31,6 +32,9 @@ public final class StateKeeper {
     /** The present state, in parts that any thread may take. Throws what the user's code throws. */
     Iterator<Value> capture();
 
+    /** The size of the state if its capture pauses the state machine; else 0. */
+    long pausedBytes();
+
     /** Restores a snapshot that this replica has kept itself, in the parts that it was made of. */
     void recover(long index, Value frame, Iterator<Value> state);
 
@@ -50,6 +54,11 @@ public final class StateKeeper {
   private static final long LOOK_NANOS = 1_000_000_000L;
 
   private static final long RETRY_NANOS = 30 * LOOK_NANOS;
+
+  /** A turn for a snapshot lasts a second, and several times as long as the encoding. */
+  private static final long TURN_NANOS_PER_BYTE = 30;
+
+  private static final long NO_TURN = Long.MIN_VALUE;
 
   private final LogContext core;
   private final Owner owner;
@@ -81,6 +90,9 @@ public final class StateKeeper {
   private long snapshotAt;
 
   private boolean snapshotRequested;
+
+  /** When this replica takes the snapshot that is due. */
+  private long turnAt = NO_TURN;
 
   /** The operator's decision, until the archive gets a snapshot of the state that it leads to. */
   private Archive.@Nullable Resolution resolution;
@@ -168,12 +180,14 @@ public final class StateKeeper {
   public String pendingResolution() {
     if (needsState()) {
       return "after 'remora resolve --follow' it waits for the state of another replica. If no"
-          + " majority went on, stop all members, and run 'remora resolve STORE --take FILE' at each";
+          + " majority went on, stop all members, and run 'remora resolve STORE --take FILE'"
+          + " at each";
     }
     return core.decided() >= replacedUpTo
         ? ""
-        : ("after 'remora resolve' it lacks the entries %s to %s. If all members run, the chosen state is too old:"
-                + " stop them, and take a later one, or run 'remora resolve STORE --cancel'")
+        : ("after 'remora resolve' it lacks the entries %s to %s. If all members run, the chosen"
+                + " state is too old: stop them, and take a later one, or run 'remora resolve STORE"
+                + " --cancel'")
             .formatted(core.decided() + 1, replacedUpTo);
   }
 
@@ -200,7 +214,8 @@ public final class StateKeeper {
   /** Stores the present state, unless a snapshot includes this entry. */
   void cover(long index) {
     if (snapshotAt < index) {
-      snapshot(core.decided());
+      awaitTurn();
+      snapshotIfDue();
     }
   }
 
@@ -248,10 +263,34 @@ public final class StateKeeper {
       return;
     }
     archive.append(index, record);
-    if (archive.wantsSnapshot() || snapshotRequested) {
-      snapshot(index);
-    }
+    snapshotIfDue();
     lookLater();
+  }
+
+  /** Takes a snapshot that is due, unless that would block the event loop. */
+  void snapshotIfDue() {
+    if (archive.wantsSnapshot()) {
+      awaitTurn();
+    }
+    boolean hasTurn = turnAt != NO_TURN && core.process().clock().now() >= turnAt;
+    if ((hasTurn || snapshotRequested) && !core.hasBacklog()) {
+      snapshot(core.decided());
+    }
+  }
+
+  /**
+   * The same entries make a snapshot due at all replicas. If it pauses them, they take turns by
+   * their numbers. A store that lags may need the snapshot to go on, and does not wait.
+   */
+  private void awaitTurn() {
+    long bytes = owner.pausedBytes();
+    long now = core.process().clock().now();
+    if (bytes == 0 || core.decided() - archive.kept() >= core.layout().reach) {
+      turnAt = now;
+    } else if (turnAt == NO_TURN) {
+      turnAt = now + (core.process().self() - 1) * (LOOK_NANOS + TURN_NANOS_PER_BYTE * bytes);
+      lookLater();
+    }
   }
 
   /** Keeps the stored entries up to {@code last} when the next snapshot replaces them. */
@@ -293,12 +332,14 @@ public final class StateKeeper {
 
   private void snapshot(long index) {
     long now = core.process().clock().now();
+    turnAt = NO_TURN;
     if (archive == Archive.NONE || now < noSnapshotUntil || index < replacedUpTo || needsState()) {
       return;
     }
     try {
       // The frame is encoded here, because only this thread may read the sessions.
-      archive.snapshot(index, new Parts(owner.frame(), owner.capture()));
+      Iterator<Value> parts = new Parts(owner.frame(), owner.capture());
+      archive.snapshot(index, owner.pausedBytes() == 0 ? parts : cancelling(parts));
       lacksSnapshot = false;
       snapshotRequested = false;
       snapshotAt = index;
@@ -308,12 +349,36 @@ public final class StateKeeper {
       }
     } catch (Throwable thrown) { // the user's code; all entries are still kept one by one
       noSnapshotUntil = now + RETRY_NANOS;
-      LOG.warn(
-          "replica {} cannot write a snapshot of its state; its log on disk keeps"
-              + " growing until a snapshot is written",
-          core.process().self(),
-          thrown);
+      warnOfNoSnapshot(thrown);
     }
+  }
+
+  private void warnOfNoSnapshot(Throwable thrown) {
+    LOG.warn(
+        "replica {} cannot write a snapshot of its state; its log on disk keeps"
+            + " growing until a snapshot is written",
+        core.process().self(),
+        thrown);
+  }
+
+  /** A large state is encoded later. Its failure must not count as one of the disk. */
+  private Iterator<Value> cancelling(Iterator<Value> parts) {
+    return new Iterator<>() {
+      @Override
+      public boolean hasNext() {
+        return parts.hasNext();
+      }
+
+      @Override
+      public Value next() {
+        try {
+          return parts.next();
+        } catch (RuntimeException thrown) {
+          warnOfNoSnapshot(thrown);
+          throw new CancellationException(Thrown.text(thrown));
+        }
+      }
+    };
   }
 
   /** The log's own replicated state, and then the state machine's parts. */
@@ -410,7 +475,8 @@ public final class StateKeeper {
   /** Saves the present state for the operator, and returns the next steps. */
   String keepDiverged(boolean replayed) {
     if (!hasStore()) {
-      return "It has no store, so its state is lost. If a majority went on, mend the program and restart this replica";
+      return "It has no store, so its state is lost. If a majority went on, mend the program and"
+          + " restart this replica";
     }
     Iterator<Value> parts;
     try {
@@ -481,16 +547,17 @@ public final class StateKeeper {
   private void look() {
     // A lone leader may decide nothing more until the archive is complete again. So the next entry
     // cannot be what brings the snapshot.
-    if (lacksSnapshot || archive.wantsSnapshot()) {
-      snapshot(core.decided());
+    if (lacksSnapshot) {
+      awaitTurn();
     }
+    snapshotIfDue();
     String now = archive.trouble();
     if (now.isEmpty() != trouble.isEmpty()) {
       trouble = now;
       core.listener().diskFails(now.isEmpty() ? hang : now);
       owner.stand();
     }
-    if (!now.isEmpty() || lacksSnapshot) {
+    if (!now.isEmpty() || lacksSnapshot || turnAt != NO_TURN) {
       lookLater();
     }
   }

@@ -14,7 +14,9 @@ import org.remora.crash.log.format.Command;
 import org.remora.log.Origin;
 import org.remora.log.internal.Meters;
 import org.remora.log.internal.OutcomeHash;
+import org.remora.log.internal.PausingMachine;
 import org.remora.log.internal.Thrown;
+import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +44,9 @@ public final class UserMachine {
   private final @Nullable OutcomeHash hash;
   private long restoredBytes;
 
+  /** The entry of the last restore that may have begun a pause. */
+  private long restoredIndex;
+
   /** Wraps a state machine; only the event loop may call it from now on. */
   public UserMachine(LogContext core, StateMachine machine) {
     this.core = core;
@@ -59,6 +64,30 @@ public final class UserMachine {
   /** As {@link CheckedMachine#trouble}. */
   public String trouble() {
     return machine instanceof CheckedMachine checked ? checked.trouble() : "";
+  }
+
+  /** As {@link PausingMachine#allowPauses}; {@code ended} runs on the event loop. */
+  void allowPauses(Archive archive, Runnable ended) {
+    if (machine instanceof PausingMachine pausing) {
+      pausing.allowPauses(archive, () -> core.process().execute(ended));
+    }
+  }
+
+  /** Whether a query would block. */
+  public boolean isPaused() {
+    return machine instanceof PausingMachine pausing && pausing.isPaused();
+  }
+
+  /** Waits for the end of a pause. Stops this replica if its restore has failed. */
+  void awaitPause() {
+    if (machine instanceof PausingMachine pausing) {
+      var unused = restore(restoredIndex, pausing::awaitPause);
+    }
+  }
+
+  /** As {@link PausingMachine#pausedBytes}. */
+  long pausedBytes() {
+    return machine instanceof PausingMachine pausing ? pausing.pausedBytes() : 0;
   }
 
   /** The size of the last state that a checked machine has restored from parts. */
@@ -156,10 +185,16 @@ public final class UserMachine {
     return Objects.requireNonNull(meters.capture(machine::capture), "capture returned null");
   }
 
-  /** As below, with the parts of a captured state. */
+  /** As below, with the parts of a captured state. It may begin a pause. */
   boolean restore(long index, Iterator<Value> parts) {
     MeasuredParts measured = new MeasuredParts(parts);
-    boolean restored = restore(index, () -> machine.restore(hash == null ? parts : measured));
+    boolean restored;
+    if (machine instanceof PausingMachine pausing) {
+      restoredIndex = index;
+      restored = restore(index, () -> pausing.restoreSoon(measured));
+    } else {
+      restored = restore(index, () -> machine.restore(hash == null ? parts : measured));
+    }
     restoredBytes = measured.bytes();
     return restored;
   }

@@ -1,0 +1,115 @@
+package org.remora.crash.log.state;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.remora.crash.log.context.LogContext;
+import org.remora.log.internal.PausingMachine;
+
+/**
+ * The decided entries that wait for a {@link PausingMachine}. The replica goes on leading or
+ * following during a pause, so only its own callers wait. Afterwards it applies the entries in
+ * short turns of the event loop.
+ */
+final class Backlog {
+  /** A leader proposes nothing beyond this size. At twice the size, the event loop waits. */
+  private static final long BYTES_MAX = 32 << 20;
+
+  private static final long TURN_BYTES = 128 << 10;
+
+  /** The heap that an entry takes besides its batch. */
+  private static final int ENTRY_BYTES = 256;
+
+  private record Entry(long bytes, Runnable apply) {}
+
+  private final LogContext core;
+  private final UserMachine machine;
+  private final Runnable afterTurn;
+  private final Queue<Entry> entries = new ArrayDeque<>(0);
+  private long bytes;
+  private boolean turnSet;
+
+  /** {@code afterTurn} runs after some entries were applied, and after each pause. */
+  Backlog(LogContext core, UserMachine machine, Runnable afterTurn) {
+    this.core = core;
+    this.machine = machine;
+    this.afterTurn = afterTurn;
+  }
+
+  /** Whether a new entry would have to wait. */
+  boolean exists() {
+    return !entries.isEmpty() || machine.isPaused();
+  }
+
+  boolean isFull() {
+    return bytes >= BYTES_MAX;
+  }
+
+  void add(int batchBytes, Runnable apply) {
+    entries.add(new Entry(ENTRY_BYTES + batchBytes, apply));
+    bytes += ENTRY_BYTES + batchBytes;
+  }
+
+  /** Applies twice as much as a new entry has added, so that the backlog ends under any load. */
+  void keepUp(int batchBytes) {
+    if (bytes >= 2 * BYTES_MAX) {
+      machine.awaitPause();
+    }
+    turn(2L * (ENTRY_BYTES + batchBytes));
+  }
+
+  /** A job of the machine has ended. */
+  void resume() {
+    turn(TURN_BYTES);
+  }
+
+  private void turn(long most) {
+    if (core.isClosed() || machine.isPaused()) {
+      return;
+    }
+    machine.awaitPause(); // It returns at once, and stops the replica if a restore has failed.
+    long rest = bytes - most;
+    while (bytes > rest && !entries.isEmpty() && !machine.isPaused() && !core.isClosed()) {
+      applyFirst();
+    }
+    if (!core.isClosed()) {
+      afterTurn.run();
+    }
+    if (!entries.isEmpty()) {
+      turnSoon();
+    }
+  }
+
+  private void turnSoon() {
+    if (!turnSet) {
+      turnSet = true;
+      core.after(
+          0,
+          () -> {
+            turnSet = false;
+            resume();
+          });
+    }
+  }
+
+  /** Applies all entries now. It blocks the event loop until the pause ends. */
+  void finish() {
+    if (!entries.isEmpty()) {
+      turnSoon(); // for afterTurn, which may stop the replica
+    }
+    while (!entries.isEmpty() && !core.isClosed()) {
+      applyFirst();
+    }
+  }
+
+  private void applyFirst() {
+    Entry first = entries.remove();
+    bytes -= first.bytes;
+    first.apply.run();
+  }
+
+  /** A snapshot includes all entries. */
+  void clear() {
+    entries.clear();
+    bytes = 0;
+  }
+}
