@@ -349,7 +349,8 @@ final class HealthMonitor {
     if (!status.hasRejoined()) {
       all.add(
           status.countsAsFaulty()
-              ? "it has started without a complete store, and counts as faulty until it has rejoined"
+              ? "it has started without a complete store, and counts as faulty until it has"
+                  + " rejoined"
               : "it has not rejoined since its restart");
     }
     lies().forEach(lie -> all.add(lie.toString()));
@@ -378,7 +379,9 @@ final class HealthMonitor {
         core.executor.lastApplied() >= goal || core.requests.since() == Long.MAX_VALUE;
     // A leader decides alone. A client also needs f others, which decide only with a certificate.
     boolean certified = !status.leads() || core.mark.covered() >= appliedBefore;
-    return hasRead() && hasSigners() && isLeaderUp() && progresses && certified;
+    // During a pause neither a read nor an entry can end, whatever the other members do.
+    boolean works = core.executor.pauses.isPaused() || (hasRead() && progresses && certified);
+    return works && hasSigners() && isLeaderUp();
   }
 
   private Health health() {

@@ -164,7 +164,7 @@ public final class Core {
   /** The highest epoch that was reached while this replica has waited for a state. */
   private long postponed;
 
-  /** A decided history whose entries wait until a state is hashed; null if none does. */
+  /** A decided history whose entries wait for a hash or a pause; null if none does. */
   private @Nullable Node deferred;
 
   /**
@@ -291,7 +291,9 @@ public final class Core {
 
     @Override
     public void waited(int sender, long since, long bytesThen) {
-      pace.waited(sender, since, bytesThen);
+      if (!timeout.pauses.explain(since)) {
+        pace.waited(sender, since, bytesThen);
+      }
     }
 
     @Override
@@ -381,8 +383,9 @@ public final class Core {
     observer.run();
   }
 
-  /** A state was hashed. Continues with what has waited for it. */
-  private void resume() {
+  /** A state was hashed, or a pause has ended. Continues with what has waited for that. */
+  void resume() {
+    timeout.pauses.set(executor.pauses.isPaused());
     Node node = deferred;
     if (node != null) {
       decide(node);
@@ -408,6 +411,7 @@ public final class Core {
   private void stopped(Throwable why) {
     requests.fail(Status.stopped(why));
     reads.fail(Status.stopped(why));
+    executor.pauses.failHeld(Status.stopped(why));
     feed.close();
     if (disk.exists()) {
       checkpoints.close();
@@ -450,7 +454,8 @@ public final class Core {
         + applied
         + (applied > 0
             ? ""
-            : ". If all replicas were restarted without their disks, their state is lost, and this log cannot continue");
+            : ". If all replicas were restarted without their disks, their state is lost, and this"
+                + " log cannot continue");
   }
 
   /** The role of this process in the current epoch. */
@@ -608,7 +613,7 @@ public final class Core {
     }
     disk.decided(last);
     for (Node entry : last.since(decided)) {
-      if (!status.applies() || !checkpoints.mayApply(entry)) {
+      if (!status.applies() || !checkpoints.mayApply(entry) || lifecycle.awaitsPause()) {
         deferred = last;
         break;
       }
@@ -625,6 +630,8 @@ public final class Core {
     }
     checkpoints.forget();
     checkpoints.store();
+    timeout.pauses.set(
+        executor.pauses.isPaused() || (deferred != null && executor.pauses.isLarge()));
     fetcher.decided();
     reads.decided();
     feed.decided();
@@ -646,7 +653,7 @@ public final class Core {
     if (status.isStopping()) {
       disk.release(snapshot);
       return;
-    } else if (!lifecycle.restores(() -> executor.restore(snapshot))) {
+    } else if (!lifecycle.restores(snapshot)) {
       return;
     }
     Checkpoint checkpoint = snapshot.checkpoint;

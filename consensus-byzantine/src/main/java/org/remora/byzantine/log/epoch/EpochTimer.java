@@ -242,7 +242,7 @@ public final class EpochTimer {
   private long since() {
     long leaders = status.leads() ? covered.since() : Long.MAX_VALUE;
     long beginning = status.hasBegun() ? Long.MAX_VALUE : entered;
-    return Math.min(Math.min(beginning, leaders), missing());
+    return timeout.pauses.shorten(Math.min(Math.min(beginning, leaders), missing()));
   }
 
   /**

@@ -187,8 +187,9 @@ public final class LeaderSpeed {
 
   private void look() {
     long now = clock.now();
-    if (now - allowed > oldest) {
-      late += now - Math.max(looked, oldest + allowed);
+    long since = timeout.pauses.shorten(oldest);
+    if (now - allowed > since) {
+      late += now - Math.max(looked, since + allowed);
     }
     looked = now;
     oldest = status.epoch() > 0 && !status.isStopped() ? oldestRequest.getAsLong() : Long.MAX_VALUE;
@@ -201,7 +202,7 @@ public final class LeaderSpeed {
     }
     timeout.ranLate(overdue);
     look();
-    long age = oldest < Long.MAX_VALUE ? looked - oldest : 0;
+    long age = oldest < Long.MAX_VALUE ? looked - timeout.pauses.shorten(oldest) : 0;
     // The time for which this process itself has stood still does not count against the leader.
     long lateTime = doublings == DOUBLINGS_MAX ? 0 : Math.max(0, late - overdue);
     boolean onlyStarved = 2 * lateTime <= pause;

@@ -26,6 +26,9 @@ public final class Timeout {
   /** The number of configured timeouts after which one doubling is undone. */
   public static final int CALM = 256;
 
+  /** The waits that do not count. */
+  public final Pauses pauses;
+
   private final long configured;
   private final Clock clock;
   private final long cycle;
@@ -48,6 +51,7 @@ public final class Timeout {
   public Timeout(Context context) {
     configured = context.config().patienceNanos();
     clock = context.clock();
+    pauses = new Pauses(clock);
     cycle = context.sets().cycle();
   }
 

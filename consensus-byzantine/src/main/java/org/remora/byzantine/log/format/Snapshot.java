@@ -94,21 +94,59 @@ public final class Snapshot {
   public static Snapshot of(
       long index, Value history, Iterator<Value> parts, int chunkBytes, Archive.Staging room) {
     Builder chunks = new Builder(room);
+    Value rest = Value.EMPTY;
     while (parts.hasNext()) {
       Value part = parts.next();
+      if (rest.length() > 0) {
+        part =
+            new ValueWriter(rest.length() + part.length()).putBytes(rest).putBytes(part).toValue();
+      }
       int from = 0;
-      do {
-        int bytes = Math.min(chunkBytes, part.length() - from);
-        boolean last = from + bytes == part.length();
-        chunks.add(
-            new ValueWriter(1 + bytes)
-                .putByte(last ? LAST : MORE)
-                .putBytes(part.slice(from, bytes))
-                .toValue());
-        from += bytes;
-      } while (from < part.length());
+      for (; part.length() - from > chunkBytes; from += chunkBytes) {
+        chunks.add(marked(MORE, part.slice(from, chunkBytes)));
+      }
+      rest = part.slice(from, part.length() - from);
+      if (!(parts instanceof LastPartInPieces pieces && pieces.continues())) {
+        chunks.add(marked(LAST, rest));
+        rest = Value.EMPTY;
+      }
     }
     return chunks.build(index, history);
+  }
+
+  private static Value marked(int mark, Value bytes) {
+    return new ValueWriter(1 + bytes.length()).putByte(mark).putBytes(bytes).toValue();
+  }
+
+  /**
+   * Parts of which the last one comes in pieces. They give the same chunks as that part in one
+   * piece, so the checkpoint does not depend on how a replica cuts it.
+   */
+  public static final class LastPartInPieces implements Iterator<Value> {
+    private final Iterator<Value> whole;
+    private final Iterator<Value> pieces;
+    private boolean isInPieces;
+
+    /** {@code pieces} has at least one value. */
+    public LastPartInPieces(List<Value> whole, Iterator<Value> pieces) {
+      this.whole = whole.iterator();
+      this.pieces = pieces;
+    }
+
+    @Override
+    public boolean hasNext() {
+      return whole.hasNext() || pieces.hasNext();
+    }
+
+    @Override
+    public Value next() {
+      isInPieces = !whole.hasNext();
+      return isInPieces ? pieces.next() : whole.next();
+    }
+
+    private boolean continues() {
+      return isInPieces && pieces.hasNext();
+    }
   }
 
   /** Makes the snapshot of a checkpoint from all its chunks. */
@@ -164,30 +202,42 @@ public final class Snapshot {
   }
 
   /** The parts of the state. */
-  public Iterator<Value> parts() {
-    return new Iterator<>() {
-      private int next;
+  public Reader parts() {
+    return new Reader();
+  }
 
-      @Override
-      public boolean hasNext() {
-        return next < checkpoint.chunks();
-      }
+  /** Joins the chunks to parts. */
+  public final class Reader implements Iterator<Value> {
+    private int next;
+    private boolean joins = true;
 
-      @Override
-      public Value next() {
-        List<Value> pieces = new ArrayList<>();
-        int length = 0;
-        boolean last;
-        do {
-          Value chunk = chunk(next++);
-          pieces.add(chunk.slice(1, chunk.length() - 1));
-          length = Math.addExact(length, chunk.length() - 1);
-          last = chunk.byteAt(0) == LAST;
-        } while (!last && hasNext());
-        ValueWriter part = new ValueWriter(length);
-        pieces.forEach(part::putBytes);
-        return part.toValue();
-      }
-    };
+    private Reader() {}
+
+    /** Makes this reader give the remaining parts chunk by chunk, and returns it. */
+    public Iterator<Value> inPieces() {
+      joins = false;
+      return this;
+    }
+
+    @Override
+    public boolean hasNext() {
+      return next < checkpoint.chunks();
+    }
+
+    @Override
+    public Value next() {
+      List<Value> pieces = new ArrayList<>();
+      int length = 0;
+      boolean last;
+      do {
+        Value chunk = chunk(next++);
+        pieces.add(chunk.slice(1, chunk.length() - 1));
+        length = Math.addExact(length, chunk.length() - 1);
+        last = chunk.byteAt(0) == LAST;
+      } while (joins && !last && hasNext());
+      ValueWriter part = new ValueWriter(length);
+      pieces.forEach(part::putBytes);
+      return part.toValue();
+    }
   }
 }

@@ -196,9 +196,11 @@ public final class Clients {
                 return;
               }
               boolean answers =
-                  thrown == null && (executor.knows(request) || !rules.readsForClientsOnly());
-              // If the log has ended or the key is removed, the client gets the same from all
-              // replicas when it orders the question.
+                  thrown == null
+                      && !executor.pauses.isPaused()
+                      && (executor.knows(request) || !rules.readsForClientsOnly());
+              // If the log has ended, the key is removed or the machine pauses, the client gets the
+              // same from all replicas when it orders the question.
               reply.complete(answers ? answer(request).encode() : Reply.LATER.encode());
             });
     reads.barrier(found);

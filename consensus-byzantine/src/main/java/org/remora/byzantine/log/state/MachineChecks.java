@@ -1,7 +1,6 @@
 package org.remora.byzantine.log.state;
 
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.format.Batch;
@@ -14,6 +13,7 @@ import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.internal.FieldHashes;
 import org.remora.log.internal.OutcomeHash;
+import org.remora.log.internal.PausingMachine;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
@@ -116,11 +116,13 @@ public final class MachineChecks {
     if (machine == null) {
       return Value.EMPTY;
     }
-    Iterator<Value> all = state.parts();
+    Snapshot.Reader all = state.parts();
     if (RequestExecutor.successor(all.next()) != null) {
       all.next(); // The table of requests is the second part then.
     }
-    return FieldHashes.encode(machine.fieldHashes(all), FieldHashes.BYTES_MAX);
+    return FieldHashes.encode(
+        machine.fieldHashes(machine instanceof PausingMachine ? all.inPieces() : all),
+        FieldHashes.BYTES_MAX);
   }
 
   /** As {@link CheckedMachine#trouble}. */

@@ -27,6 +27,7 @@ import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
 import org.remora.log.internal.Meters;
+import org.remora.log.internal.PausingMachine;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Signer;
@@ -61,6 +62,9 @@ public final class RequestExecutor {
 
   /** The checks of a {@code CheckedMachine}. */
   public final MachineChecks checks;
+
+  /** The pauses of a {@link PausingMachine}. */
+  public final MachinePauses pauses;
 
   private final Config config;
   private final ByzantineLogRules rules;
@@ -125,6 +129,7 @@ public final class RequestExecutor {
     this.listener = listener;
     clients = new ClientTable(config, rules, founders);
     checks = new MachineChecks(config, machine);
+    pauses = new MachinePauses(machine);
     budget = new ResultBudget(config);
     for (int sender = 0; sender <= config.processes(); sender++) {
       sessions(sender).put(0L, new Applied(AHEAD_MAX));
@@ -197,7 +202,10 @@ public final class RequestExecutor {
         successor == null
             ? List.of(writer.toValue())
             : List.of(new ValueWriter().putValue(next).toValue(), writer.toValue());
-    return Parts.concat(List.of(own.iterator(), meters.capture(machine::capture)));
+    Iterator<Value> state = meters.capture(machine::capture);
+    return machine instanceof PausingMachine
+        ? new Snapshot.LastPartInPieces(own, state)
+        : Parts.concat(List.of(own.iterator(), state));
   }
 
   private void putSessions(ValueWriter writer, int sender) {
@@ -218,11 +226,31 @@ public final class RequestExecutor {
 
   /** Replaces the whole state. */
   public void restore(Snapshot snapshot) {
-    restore(snapshot.checkpoint.index(), snapshot.parts());
+    restore(snapshot, false);
+  }
+
+  /** As above; with {@code mayPause} as {@link PausingMachine#restoreSoon}. */
+  public void restore(Snapshot snapshot, boolean mayPause) {
+    Snapshot.Reader parts = snapshot.parts();
+    restoreRequests(parts);
+    if (!(machine instanceof PausingMachine pausing)) {
+      machine.restore(parts);
+    } else if (mayPause) {
+      pausing.restoreSoon(parts.inPieces());
+    } else {
+      pausing.restore(parts.inPieces());
+    }
+    lastApplied = snapshot.checkpoint.index();
   }
 
   /** Replaces the whole state by one that was captured after an entry. */
   public void restore(long index, Iterator<Value> parts) {
+    restoreRequests(parts);
+    machine.restore(parts);
+    lastApplied = index;
+  }
+
+  private void restoreRequests(Iterator<Value> parts) {
     Value first = parts.next();
     first =
         ValueWriter.sizeOf(new ValueReader(first).takeValue()) == first.length()
@@ -248,8 +276,6 @@ public final class RequestExecutor {
       budget.add(
           new RequestId(reader.takeInt(), reader.takeLong(), reader.takeLong()), reader.takeInt());
     }
-    machine.restore(parts);
-    lastApplied = index;
   }
 
   private void takeSessions(ValueReader reader, int sender) {
@@ -635,8 +661,11 @@ public final class RequestExecutor {
     return next.note();
   }
 
-  /** Queries the state machine at once. The future gets its answer or its exception. */
+  /** Queries the state machine, at once or after its pause. The future gets the outcome. */
   public void query(Value question, CompletableFuture<Value> answer) {
+    if (pauses.holds(answer, () -> query(question, answer))) {
+      return;
+    }
     try {
       answer.complete(Objects.requireNonNull(machine.query(question), "query returned null"));
     } catch (Throwable thrown) { // goes to the caller: a question changes nothing

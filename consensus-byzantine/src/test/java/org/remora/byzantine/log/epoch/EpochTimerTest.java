@@ -16,9 +16,9 @@ class EpochTimerTest implements EpochTimer.Listener {
   private final Rig rig = new Rig();
   private final Context context = rig.context(3);
   private final List<String> calls = new ArrayList<>();
+  private final Timeout timeout = new Timeout(context);
   private final EpochTimer timer =
-      new EpochTimer(
-          context, rig.history, new Timeout(context), () -> Long.MAX_VALUE, () -> -1, this);
+      new EpochTimer(context, rig.history, timeout, () -> Long.MAX_VALUE, () -> -1, this);
 
   EpochTimerTest() {
     context.status().enter(1);
@@ -48,6 +48,17 @@ class EpochTimerTest implements EpochTimer.Listener {
     assertThat(calls).containsExactly("late", "behind");
     rig.pass(HALF);
     assertThat(calls).contains("expired");
+  }
+
+  @Test
+  void oneLongPauseIsExcusedButNotOneAfterAnother() {
+    timer.expects(1);
+    for (int pause = 1; pause <= 4; pause++) {
+      timeout.pauses.set(true);
+      rig.pass(10 * Rig.TIMEOUT);
+      timeout.pauses.set(false);
+      assertThat(calls.contains("expired")).isEqualTo(pause == 4);
+    }
   }
 
   @Test
