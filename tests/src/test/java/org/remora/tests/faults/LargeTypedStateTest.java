@@ -1,0 +1,131 @@
+package org.remora.tests.faults;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Cluster;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Processes;
+import org.remora.tests.upgrade.GroupDirectory;
+
+/**
+ * Three processes of a group from {@code init} hold a typed state of 300 MB, each with twice the
+ * heap that it needs. All give commands, through several snapshots and one member's catching up.
+ * The test prints the longest waits, and asserts nothing about them.
+ */
+@Integration
+@Timeout(value = 30, unit = TimeUnit.MINUTES)
+class LargeTypedStateTest {
+  private static final int ACCOUNTS = Integer.getInteger("remora.test.accounts", 1_000_000);
+  private static final List<String> MEMBERS = List.of("1", "2", "3");
+
+  @TempDir Path directory;
+  private Cluster cluster;
+
+  private record Status(
+      long leader,
+      long term,
+      long applied,
+      long snapshots,
+      long snapshotBytes,
+      long answered,
+      long longestMillis) {}
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void noMemberDiesAndTheLeaderStays(boolean byzantine) throws Exception {
+    GroupDirectory files = new GroupDirectory(directory.resolve("group"));
+    GroupDirectory.remora("init", files.path().toString(), "--byzantine=" + byzantine);
+    // The collector and the compiler are those that a user gets.
+    List<String> jvm =
+        List.of(
+            "-Xmx" + Math.max(256, 840L * ACCOUNTS >> 20) + "m",
+            "-XX:+ExitOnOutOfMemoryError",
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=info",
+            "-XX:-UseSerialGC",
+            "-XX:+UseG1GC",
+            "-XX:TieredStopAtLevel=4");
+    try (Cluster started = new Cluster(directory)) {
+      cluster = started;
+      for (String member : MEMBERS) {
+        cluster.start(
+            member,
+            Processes.java(
+                jvm, LargeBank.class.getName(), List.of(files.file().toString(), member)));
+      }
+      orderAll("ready");
+      order("1", "open " + ACCOUNTS);
+      orderAll("load");
+      Status begun = awaitAt("1", "the first answers", now -> now.answered > 0);
+      for (String member : MEMBERS) {
+        long before = order(member, "status").snapshots;
+        awaitAt(
+            member,
+            "two snapshots",
+            now -> now.snapshots >= before + 2 && now.snapshotBytes > 290L * ACCOUNTS);
+      }
+
+      // Member 3 neither leads nor signs. It misses more entries than the others keep.
+      assertThat(begun.leader).isNotEqualTo(3);
+      Status last = order("3", "rest");
+      cluster.kill("3");
+      long stored = order("1", "status").snapshots;
+      awaitAt("1", "a gap", now -> now.snapshots > stored && now.applied > last.applied + 10_000);
+      cluster.restart("3");
+      long goal = order("1", "status").applied;
+      awaitAt("3", "its catching up", now -> now.applied > goal && now.snapshots > 0);
+      order("3", "load");
+      awaitAt("3", "its answers", now -> now.answered > 1000);
+
+      List<Status> ends = orderAll("rest");
+      long deposits = last.answered + ends.stream().mapToLong(Status::answered).sum();
+      System.out.printf("byzantine: %s%n%s%n%s%n%s%n", byzantine, begun, last, ends);
+      for (String member : MEMBERS) {
+        assertThat(ask(member, "audit")).isEqualTo(ACCOUNTS + " " + deposits + " " + deposits);
+      }
+      assertThat(byzantine || cluster.log("3").contains("has installed a snapshot")).isTrue();
+      assertThat(ends).extracting(Status::term).as(cluster.logs()).containsOnly(begun.term);
+    }
+  }
+
+  private Status awaitAt(String member, String what, Predicate<Status> condition) {
+    return await(what + " at member " + member)
+        .within(Duration.ofMinutes(10))
+        .showing(cluster::logs)
+        .until(
+            () -> {
+              cluster.process(member).waitFor(200, TimeUnit.MILLISECONDS);
+              return order(member, "status");
+            },
+            condition);
+  }
+
+  private List<Status> orderAll(String order) throws IOException {
+    return List.of(order("1", order), order("2", order), order("3", order));
+  }
+
+  private Status order(String member, String order) throws IOException {
+    long[] words = Stream.of(ask(member, order).split(" ")).mapToLong(Long::parseLong).toArray();
+    return new Status(words[0], words[1], words[2], words[3], words[4], words[5], words[6]);
+  }
+
+  private String ask(String member, String order) throws IOException {
+    OutputStream input = cluster.process(member).getOutputStream();
+    input.write((order + "\n").getBytes(UTF_8));
+    input.flush();
+    return cluster.nextLine(member).orElseThrow(() -> new AssertionError(cluster.logs()));
+  }
+}
