@@ -116,23 +116,6 @@
         <version>${micrometer.version}</version>
       </dependency>
       <dependency>
-        <!-- Without the binary format of Prometheus, which is larger than all the rest. -->
-        <groupId>io.micrometer</groupId>
-        <artifactId>micrometer-registry-prometheus</artifactId>
-        <version>${micrometer.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>io.prometheus</groupId>
-            <artifactId>prometheus-metrics-exposition-formats</artifactId>
-          </exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>io.prometheus</groupId>
-        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
-        <version>1.7.0</version>
-      </dependency>
-      <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>4.7.7</version>
@@ -310,6 +293,73 @@
         <plugin>
           <artifactId>maven-assembly-plugin</artifactId>
           <version>3.7.1</version>
+        </plugin>
+        <plugin>
+          <artifactId>maven-shade-plugin</artifactId>
+          <version>3.6.2</version>
+          <!-- A module that names this plugin gets a private copy of the library ${relocated}, which the application's
+               dependency management cannot replace. The sources use the library's own names. It stays a dependency,
+               for programs that get it through us. -->
+          <executions>
+            <execution>
+              <goals>
+                <goal>shade</goal>
+              </goals>
+              <configuration>
+                <createDependencyReducedPom>false</createDependencyReducedPom>
+                <artifactSet>
+                  <includes>
+                    <include>${relocated}*:*</include>
+                  </includes>
+                </artifactSet>
+                <relocations>
+                  <relocation>
+                    <pattern>${relocated}</pattern>
+                    <shadedPattern>shaded.remora.${relocated}</shadedPattern>
+                  </relocation>
+                </relocations>
+                <filters>
+                  <filter>
+                    <!-- If no class has changed, the input is the output of the previous build. -->
+                    <artifact>org.remora:*</artifact>
+                    <excludes>
+                      <exclude>module-info.class</exclude>
+                      <exclude>shaded/**</exclude>
+                      <exclude>META-INF/*LICENSE</exclude>
+                      <exclude>META-INF/NOTICE</exclude>
+                      <exclude>META-INF/maven/${relocated}*/**</exclude>
+                      <exclude>META-INF/maven/org.jctools/**</exclude>
+                    </excludes>
+                  </filter>
+                  <filter>
+                    <artifact>${relocated}*:*</artifact>
+                    <excludes>
+                      <exclude>module-info.class</exclude>
+                      <exclude>META-INF/MANIFEST.MF</exclude>
+                      <exclude>META-INF/INDEX.LIST</exclude>
+                      <exclude>META-INF/*.properties</exclude>
+                      <exclude>META-INF/native-image/**</exclude>
+                      <exclude>META-INF/services/**</exclude>
+                      <exclude>META-INF/versions/**</exclude>
+                    </excludes>
+                  </filter>
+                </filters>
+                <transformers>
+                  <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                    <resource>META-INF/LICENSE</resource>
+                  </transformer>
+                  <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                    <resource>META-INF/NOTICE</resource>
+                  </transformer>
+                  <!-- The plugin drops module descriptors. This one lists no packages, so the copy is part of the module. -->
+                  <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                    <resource>module-info.class</resource>
+                    <file>${project.build.outputDirectory}/module-info.class</file>
+                  </transformer>
+                </transformers>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
@@ -561,6 +611,49 @@
                     <argument>${remora.test.seed}</argument>
                     <!-- With a text before it, Maven makes a text of the list. -->
                     <argument>modules: ${session.projects}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- A jar with a relocated library is written by every build. It keeps its old time if it has not changed, or all
+           modules that use it would be compiled again. -->
+      <id>keep-jar-time</id>
+      <activation>
+        <os>
+          <family>unix</family>
+        </os>
+        <file>
+          <exists>${basedir}/src/main/resources/META-INF/THIRD-PARTY.txt</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Named here so that it runs first. -->
+            <artifactId>maven-shade-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>keep-jar-time</id>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <phase>package</phase>
+                <configuration>
+                  <executable>sh</executable>
+                  <workingDirectory>${project.build.directory}</workingDirectory>
+                  <arguments>
+                    <argument>-c</argument>
+                    <argument>if cmp -s "original-$0" "$0"; then touch -r "original-$0" "$0"; fi</argument>
+                    <argument>${project.build.finalName}.jar</argument>
                   </arguments>
                 </configuration>
               </execution>

@@ -10,6 +10,11 @@
   <name>Remora group</name>
   <description>Starts the members of a replicated service: the module that applications depend on</description>
 
+  <properties>
+    <!-- All replicas must write and accept the same bytes, whichever Jackson their application has. -->
+    <relocated>com.fasterxml.jackson</relocated>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.remora</groupId>
@@ -87,6 +92,9 @@
         <configuration>
           <useModulePath>false</useModulePath>
         </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-shade-plugin</artifactId>
       </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>

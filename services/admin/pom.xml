@@ -11,6 +11,11 @@
   <name>Remora admin port</name>
   <description>The HTTP port that every service has: health, metrics, status, members, backups</description>
 
+  <properties>
+    <!-- Older versions accept malformed HTTP that the port must refuse. -->
+    <relocated>io.netty</relocated>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.remora</groupId>
@@ -38,13 +43,10 @@
       <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
+      <!-- Without exclusions: an application may choose a version that has its text format in another jar. -->
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-registry-prometheus</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.prometheus</groupId>
-      <artifactId>prometheus-metrics-exposition-textformats</artifactId>
-      <scope>runtime</scope>
+      <version>${micrometer.version}</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -71,6 +73,9 @@
           <!-- The Byzantine log of the tests would be no module, and so not see what only modules may use. -->
           <useModulePath>false</useModulePath>
         </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-shade-plugin</artifactId>
       </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>

@@ -482,6 +482,41 @@ class HttpPortTest {
     assertThat(written).isEmpty();
   }
 
+  /** A proxy could find another end of these requests. Netty 4.1.115 accepts half of them. */
+  @Test
+  void aRequestWithUnclearFramingReachesNoHandler() throws Exception {
+    start();
+    String head = "PUT /put/k" + HEADERS;
+    String chunked = head + "Transfer-Encoding: chunked\r\n\r\n";
+    String chunks = "1\r\nx\r\n0\r\n\r\n";
+    for (String request :
+        List.of(
+            put("k", 1) + "Content-Length: 2\r\n\r\nxy",
+            put("k", -1) + "\r\n",
+            head + "Content-Length: +1\r\n\r\nx",
+            head + "Content-Length : 1\r\n\r\nx",
+            head + "Content-Length: 18446744073709551617\r\n\r\nx",
+            head + "Content-Length: 1\n\r\nx",
+            head + "A: b\rContent-Length: 1\r\n\r\nx",
+            head + "\u0001Content-Length: 1\r\n\r\nx",
+            put("k", 3) + "Transfer-Encoding: chunked\r\n\r\n" + chunks,
+            head + "Transfer-Encoding: chunked\r\nTransfer-Encoding: identity\r\n\r\n" + chunks,
+            chunked.replace("HTTP/1.1", "HTTP/1.0") + chunks,
+            chunked + "1\nx\r\n0\r\n\r\n",
+            chunked + "1;a\nx\r\n0\r\n\r\n",
+            chunked + "1;a=\"\r\nx\r\n0\r\n\r\n",
+            chunked + "1;a\rb\r\nx\r\n0\r\n\r\n",
+            chunked + "1 2\r\nx\r\n0\r\n\r\n",
+            chunked + "1\r\nx\n0\r\n\r\n",
+            chunked + "1\r\nxyz\r\n0\r\n\r\n",
+            chunked + "100000001\r\nx\r\n0\r\n\r\n",
+            chunked + "80000000\r\nx\r\n0\r\n\r\n",
+            chunked + "-1\r\nx\r\n0\r\n\r\n")) {
+      assertThat(send(request).answer()).as(request).startsWith("400");
+    }
+    assertThat(written).isEmpty();
+  }
+
   @Test
   void otherFormsOfARequestWork() throws Exception {
     start();

@@ -3,8 +3,6 @@ package org.remora.admin.metrics;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.micrometer.core.instrument.binder.MeterBinder;
-import io.micrometer.prometheusmetrics.PrometheusConfig;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -55,7 +53,7 @@ public final class MetricsPage {
   private @Nullable Supplier<CompletableFuture<String>> service;
   private @Nullable String group;
   private @Nullable LogMetrics log;
-  private @Nullable PrometheusMeterRegistry registry;
+  private @Nullable PrometheusMeters registry;
 
   /** A page whose samples have this label, {@code process} or {@code memory}, with this number. */
   public MetricsPage(String role, int number) {
@@ -198,17 +196,17 @@ public final class MetricsPage {
   }
 
   private synchronized String scrape() {
-    PrometheusMeterRegistry known = registry;
+    PrometheusMeters known = registry;
     if (known == null) {
-      known = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+      known = PrometheusMeters.create();
       if (group != null) {
-        known.config().commonTags("group", group);
+        known.registry().config().commonTags("group", group);
       }
       for (MeterBinder each : meters) {
-        each.bindTo(known);
+        each.bindTo(known.registry());
       }
       registry = known;
     }
-    return known.scrape(PrometheusText.CONTENT_TYPE);
+    return known.text();
   }
 }
