@@ -172,11 +172,18 @@ part_examples() {
   local repository=(-Dmaven.repo.local="$PWD/target/repository" -Dmaven.repo.local.tail="$HOME/.m2/repository")
   rm -rf -- examples/*/target
   ./mvnw -q "${repository[@]}" -Pquick,release install </dev/null || close $?
-  local status=0 example
+  local status=0 example boot
   for example in examples/*/; do
     ./mvnw -q "${repository[@]}" -f "$example" verify </dev/null || status=$?
   done
   add_up "$status" examples/*/target/surefire-reports/TEST-*.xml
+  # The example itself names Spring Boot 4.0. Each version brings its own Jackson, Netty and Micrometer.
+  for boot in 3.2.12 3.5.16; do
+    step "the example with Spring Boot $boot"
+    rm -rf examples/spring-boot/target
+    ./mvnw -q "${repository[@]}" -f examples/spring-boot -Dspring-boot.version=$boot verify </dev/null || status=$?
+    add_up "$status" examples/spring-boot/target/surefire-reports/TEST-*.xml
+  done
 }
 
 # On the newer JDKs that are installed: the default tier, and the integration tests that depend most on the JDK.
