@@ -12,6 +12,10 @@ module org.remora.group {
   requires static org.remora.topology;
   requires static org.remora.verbs;
   requires static micrometer.core;
+  requires static java.desktop; // this and the next three for the copy of Jackson in the jar
+  requires static java.sql;
+  requires static java.xml;
+  requires java.logging;
   requires com.fasterxml.jackson.databind;
   requires com.fasterxml.jackson.dataformat.cbor;
   requires org.slf4j;

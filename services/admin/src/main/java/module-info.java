@@ -16,8 +16,9 @@ module org.remora.admin {
   requires io.netty.common;
   requires io.netty.handler;
   requires io.netty.transport;
-  requires java.logging; // this and the next one for the copy of Netty in the jar
+  requires static jdk.jfr; // this and the next two for the copy of Netty in the jar
   requires jdk.unsupported;
+  requires java.logging;
   requires micrometer.registry.prometheus;
   requires org.slf4j;
   requires static org.remora.byzantine;
