@@ -188,6 +188,7 @@ class PausesTest {
       for (int i = 0; i < 1200; i++) {
         started.await("an answer", work(3, 0)::isDone);
       }
+      var late = started.member(member).log().read(Value.EMPTY);
       assertThat(held).isNotDone();
       assertThat(stale).isNotDone();
       assertThat(started.member(member).log().summary().get().health().serves()).isTrue();
@@ -195,6 +196,7 @@ class PausesTest {
       runFor(20_000);
       assertThat(held).isCompleted();
       assertThat(stale).isCompleted();
+      assertThat(late).isCompletedWithValue(Value.ofWord(1202));
       assertThat(machines).extracting(machine -> machine.count).containsOnly(1202L);
       assertThat(term()).isEqualTo(term);
       assertThat(blocked).isZero();
@@ -202,14 +204,48 @@ class PausesTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"stop", "snapshot", "change"})
+  void aBacklogIsAppliedOnceWhateverEndsIt(String end) throws Exception {
+    try (var started = start(false, end.equals("snapshot"), Seeds.SEED)) {
+      length = () -> Duration.ofSeconds(20);
+      capture(2).get();
+      length = () -> Duration.ZERO;
+      int commands = end.equals("snapshot") ? 300 : 20;
+      for (int i = 0; i < commands; i++) {
+        started.await("an answer", work(1, 0)::isDone);
+        if (i == 10 && end.equals("snapshot")) {
+          started.isolate(2);
+        }
+      }
+      switch (end) {
+        case "stop" -> {
+          started.stop(2);
+          started.restart(2);
+        }
+        case "change" -> removeThird();
+        default -> started.heal();
+      }
+      runFor(25_000);
+      var read = started.member(2).log().read(Value.EMPTY);
+      runFor(1000);
+      assertThat(read).isCompletedWithValue(Value.ofWord(commands + 1));
+    }
+  }
+
+  private void removeThird() throws Exception {
+    var members = group.member(1).log().feature(Reconfigurable.class).orElseThrow();
+    members.change(new Configuration.Change(Configuration.Change.Kind.REMOVE_REPLICA, 3)).get();
+    assertThat(members.members().get().replicas().size()).isEqualTo(2);
+  }
+
   @Test
   void aLeaderHoldsAChangeOfMembersBackUntilItsPauseEnds() throws Exception {
     try (var started = start(false, false, Seeds.SEED)) {
       length = () -> Duration.ofSeconds(2);
       capture(1).get();
-      var members = started.member(1).log().feature(Reconfigurable.class).orElseThrow();
-      members.change(new Configuration.Change(Configuration.Change.Kind.REMOVE_REPLICA, 3)).get();
-      assertThat(members.members().get().replicas().size()).isEqualTo(2);
+      removeThird();
+      assertThat(started.member(1).failure()).isEmpty();
       assertThat(blocked).isZero();
     }
   }
