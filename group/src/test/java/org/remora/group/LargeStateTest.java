@@ -182,7 +182,7 @@ class LargeStateTest {
   }
 
   @Test
-  void aSnapshotThatFailsIsNoFailureOfTheDisk() throws Exception {
+  void aSnapshotThatFailsIsNoFailureOfTheDiskAndIsRepeated() throws Exception {
     try (var group = TestGroup.of(3, SHELF).seed(Seeds.SEED).withoutReplay().start()) {
       var member = group.member(1);
       member.submit(Change.FILL_WITH_A_SUBCLASS).get();
@@ -193,6 +193,8 @@ class LargeStateTest {
       }
       assertThat(member.log().summary().get().health()).isEqualTo(LogStatus.Health.DEGRADED);
       member.submit(Change.REPAIR).get();
+      group.simulation().runFor(Duration.ofSeconds(31));
+      assertThat(member.storeMetrics().orElseThrow().snapshotBytes()).isGreaterThan(1 << 20);
     }
   }
 

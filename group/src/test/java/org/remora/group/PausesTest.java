@@ -38,6 +38,9 @@ class PausesTest {
   private final List<String> faults = new ArrayList<>();
   private long highest;
 
+  /** The command at which the first run of member 2 fails. */
+  private long breaksAt;
+
   /** How often a log has called a machine during its pause, which would block the event loop. */
   private int blocked;
 
@@ -74,6 +77,9 @@ class PausesTest {
     @Override
     public Value apply(long index, Value command) {
       awaitPause();
+      if (breaksAt == count + 1 && machines.indexOf(this) == 1) {
+        throw new OutOfMemoryError("on purpose");
+      }
       wantsComparison |= command.length() == 1;
       return Value.ofWord(++count);
     }
@@ -205,7 +211,7 @@ class PausesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"stop", "snapshot", "change"})
+  @ValueSource(strings = {"stop", "failing stop", "snapshot", "change"})
   void aBacklogIsAppliedOnceWhateverEndsIt(String end) throws Exception {
     try (var started = start(false, end.equals("snapshot"), Seeds.SEED)) {
       length = () -> Duration.ofSeconds(20);
@@ -219,7 +225,8 @@ class PausesTest {
         }
       }
       switch (end) {
-        case "stop" -> {
+        case "stop", "failing stop" -> {
+          breaksAt = end.equals("stop") ? 0 : 10;
           started.stop(2);
           started.restart(2);
         }

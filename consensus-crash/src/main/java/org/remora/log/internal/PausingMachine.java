@@ -21,7 +21,7 @@ public interface PausingMachine extends StateMachine {
    * Allows pauses. Without this call, the machine does all work on the calling thread and the heap.
    *
    * @param archive runs the jobs, and holds their temporary files
-   * @param ended runs after each job, on any thread
+   * @param ended runs after each pause, on any thread
    */
   void allowPauses(Archive archive, Runnable ended);
 

@@ -27,9 +27,9 @@ final class StateHolder {
     this.state = state;
   }
 
-  void runJobsOn(Archive store, Runnable afterEach) {
+  void runJobsOn(Archive store, Runnable afterJobs) {
     archive = store;
-    ended = afterEach;
+    ended = afterJobs;
   }
 
   Spool newSpool() {
@@ -90,11 +90,18 @@ final class StateHolder {
   }
 
   /** Any thread that needs a job runs it, because the archive's thread may be busy. */
-  synchronized void finishJobs() {
+  void finishJobs() {
+    if (runJobs()) {
+      ended.run(); // Without the lock: this may run the event loop, and so the user's callbacks.
+    }
+  }
+
+  private synchronized boolean runJobs() {
+    boolean hasAny = !jobs.isEmpty();
     for (Runnable job = jobs.peek(); job != null; job = jobs.peek()) {
       job.run();
       jobs.remove();
-      ended.run();
     }
+    return hasAny;
   }
 }

@@ -291,9 +291,7 @@ public final class Core {
 
     @Override
     public void waited(int sender, long since, long bytesThen) {
-      if (!timeout.pauses.explain(since)) {
-        pace.waited(sender, since, bytesThen);
-      }
+      pace.waited(sender, timeout.pauses.shorten(since), bytesThen);
     }
 
     @Override

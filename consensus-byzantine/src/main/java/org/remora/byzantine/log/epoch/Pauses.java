@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.epoch;
 
+import java.util.Arrays;
 import org.remora.memory.Clock;
 
 /**
@@ -17,9 +18,10 @@ public final class Pauses {
   private boolean isPaused;
   private long beganAt;
 
-  /** The longest of the recent pauses, and the time until which a new wait is shortened. */
-  private long longest;
+  /** The latest pauses, newest first. One long pause must not excuse the leader for good. */
+  private final long[] recent = new long[4];
 
+  /** A wait that begins after this time is not shortened. */
   private long until = Long.MIN_VALUE;
 
   Pauses(Clock clock) {
@@ -30,25 +32,20 @@ public final class Pauses {
   public void set(boolean paused) {
     if (paused && !isPaused) {
       beganAt = clock.now();
-      longest = beganAt <= until ? longest : 0;
     } else if (isPaused && !paused) {
-      longest = nanos();
-      until = clock.now() + (FACTOR - 1) * longest;
+      System.arraycopy(recent, 0, recent, 1, recent.length - 1);
+      recent[0] = clock.now() - beganAt;
+      until = Math.max(until, clock.now() + (FACTOR - 1) * recent[0]);
     }
     isPaused = paused;
   }
 
-  private long nanos() {
-    return isPaused ? Math.max(longest, clock.now() - beganAt) : longest;
-  }
-
-  /** Whether a pause here or at another replica may have prolonged a wait since this time. */
-  public boolean explain(long since) {
-    return since < Long.MAX_VALUE && (isPaused || since <= until);
-  }
-
   /** The time from which a wait counts. {@link Long#MAX_VALUE} stays. */
-  long shorten(long since) {
-    return explain(since) ? Math.min(clock.now(), since + FACTOR * nanos()) : since;
+  public long shorten(long since) {
+    if (since == Long.MAX_VALUE || (!isPaused && since > until)) {
+      return since;
+    }
+    long longest = Arrays.stream(recent).reduce(isPaused ? clock.now() - beganAt : 0, Math::max);
+    return Math.min(clock.now(), since + FACTOR * longest);
   }
 }

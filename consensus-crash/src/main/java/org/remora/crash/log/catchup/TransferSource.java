@@ -47,6 +47,9 @@ final class TransferSource {
    */
   private static final int INQUIRY_PART = 16;
 
+  /** More than a replica takes into its backlog during a pause. */
+  private static final long KEPT_IN_PAUSE_BYTES = 128 << 20;
+
   private final LogContext core;
   private final ReplicatedState state;
   private final Leadership leadership;
@@ -221,6 +224,10 @@ final class TransferSource {
           new SnapshotSender(lastNumber, core.decided(), parts, core.settings().chunkBytes(), now);
       senders.put(to, begun);
       receivers.add(to);
+      if (state.pausedBytes() > 0) {
+        // The log goes on while the state is encoded, and no chunk has shown its size yet.
+        keepAtLeast(Math.max(KEPT_IN_PAUSE_BYTES, state.pausedBytes()));
+      }
       return begun;
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
       refuse(to, "the state machine's snapshot code threw " + Thrown.text(thrown), thrown);

@@ -28,7 +28,7 @@ import org.remora.memory.Value;
 public final class Appends {
   /** The part that owns this one. */
   interface Owner extends RequestContext {
-    /** The sessions after the entry {@link LogContext#decided}. */
+    /** The sessions after the entry {@link LogContext#applied}. */
     Sessions sessions();
 
     /** A session that this run of the replica has asked for was opened. */

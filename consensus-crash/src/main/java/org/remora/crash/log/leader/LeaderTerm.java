@@ -66,7 +66,7 @@ import org.remora.memory.Value;
 public final class LeaderTerm {
   /** The part that owns this one. */
   interface Owner {
-    /** The sessions after the entry {@link LogContext#decided}. */
+    /** The sessions after the entry {@link LogContext#applied}. */
     Sessions sessions();
 
     /** Records a proposal number that is in use. */

@@ -91,14 +91,20 @@ final class Backlog {
     }
   }
 
-  /** Applies all entries now. It blocks the event loop until the pause ends. */
-  void finish() {
-    if (!entries.isEmpty()) {
-      turnSoon(); // for afterTurn, which may stop the replica
+  /**
+   * Applies all entries now. It blocks the event loop until the pause ends.
+   *
+   * @return false if the replica has stopped before the end of the last one
+   */
+  boolean finish() {
+    if (entries.isEmpty()) {
+      return true;
     }
+    turnSoon(); // for afterTurn, which may stop the replica
     while (!entries.isEmpty() && !core.isClosed()) {
       applyFirst();
     }
+    return !core.isClosed();
   }
 
   private void applyFirst() {

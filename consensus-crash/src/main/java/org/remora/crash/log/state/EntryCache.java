@@ -71,10 +71,12 @@ public final class EntryCache {
 
   private void trim() {
     long heapMax = Math.min(bytesMax, bytesUsual + MORE_HEAP_BYTES);
-    while (bytes > heapMax && first < next && (bytes > bytesMax || !spilled.isBacklogged())) {
+    // The event loop waits for the disk only if the heap has stood in for it long enough.
+    long slack = Math.min(bytesMax - heapMax, MORE_HEAP_BYTES);
+    while (first < next && bytes > heapMax + (spilled.isBacklogged() ? slack : 0)) {
       Value batch = Objects.requireNonNull(batches[at(first)]);
       bytes -= batch.length() + OVERHEAD_BYTES;
-      if (heapMax < bytesMax && !spilled.isBacklogged()) {
+      if (heapMax < bytesMax) {
         spilled.add(first, batch, batch.length() + OVERHEAD_BYTES);
       } else {
         spilled.trim(0); // The kept batches must have no gap.

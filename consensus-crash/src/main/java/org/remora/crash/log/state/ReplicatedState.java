@@ -268,7 +268,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
     if (mayWait(commands)) {
       defer(index, batch, commands);
     } else {
-      backlog.finish();
+      var unused = backlog.finish();
       apply(index, batch, commands);
       if (core.isClosed() || keeper.isRecovering()) {
         return;
@@ -428,7 +428,10 @@ public final class ReplicatedState implements StateKeeper.Owner {
   }
 
   private Value frame(Value last) {
-    backlog.finish(); // All parts of a snapshot must be of the same entry.
+    // All parts of a snapshot must be of the same entry, and none may be half applied.
+    if (!backlog.finish()) {
+      throw new IllegalStateException("the replica has stopped before it applied all entries");
+    }
     return SnapshotCodec.frame(
         core.rules(), configuration, sessions, divergence.failures, region.shape(), last);
   }

@@ -375,10 +375,18 @@ public final class StateKeeper {
           return parts.next();
         } catch (RuntimeException thrown) {
           warnOfNoSnapshot(thrown);
+          core.process().execute(StateKeeper.this::retryLater);
           throw new CancellationException(Thrown.text(thrown));
         }
       }
     };
+  }
+
+  private void retryLater() {
+    snapshotAt = 0;
+    snapshotRequested = true;
+    noSnapshotUntil = core.process().clock().now() + RETRY_NANOS;
+    core.after(RETRY_NANOS, this::snapshotIfDue);
   }
 
   /** The log's own replicated state, and then the state machine's parts. */
