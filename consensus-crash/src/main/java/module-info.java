@@ -11,6 +11,8 @@ module org.remora.crash {
 
   exports org.remora.crash;
   exports org.remora.crash.adversary;
+  exports org.remora.crash.internal to
+      org.remora.byzantine;
   exports org.remora.crash.log;
   exports org.remora.crash.log.testing to
       org.remora.checking;

@@ -241,7 +241,7 @@ public final class BareParts {
 
   private static Context context(
       ProcessContext process, ByzantineInstance instance, @Nullable Mutation mutation) {
-    return Participant.context(process, instance, domain(instance), rules(mutation));
+    return Participant.context(process, instance, domain(instance), rules(mutation), region -> {});
   }
 
   /** The domain without a group name. */

@@ -5,6 +5,7 @@ import java.util.List;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
+import org.remora.crash.internal.JoinedInstances;
 import org.remora.memory.Machine;
 import org.remora.memory.Names;
 import org.remora.memory.ProcessContext;
@@ -123,14 +124,19 @@ public enum ByzantineAlgorithm {
    *
    * <p>The memory's host must define the {@link #regions} at every memory. If Byzantine processes
    * may define regions, one of them can define another process's region first, with itself as a
-   * writer.
+   * writer. If too many memories refuse this process's definition of a region, for example because
+   * they are full, the futures fail with an {@link IllegalStateException} that gives their reason.
    *
    * @throws IllegalArgumentException unless n ≥ 2·f + 1, or if {@code process} belongs to a group
    *     of another size
-   * @throws IllegalStateException if the process has no signer
+   * @throws IllegalStateException if the process has no signer, or has joined an instance of this
+   *     number before
    */
   public ByzantineConsensus join(ProcessContext process, Omega omega, ByzantineInstance instance) {
-    return start(process, omega, instance, ByzantineRules.KEPT);
+    Participant participant = create(process, omega, instance, ByzantineRules.KEPT);
+    JoinedInstances.BYZANTINE.add(process, instance.number());
+    process.execute(participant::begin);
+    return participant;
   }
 
   /**
@@ -178,6 +184,13 @@ public enum ByzantineAlgorithm {
 
   ByzantineConsensus start(
       ProcessContext process, Omega omega, ByzantineInstance instance, ByzantineRules rules) {
+    Participant participant = create(process, omega, instance, rules);
+    process.execute(participant::begin);
+    return participant;
+  }
+
+  private Participant create(
+      ProcessContext process, Omega omega, ByzantineInstance instance, ByzantineRules rules) {
     rules.checkBound(instance);
     if (process.processes() != instance.processes()) {
       throw new IllegalArgumentException(
@@ -186,8 +199,6 @@ public enum ByzantineAlgorithm {
               + " processes, but the group has "
               + process.processes());
     }
-    Participant participant = type.maker().create(process, omega, instance, rules);
-    process.execute(participant::begin);
-    return participant;
+    return type.maker().create(process, omega, instance, rules);
   }
 }

@@ -36,7 +36,9 @@ public interface ByzantineConsensus extends Consensus, AutoCloseable {
   /**
    * Stops this participant. It no longer serves the other processes, and a pending decision fails
    * with an {@link IllegalStateException}. Close an instance only when all correct members have
-   * decided: a process that closes earlier counts as crashed.
+   * decided: a process that closes earlier counts as crashed. The memories keep the instance's
+   * regions, and the process cannot join this number again, so closing never allows a second
+   * decision.
    */
   @Override
   void close();

@@ -27,6 +27,7 @@ final class EarlierWrites {
       ByzantineAlgorithm algorithm,
       ProcessContext process,
       ByzantineInstance instance,
+      Consumer<Region> refused,
       Consumer<Boolean> completion) {
     int self = process.self();
     List<Region> own = new ArrayList<>();
@@ -43,7 +44,7 @@ final class EarlierWrites {
     int registersMax = BroadcastRegisters.PER_BROADCAST * instance.processes();
     for (Region region : own) {
       MajorityReader reader =
-          new MajorityReader(process, region, instance.timing(), ByzantineRules.KEPT);
+          new MajorityReader(process, region, instance.timing(), ByzantineRules.KEPT, refused);
       readers.add(reader);
       reader.read(
           0,

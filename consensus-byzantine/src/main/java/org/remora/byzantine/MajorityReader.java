@@ -39,11 +39,15 @@ public final class MajorityReader {
   /** The read in progress. Answers to earlier reads are ignored. */
   private @Nullable Read newest;
 
+  /** Gets the region after each nak. */
+  private Consumer<Region> refused = any -> {};
+
   MajorityReader(
       ProcessContext process,
       Region region,
       ByzantineInstance.Timing timing,
-      ByzantineRules rules) {
+      ByzantineRules rules,
+      Consumer<Region> refused) {
     this(
         allOf(process),
         process.clock(),
@@ -51,6 +55,7 @@ public final class MajorityReader {
         timing.lookNanosMax(),
         Quorum.majority(process.memories()),
         rules.countsRefusals());
+    this.refused = refused;
   }
 
   /**
@@ -145,6 +150,7 @@ public final class MajorityReader {
                 ask(lane);
               }
             });
+        refused.accept(region);
         return;
       }
       for (int i = 0; i < values.size(); i++) {

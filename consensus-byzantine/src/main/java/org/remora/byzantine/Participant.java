@@ -3,6 +3,7 @@ package org.remora.byzantine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.broadcast.Protocol;
 import org.remora.byzantine.broadcast.TrustedLinks;
@@ -10,9 +11,12 @@ import org.remora.byzantine.common.ByzantineRules;
 import org.remora.byzantine.common.Context;
 import org.remora.byzantine.paxos.LocalEvent;
 import org.remora.crash.Omega;
+import org.remora.crash.internal.Instances;
 import org.remora.memory.Calls;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.Quorum;
+import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
@@ -31,6 +35,10 @@ abstract class Participant implements ByzantineConsensus {
   private @Nullable EarlierWrites search;
   private final CompletableFuture<Value> decision = new CompletableFuture<>();
   private @Nullable TrustedLinks links;
+
+  /** The listener at Ω; null without {@link #links}. */
+  private @Nullable Runnable listener;
+
   private Report.Path path = Report.Path.NONE;
   private Value backupDecision = Value.BOTTOM;
   private final List<Runnable> early = new ArrayList<>();
@@ -47,7 +55,9 @@ abstract class Participant implements ByzantineConsensus {
     this.process = process;
     this.omega = omega;
     this.instance = instance;
-    context = context(process, instance, algorithm.domain(instance, process.signer()), rules);
+    context =
+        context(
+            process, instance, algorithm.domain(instance, process.signer()), rules, this::refused);
     calls =
         new Calls(
             process,
@@ -58,16 +68,24 @@ abstract class Participant implements ByzantineConsensus {
                     why));
   }
 
-  /** The context of a process that signs with this domain. It has no findings yet. */
+  /**
+   * The context of a process that signs with this domain. It has no findings yet.
+   *
+   * @param refused gets a region whenever a memory has refused to read it
+   */
   static Context context(
-      ProcessContext process, ByzantineInstance instance, Value domain, ByzantineRules rules) {
+      ProcessContext process,
+      ByzantineInstance instance,
+      Value domain,
+      ByzantineRules rules,
+      Consumer<Region> refused) {
     return new Context(
         process,
         instance,
         rules,
         new Signatures(process.self(), process.signer(), instance.number(), domain, rules),
         new Findings(),
-        region -> new MajorityReader(process, region, instance.timing(), rules));
+        region -> new MajorityReader(process, region, instance.timing(), rules, refused));
   }
 
   /** Starts the participant; on the event loop. */
@@ -78,7 +96,7 @@ abstract class Participant implements ByzantineConsensus {
     EarlierRuns earlier =
         context.rules().abstainsAfterRestart() ? process.earlierRuns() : EarlierRuns.NONE;
     if (earlier == EarlierRuns.UNKNOWN) {
-      search = new EarlierWrites(algorithm, process, instance, this::begin);
+      search = new EarlierWrites(algorithm, process, instance, this::refused, this::begin);
     } else {
       begin(earlier == EarlierRuns.SOME);
     }
@@ -175,22 +193,35 @@ abstract class Participant implements ByzantineConsensus {
 
   @Override
   public final void close() {
-    process.execute(
-        () -> {
-          closed = true;
-          stop();
-          if (links != null) {
-            links.stop();
-          }
-          if (search != null) {
-            search.cancel();
-          }
-          if (!decision.isDone()) {
-            fail(
-                new IllegalStateException(
-                    "instance " + instance.number() + " was closed before it decided"));
-          }
-        });
+    process.execute(() -> close(Instances.closed(instance.number())));
+  }
+
+  private void close(RuntimeException why) {
+    closed = true;
+    stop();
+    if (links != null) {
+      links.stop();
+    }
+    if (listener != null) {
+      omega.removeListener(listener);
+    }
+    if (search != null) {
+      search.cancel();
+    }
+    early.clear();
+    fail(why);
+  }
+
+  /** Closes this participant if no majority of the memories can have the region. */
+  private void refused(Region region) {
+    int spare = process.memories() - Quorum.majority(process.memories());
+    for (int memory = 1; memory <= process.memories(); memory++) {
+      String refusal = process.memory(memory).refusal(region);
+      if (refusal != null && --spare < 0) {
+        close(Instances.refused(instance.number(), refusal));
+        return;
+      }
+    }
   }
 
   final boolean isClosed() {
@@ -203,7 +234,8 @@ abstract class Participant implements ByzantineConsensus {
     links = made;
     made.start();
     name(made);
-    omega.onChange(() -> name(made));
+    listener = () -> name(made);
+    omega.onChange(listener);
     return made;
   }
 

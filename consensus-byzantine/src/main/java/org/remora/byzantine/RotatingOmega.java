@@ -58,6 +58,11 @@ public final class RotatingOmega implements Omega {
     listeners.add(listener);
   }
 
+  @Override
+  public void removeListener(Runnable listener) {
+    listeners.remove(listener);
+  }
+
   private void await() {
     int doublings = Math.min(turns / process.processes(), DOUBLINGS_MAX);
     process

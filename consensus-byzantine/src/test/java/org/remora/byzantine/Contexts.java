@@ -15,6 +15,6 @@ public final class Contexts {
   public static Context of(
       ProcessContext process, ByzantineInstance instance, @Nullable Mutation mutation) {
     ByzantineRules rules = mutation == null ? ByzantineRules.KEPT : mutation.rules();
-    return Participant.context(process, instance, Value.EMPTY, rules);
+    return Participant.context(process, instance, Value.EMPTY, rules, region -> {});
   }
 }

@@ -14,7 +14,7 @@ import org.remora.memory.Value;
  * slow actions on an executor, with the {@code Async} methods. If the process ends before it has
  * decided, the futures complete exceptionally with the reason.
  */
-public interface Consensus {
+public interface Consensus extends AutoCloseable {
   /**
    * Proposes a value. Only the first proposal of a process counts.
    *
@@ -26,4 +26,20 @@ public interface Consensus {
 
   /** The decision, also for a process that proposes nothing. */
   CompletableFuture<Value> decision();
+
+  /**
+   * Ends this process's own work in the instance, and returns at once. Its timers and its listener
+   * at Ω are removed. Unless it has decided, its futures fail with an {@link
+   * IllegalStateException}, and its proposal may still be decided. May be called repeatedly.
+   *
+   * <p>Closing never allows a second decision. The memories keep the instance's regions, and the
+   * process cannot join this number again. With a {@link CrashAlgorithm} it also keeps its vote and
+   * the decision, and answers late processes with them.
+   *
+   * @throws UnsupportedOperationException by default; all of Remora's algorithms can be closed
+   */
+  @Override
+  default void close() {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot be closed");
+  }
 }

@@ -3,6 +3,7 @@ package org.remora.crash;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.remora.crash.internal.JoinedInstances;
 import org.remora.crash.paxos.AlgorithmType;
 import org.remora.crash.paxos.AlignedPaxos;
 import org.remora.crash.paxos.DiskPaxos;
@@ -114,9 +115,14 @@ public enum CrashAlgorithm {
 
   /**
    * Lets one process take part in an instance. Its {@link #region} must be defined at every memory,
-   * and every process must take part with an equal {@code instance}.
+   * and every process must take part with an equal {@code instance}. If too many memories refuse to
+   * define the region, for example because they are full, the futures fail with an {@link
+   * IllegalStateException} that gives their reason.
+   *
+   * @throws IllegalStateException if this process has joined an instance of this number before
    */
   public Consensus join(ProcessContext process, Omega omega, Instance instance) {
+    JoinedInstances.CRASH.add(process, instance.number());
     return joinUnder(PaxosRules.KEPT, process, omega, instance);
   }
 
@@ -149,7 +155,7 @@ public enum CrashAlgorithm {
 
   Consensus joinUnder(PaxosRules rules, ProcessContext process, Omega omega, Instance instance) {
     SingleDecree part = type.maker().create(process, omega, instance, rules);
-    part.start();
+    part.start(type);
     return part;
   }
 }

@@ -391,6 +391,11 @@ public final class HeartbeatOmega implements Omega {
   }
 
   @Override
+  public void removeListener(Runnable listener) {
+    listeners.remove(listener);
+  }
+
+  @Override
   public void abdicate() {
     if (!abdicated) {
       abdicated = true;

@@ -13,6 +13,7 @@ import org.remora.crash.hybrid.PlainWords;
 import org.remora.crash.hybrid.RegisterWords;
 import org.remora.crash.hybrid.SwappedWords;
 import org.remora.crash.internal.Instances;
+import org.remora.crash.internal.JoinedInstances;
 import org.remora.memory.Coin;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Machine;
@@ -177,8 +178,11 @@ public final class HybridInstance {
    *
    * @throws IllegalArgumentException unless the machine has as many processes and memories as the
    *     graph
+   * @throws IllegalStateException if this process has joined an instance of this number before
    */
   public Consensus join(ProcessContext process) {
+    fits(process.processes(), process.memories());
+    JoinedInstances.CRASH.add(process, instance.number());
     return joinUnder(HybridRules.KEPT, process);
   }
 

@@ -16,6 +16,12 @@ public interface Omega {
   /** Runs {@code listener} on the event loop after every change of {@link #leader}. */
   void onChange(Runnable listener);
 
+  /**
+   * Removes the very object that {@link #onChange} got. Not to be called by a listener. By default
+   * the listener stays, so it must tolerate further calls.
+   */
+  default void removeListener(Runnable listener) {}
+
   /** Asks never to be named leader again. Implementations may ignore it. */
   default void abdicate() {}
 

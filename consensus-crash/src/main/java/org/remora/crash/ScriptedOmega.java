@@ -40,6 +40,11 @@ public final class ScriptedOmega implements Omega {
     listeners.add(listener);
   }
 
+  @Override
+  public void removeListener(Runnable listener) {
+    listeners.remove(listener);
+  }
+
   /** Sets the timer for a change only after the previous one, so that none can overtake. */
   private void await(Clock clock, long start, List<Change> changes) {
     if (!changes.isEmpty()) {

@@ -44,6 +44,11 @@ public class ForwardingMemory implements Memory {
   }
 
   @Override
+  public @Nullable String refusal(Region region) {
+    return memory.refusal(region);
+  }
+
+  @Override
   public void retire(Region region) {
     memory.retire(region);
   }

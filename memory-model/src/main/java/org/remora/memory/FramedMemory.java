@@ -85,6 +85,11 @@ public final class FramedMemory implements Memory {
   }
 
   @Override
+  public @Nullable String refusal(Region region) {
+    return memory.refusal(framedOnce(region));
+  }
+
+  @Override
   public void retire(Region region) {
     memory.retire(framedOnce(region));
   }

@@ -101,6 +101,15 @@ public interface Memory {
    */
   default void retire(Region region) {}
 
+  /**
+   * The reason why the memory has refused this process's definition of a region, as a line for
+   * people; null if it has not. All operations of this process on such a region end as {@link
+   * Outcome#NAK}. Always null on backends whose {@link Machine#define} throws instead.
+   */
+  default @Nullable String refusal(Region region) {
+    return null;
+  }
+
   /** Reads one register, atomically. */
   void read(Region region, int register, ReadCompletion completion);
 

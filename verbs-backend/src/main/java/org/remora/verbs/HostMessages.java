@@ -109,7 +109,9 @@ final class HostMessages {
       case DIFFERS -> "a different region with the same id is defined already";
       case MAY_NOT -> "the process may not define regions on this memory";
       case TOO_MUCH ->
-          "the memory's limit on the number or total size of regions would be exceeded";
+          "the memory's limit on the number or total size of regions would be exceeded. Raise the"
+              + " host's regionsMax ('regions-max', 1,024 by default) or bytesMax ('bytes-max'), or"
+              + " use Group.decisions, which needs no region for a decision";
       case TOO_LARGE ->
           "the region is too large: the limits are about 4 MiB per register and 2 GiB in total";
       case TOO_FEW ->

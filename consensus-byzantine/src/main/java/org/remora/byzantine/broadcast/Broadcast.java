@@ -138,7 +138,11 @@ public final class Broadcast {
   void stop() {
     registers.stop();
     pollTimer.stop();
-    senders.forEach(sender -> sender.stopped = true);
+    for (Sender sender : senders) {
+      sender.stopped = true;
+      // A read would otherwise be repeated for ever at a memory that refuses it.
+      sender.readers.forEach(MajorityReader::cancel);
+    }
   }
 
   /**

@@ -235,6 +235,16 @@ public final class HybridBenOr implements Consensus {
     return decision.copy();
   }
 
+  /** A part without a decision counts as crashed from now on. One with it still answers. */
+  @Override
+  public void close() {
+    process.execute(
+        () -> {
+          stop();
+          decision.completeExceptionally(Instances.closed(setup.instance().number()));
+        });
+  }
+
   // The round.
 
   private void begin(int estimate) {
@@ -321,14 +331,18 @@ public final class HybridBenOr implements Consensus {
       // Broadcast before the future completes: the application may then stop this process, which
       // could no longer answer the others.
       links.broadcast(new HybridMessage.Decided(value).encode());
-      tallies.clear();
-      incomplete.clear();
-      cancelAnnouncement();
-      sent.clear();
-      gathering.stop();
-      places.forEach(place -> place.proposals.clear());
+      stop();
       decision.complete(value);
     }
+  }
+
+  private void stop() {
+    tallies.clear();
+    incomplete.clear();
+    cancelAnnouncement();
+    sent.clear();
+    gathering.stop();
+    places.forEach(place -> place.proposals.clear());
   }
 
   private void fail(String why) {
@@ -594,12 +608,15 @@ public final class HybridBenOr implements Consensus {
     }
 
     private void refused() {
+      String refusal = memory.refusal(values);
       fail(
-          "memory "
-              + memory.number()
-              + " refused an operation of process "
-              + process.self()
-              + ", although the graph gives that process access to it");
+          refusal != null
+              ? refusal
+              : "memory "
+                  + memory.number()
+                  + " refused an operation of process "
+                  + process.self()
+                  + ", although the graph gives that process access to it");
     }
   }
 }

@@ -25,6 +25,16 @@ public final class Instances {
     }
   }
 
+  /** The failure of the futures of a part that was closed without a decision. */
+  public static IllegalStateException closed(int instance) {
+    return new IllegalStateException("instance " + instance + " was closed before it decided");
+  }
+
+  /** The failure of the futures of a part whose region too many memories have refused. */
+  public static IllegalStateException refused(int instance, String refusal) {
+    return new IllegalStateException("instance " + instance + " cannot decide: " + refusal);
+  }
+
   /** The id of the instance's region. */
   public static int region(Instance instance) {
     return 2 * instance.number();

@@ -1,6 +1,6 @@
 /**
  * Code that several algorithms of this module share: proposal numbers, the ids of an instance, and
- * the right to vote after a restart. The module does not export it.
+ * the right to vote after a restart. Only the Byzantine module may use it too.
  */
 @NullMarked
 package org.remora.crash.internal;

@@ -94,6 +94,16 @@ final class Acceptors {
     links.onReceive((from, message) -> arrived(from, PaxosMessage.decode(message)));
   }
 
+  /**
+   * Drops the proposer. The acceptor and the answers to Hello must stay: they may be the only
+   * record that another process has voted, and without it that process could vote again after a
+   * restart. A check for a restart also goes on, because the acceptor depends on its result.
+   */
+  void dropProposer() {
+    proposer = null;
+    current = Value.BOTTOM;
+  }
+
   /** Whether there is a {@link RestartCheck}, which needs {@link #ownSlotRead}. */
   boolean checksForRestart() {
     return check != null;

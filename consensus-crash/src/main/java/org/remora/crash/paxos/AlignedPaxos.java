@@ -87,6 +87,11 @@ public final class AlignedPaxos extends SingleDecree {
   }
 
   @Override
+  void closed() {
+    acceptors.dropProposer();
+  }
+
+  @Override
   Attempt newAttempt(long proposal) {
     return new AgentsAttempt(proposal);
   }

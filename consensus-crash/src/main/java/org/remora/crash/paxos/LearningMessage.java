@@ -24,9 +24,18 @@ sealed interface LearningMessage {
     }
   }
 
+  /** Answers a question: the sender was closed without a decision, and makes no attempts. */
+  record Closed() implements LearningMessage {
+    @Override
+    public Value value() {
+      return Value.BOTTOM;
+    }
+  }
+
   /** The message as bytes. */
   default Value encode() {
-    return new ValueWriter().putByte(this instanceof Decided ? 1 : 2).putValue(value()).toValue();
+    int kind = this instanceof Decided ? 1 : this instanceof Ask ? 2 : 3;
+    return new ValueWriter().putByte(kind).putValue(value()).toValue();
   }
 
   /** The message of these bytes. */
@@ -38,6 +47,7 @@ sealed interface LearningMessage {
     return switch (kind) {
       case 1 -> new Decided(value);
       case 2 -> new Ask(value);
+      case 3 -> new Closed();
       default ->
           throw new MalformedValueException("unknown kind of message about a decision: " + kind);
     };

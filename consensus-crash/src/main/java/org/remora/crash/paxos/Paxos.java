@@ -54,6 +54,11 @@ public final class Paxos extends SingleDecree {
   }
 
   @Override
+  void closed() {
+    acceptors.dropProposer();
+  }
+
+  @Override
   Attempt newAttempt(long proposal) {
     return new Ballot(proposal);
   }

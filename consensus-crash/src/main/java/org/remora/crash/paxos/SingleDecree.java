@@ -11,10 +11,14 @@ import org.remora.crash.Omega;
 import org.remora.crash.internal.Instances;
 import org.remora.crash.internal.Proposals;
 import org.remora.memory.Clock;
+import org.remora.memory.Forgettable;
 import org.remora.memory.Lane;
 import org.remora.memory.Links;
 import org.remora.memory.Memory;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Quorum;
+import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
@@ -38,6 +42,10 @@ import org.remora.memory.Value;
  * even if neither it nor the request has a proposal. Such an attempt either finds an accepted value
  * or ends without a decision. So if a process decides and crashes before it tells the others, they
  * still learn the decision: the next leader finds the accepted value.
+ *
+ * <p>A process that is closed makes no more attempts, but still answers ({@link ClosedPart}). If Ω
+ * names one that has no decision, each of the others acts as the leader. Random pauses between
+ * their attempts then let one of them succeed.
  *
  * <p>A process that may have restarted takes three precautions:
  *
@@ -70,6 +78,17 @@ public abstract class SingleDecree implements Consensus {
   private Clock.@Nullable Timer nudge;
   private long nudgeNanos;
   private List<Lane> lanes = List.of();
+  private final Runnable listener = this::leaderChanged;
+  private boolean isClosed;
+
+  /** The processes that were closed without a decision. */
+  private ProcessSet closedOthers = ProcessSet.none();
+
+  /** Null for an algorithm without memories. */
+  @Forgettable private @Nullable Region region;
+
+  /** How many memories may be missing while all processes run. */
+  private int spareMemories;
 
   SingleDecree(ProcessContext process, Omega omega, Instance instance, PaxosRules rules) {
     this.process = process;
@@ -93,18 +112,26 @@ public abstract class SingleDecree implements Consensus {
   }
 
   /** Starts this process's part in the instance. */
-  public final void start() {
+  public final void start(AlgorithmType type) {
+    region = type.layout().region(instance, process.processes()).orElse(null);
+    int agents = process.memories() + (type.bounds().processFactor() > 1 ? process.processes() : 0);
+    spareMemories = agents - Quorum.majority(agents);
     process.onEnd(decision::completeExceptionally);
     process.execute(
         () -> {
-          links.onReceive((from, message) -> received(from, LearningMessage.decode(message)));
-          omega.onChange(this::leaderChanged);
+          if (!isClosed) { // The task of close() may have run first.
+            links.onReceive((from, message) -> received(from, LearningMessage.decode(message)));
+            omega.onChange(listener);
+          }
           started();
         });
   }
 
   /** Called once, on the event loop, when the process begins to take part. */
   void started() {}
+
+  /** Called once, on the event loop, when this part makes no more attempts. */
+  void closed() {}
 
   /** A fresh attempt under {@code proposal}. */
   abstract Attempt newAttempt(long proposal);
@@ -122,12 +149,35 @@ public abstract class SingleDecree implements Consensus {
     return decision.copy();
   }
 
+  @Override
+  public final void close() {
+    process.execute(() -> close(Instances.closed(instance.number())));
+  }
+
+  private void close(RuntimeException why) {
+    if (isClosed) {
+      return;
+    }
+    isClosed = true;
+    stopAttempts();
+    omega.removeListener(listener);
+    input = Value.BOTTOM;
+    boolean hasDecided = decision.isDone() && !decision.isCompletedExceptionally();
+    // The new receiver does not refer to this object, which can then be collected.
+    links.onReceive(new ClosedPart(links, hasDecided ? decision.join() : Value.BOTTOM));
+    closed();
+    decision.completeExceptionally(why);
+  }
+
   /** The value to propose if none was found; ⊥ if there is none. */
   final Value input() {
     return input;
   }
 
-  /** The lanes to all memories. */
+  /**
+   * The lanes to the memories that have not refused the region. The others count as crashed:
+   * otherwise their naks could end every attempt.
+   */
   final List<Lane> lanes() {
     if (lanes.isEmpty() || !rules.awaitsStragglers()) {
       List<Lane> fresh = new ArrayList<>();
@@ -136,10 +186,30 @@ public abstract class SingleDecree implements Consensus {
       }
       lanes = fresh;
     }
-    return lanes;
+    return lanes.stream().filter(lane -> refusal(lane.number()) == null).toList();
+  }
+
+  private @Nullable String refusal(int memory) {
+    return region == null ? null : process.memory(memory).refusal(region);
+  }
+
+  /** Closes this part, and returns true, if the memories' refusals leave no quorum. */
+  private boolean closeIfRefused() {
+    int refusals = 0;
+    for (int memory = 1; memory <= process.memories(); memory++) {
+      String refusal = refusal(memory);
+      if (refusal != null && ++refusals > spareMemories) {
+        close(Instances.refused(instance.number(), refusal));
+        return true;
+      }
+    }
+    return false;
   }
 
   private void want(Value proposed) {
+    if (isClosed) {
+      return;
+    }
     if (input.isBottom()) {
       input = proposed;
     }
@@ -184,12 +254,15 @@ public abstract class SingleDecree implements Consensus {
     if (decision.isDone() || !wanted) {
       return;
     }
-    int leader = omega.leader();
+    int leader = leader();
     if (leader != process.self()) {
       if (leader != 0) {
         links.send(leader, new LearningMessage.Ask(input).encode());
       }
-    } else if (attempt == null && pause == null && (nudged || !input.isBottom())) {
+    } else if (!closeIfRefused()
+        && attempt == null
+        && pause == null
+        && (nudged || !input.isBottom())) {
       attempts++;
       Attempt next = newAttempt(numbers.next());
       attempt = next;
@@ -197,9 +270,21 @@ public abstract class SingleDecree implements Consensus {
     }
   }
 
+  /** The leader for this instance. Safety does not depend on it. */
+  private int leader() {
+    int named = omega.leader();
+    return named != 0 && closedOthers.contains(named) ? process.self() : named;
+  }
+
   private void received(int from, LearningMessage message) {
+    if (isClosed) {
+      return; // An early message was already on its way to this receiver. Questions are repeated.
+    }
     if (message instanceof LearningMessage.Decided decided) {
       learn(decided.value());
+    } else if (message instanceof LearningMessage.Closed) {
+      closedOthers = closedOthers.union(ProcessSet.of(from));
+      advance(false);
     } else if (message instanceof LearningMessage.Ask ask) {
       if (decision.isDone()) {
         links.send(from, new LearningMessage.Decided(decision.join()).encode());
@@ -207,7 +292,7 @@ public abstract class SingleDecree implements Consensus {
         // Only the first question makes a process that does not lead ask its own leader at once;
         // later ones wait for its next nudge. Otherwise two processes that each believe the other
         // leads would send questions back and forth forever.
-        boolean leads = omega.leader() == process.self();
+        boolean leads = leader() == process.self();
         if (input.isBottom()) {
           input = ask.input();
         }
@@ -219,6 +304,11 @@ public abstract class SingleDecree implements Consensus {
   }
 
   private void learn(Value value) {
+    stopAttempts();
+    decision.complete(value);
+  }
+
+  private void stopAttempts() {
     if (attempt != null) {
       attempt.end();
     }
@@ -230,7 +320,6 @@ public abstract class SingleDecree implements Consensus {
       nudge.cancel();
       nudge = null;
     }
-    decision.complete(value);
   }
 
   /**

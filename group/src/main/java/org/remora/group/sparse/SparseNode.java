@@ -155,6 +155,11 @@ public final class SparseNode implements AutoCloseable {
     public CompletableFuture<Value> decision() {
       return stored.copy();
     }
+
+    @Override
+    public void close() {
+      part.close();
+    }
   }
 
   /**

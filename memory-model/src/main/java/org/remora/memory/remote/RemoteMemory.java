@@ -55,6 +55,9 @@ public final class RemoteMemory implements Memory {
   /** The regions that the host refused, by their descriptors. */
   private final Map<Value, Region> refused = new LinkedHashMap<>();
 
+  /** The newest refusal for each id of a refused region. */
+  private final Map<Integer, String> reasons = new TreeMap<>();
+
   private final Map<Integer, Definition> definitions = new TreeMap<>();
   private @Nullable RemoteConnection connection;
 
@@ -397,17 +400,19 @@ public final class RemoteMemory implements Memory {
     while (queue.hasUnsent() && to.isOpen() && to.canPost()) {
       Operation operation = queue.takeUnsent();
       if (operation.kind != Operation.Kind.DEFINE) {
-        operation.refused = isRefused(operation);
+        operation.refused =
+            all.rules.respectsRefusals()
+                && refusal(Objects.requireNonNull(operation.region)) != null;
       }
       to.post(operation);
     }
   }
 
-  /** Whether an operation is on a region that the host refused to define. */
-  private boolean isRefused(Operation operation) {
-    return !refused.isEmpty()
-        && all.rules.respectsRefusals()
-        && refused.containsKey(transport.encode(Objects.requireNonNull(operation.region)));
+  @Override
+  public @Nullable String refusal(Region region) {
+    // The id comes first, so that operations on other regions need no encoding.
+    String reason = reasons.isEmpty() ? null : reasons.get(region.id());
+    return reason != null && refused.containsKey(transport.encode(region)) ? reason : null;
   }
 
   // Called by the connection.
@@ -492,8 +497,10 @@ public final class RemoteMemory implements Memory {
     } else {
       refused.put(descriptor, definition.region);
       definitions.remove(region, definition);
-      send();
       String name = definition.region.name();
+      String message = "memory " + number + " refuses region " + name + ": " + reason;
+      reasons.put(region, message);
+      send();
       if (!definition.waiting.isEmpty() || transport.isWarningDue("regions of memory " + number)) {
         transport.error(
             "memory "
@@ -505,7 +512,6 @@ public final class RemoteMemory implements Memory {
                 + ": "
                 + reason);
       }
-      String message = "memory " + number + " refuses region " + name + ": " + reason;
       fail(
           definition,
           conflict ? new RegionConflictException(message) : new IllegalArgumentException(message));

@@ -414,7 +414,11 @@ public final class HostMemory {
               + " bytes");
     }
     if (descriptors.size() >= regionsMax) {
-      throw new IllegalArgumentException("this memory holds at most " + regionsMax + " regions");
+      throw new IllegalArgumentException(
+          "this memory holds at most "
+              + regionsMax
+              + " regions, and never frees one. Raise the host's regionsMax ('regions-max'), or use"
+              + " Group.decisions, which needs no region for a decision");
     }
     long whole = region.registers() * (region.registerBytes() + REGISTER_BYTES);
     boolean reserved = whole <= bytesMax - bytes;

@@ -17,6 +17,7 @@ import org.remora.byzantine.RestartedException;
 import org.remora.checking.Execution;
 import org.remora.checking.Given;
 import org.remora.checking.Hunt;
+import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ForwardingProcess;
@@ -107,6 +108,40 @@ class RestartTest {
     CompletableFuture<Value> decision = part.propose(RED);
     part.close();
     assertThatThrownBy(() -> await(decision)).hasMessageContaining("was closed");
+  }
+
+  /** Memories 2 and 3 lack the regions, so they refuse every operation. */
+  @ParameterizedTest
+  @EnumSource
+  void aClosedParticipantLeavesNothingRunningAndCannotJoinAgain(ByzantineAlgorithm algorithm) {
+    ByzantineInstance instance = ByzantineInstance.of(1, 3);
+    algorithm.regions(instance).forEach(region -> world.define(1, region));
+    List<Runnable> listeners = new ArrayList<>();
+    Omega omega =
+        new Omega() {
+          @Override
+          public int leader() {
+            return 1;
+          }
+
+          @Override
+          public void onChange(Runnable listener) {
+            listeners.add(listener);
+          }
+
+          @Override
+          public void removeListener(Runnable listener) {
+            listeners.remove(listener);
+          }
+        };
+    ByzantineConsensus part = algorithm.join(world.process(2), omega, instance);
+    CompletableFuture<Value> decision = part.propose(RED);
+    assertThat(world.run(decision::isDone, 2_000)).isEqualTo(SimWorld.End.LIMIT);
+    part.close();
+    assertThat(world.run(() -> false, 100_000)).isEqualTo(SimWorld.End.QUIESCENT);
+    assertThat(listeners).isEmpty();
+    assertThatThrownBy(() -> algorithm.join(world.process(2), omega, instance))
+        .hasMessageContaining("has joined instance 1 before");
   }
 
   @ParameterizedTest
