@@ -14,6 +14,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Transport;
 import org.remora.group.config.Trust;
+import org.remora.group.decisions.Decisions;
 import org.remora.memory.Host;
 import org.remora.socket.Endpoint;
 
@@ -57,6 +58,17 @@ public interface Group {
   /** Prepares the start of the member that has this replica. */
   default MemberStarter member(int number) {
     return new MemberStarter(GroupFile.of(this), number);
+  }
+
+  /**
+   * Starts the member that has this replica, to make single decisions with the others. It returns
+   * without waiting for them. For a member with options, use {@code
+   * Decisions.of(group.member(number).directory(path).start(Decisions.SERVICE))}.
+   *
+   * @throws IOException if an address or a store cannot be used
+   */
+  default Decisions decisions(int number) throws IOException {
+    return Decisions.of(member(number).start(Decisions.SERVICE));
   }
 
   /**

@@ -12,12 +12,15 @@ import org.remora.crash.Omega;
 import org.remora.memory.Value;
 import org.remora.socket.LocalMachine;
 
-/** The example of the README; {@link ReadmeTest} checks that the README shows exactly this code. */
-final class ReadmeExample {
-  private ReadmeExample() {}
+/**
+ * The example of docs/DECISIONS.md in one JVM; {@link LocalExampleTest} checks that the page shows
+ * exactly this code.
+ */
+final class LocalExample {
+  private LocalExample() {}
 
   static void run() throws Exception {
-    // README: begin
+    // manual: begin
     try (LocalMachine machine = LocalMachine.of(2, 3).build()) { // 2 processes, 3 memories
       List<Omega> omegas = HeartbeatOmega.install(machine, HeartbeatOmega.Settings.DEFAULT);
       List<Consensus> parts = PROTECTED_MEMORY_PAXOS.install(machine, omegas, Instance.of(1));
@@ -27,6 +30,6 @@ final class ReadmeExample {
 
       System.out.println("decided: " + one.get(30, SECONDS) + " and " + two.get(30, SECONDS));
     }
-    // README: end
+    // manual: end
   }
 }

@@ -11,24 +11,24 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The README shows the example exactly as it is compiled here, and its output. */
-class ReadmeTest {
+/** The manual shows the example exactly as it is compiled here, and its output. */
+class LocalExampleTest {
   private static final Path TOP = Path.of("").toAbsolutePath().getParent();
   private static final Path SOURCE =
-      TOP.resolve("tests/src/test/java/org/remora/tests/local/ReadmeExample.java");
+      TOP.resolve("tests/src/test/java/org/remora/tests/local/LocalExample.java");
 
   @Test
   void showsTheExampleAsItIsCompiled() throws IOException {
     List<String> lines = Files.readAllLines(SOURCE);
     List<String> example =
         lines
-            .subList(lines.indexOf("    // README: begin") + 1, lines.indexOf("    // README: end"))
+            .subList(lines.indexOf("    // manual: begin") + 1, lines.indexOf("    // manual: end"))
             .stream()
             .map(line -> line.isEmpty() ? line : line.substring(4))
             .toList();
 
     assertThat(example.stream().filter(line -> !line.isBlank()).count()).isLessThanOrEqualTo(10);
-    assertThat(readme()).contains("```java\n" + String.join("\n", example) + "\n```");
+    assertThat(manual()).contains("```java\n" + String.join("\n", example) + "\n```");
   }
 
   @Test
@@ -36,7 +36,7 @@ class ReadmeTest {
     List<String> imports =
         Files.readAllLines(SOURCE).stream().filter(line -> line.startsWith("import ")).toList();
 
-    assertThat(readme()).contains("```java\n" + String.join("\n", imports) + "\n```");
+    assertThat(manual()).contains("```java\n" + String.join("\n", imports) + "\n```");
   }
 
   @Test
@@ -45,17 +45,17 @@ class ReadmeTest {
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     System.setOut(new PrintStream(printed, true, StandardCharsets.UTF_8));
     try {
-      ReadmeExample.run();
+      LocalExample.run();
     } finally {
       System.setOut(console);
     }
 
     String output = printed.toString(StandardCharsets.UTF_8).strip();
     assertThat(output).isIn("decided: red and red", "decided: blue and blue");
-    assertThat(readme()).contains("decided: red and red");
+    assertThat(manual()).contains("decided: red and red");
   }
 
-  private static String readme() throws IOException {
-    return Files.readString(TOP.resolve("README.md"));
+  private static String manual() throws IOException {
+    return Files.readString(TOP.resolve("docs/DECISIONS.md"));
   }
 }
