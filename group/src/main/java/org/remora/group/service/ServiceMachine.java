@@ -105,6 +105,7 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
       hasJoined = true;
 
       isUsed = false;
+      clearVotes();
       frame = new Frame().continuing(frame);
       start = Frame.join(frame.prefix(), agreed.schema().encodeState(state.get()));
       if (watcher != null) {
@@ -124,6 +125,13 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
   public void beginSuccessor() {
     frame.ballot.clear();
     frame.time.clocks.clear();
+    clearVotes();
+  }
+
+  private void clearVotes() {
+    if (state.get() instanceof Electorate voters) {
+      voters.clearVotes();
+    }
   }
 
   /** A new machine of the same program, in its initial state. */
@@ -246,6 +254,8 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
       }
     } else if (request.value() instanceof Command.WithOrigin<?, ?> command) {
       result = ((Command.WithOrigin<Object, ?>) command).applyTo(state.get(), origin, index);
+    } else if (request.value() instanceof Electorate.Vote<?, ?> vote) {
+      result = ((Electorate.Vote<Object, ?>) vote).count(state.get(), origin, replicas);
     } else if (request.value() instanceof Command<?, ?> command) {
       result = ((Command<Object, ?>) command).applyTo(state.get());
     } else {
