@@ -1,0 +1,208 @@
+package org.remora.group.database;
+
+import java.io.IOException;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+import org.remora.group.Database;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * The member's notes in a database. Key 0 has the bookmark: the owner and the position. Key n has
+ * the receipt of command n, for the newest commands. The fields mirror the bookmark; after an
+ * exception they are unknown, and the replica must stop.
+ */
+final class Notes {
+  private static final int VERSION = 1;
+  private static final long BOOKMARK = 0;
+  private static final long PROBE = -1;
+
+  /** The receipts take half the size of a snapshot, but may always take this much. */
+  private static final long BUDGET_BYTES_MIN = 8 << 20;
+
+  /** An estimate of what a database adds to a note. */
+  private static final int ROW_BYTES = 16;
+
+  /** Bounds a command's work when the budget has shrunk. */
+  private static final int REMOVALS_MAX = 256;
+
+  /**
+   * The outcome of a command.
+   *
+   * @param hash that of the command's {@link Position}
+   * @param value the result, or the text of the exception
+   */
+  record Receipt(long hash, boolean failed, Value value) {
+    long bytes() {
+      return ROW_BYTES + Long.BYTES + 1L + value.length();
+    }
+  }
+
+  private final Database database;
+  private String group = "";
+
+  /** The identity of a crash log; empty if it is unknown. */
+  String log = "";
+
+  volatile Position position = Position.START;
+
+  /** Whether a snapshot was loaded only in part. */
+  boolean isPartial;
+
+  /** The size of the last snapshot. Set by any thread. */
+  volatile long stateBytes;
+
+  private long oldestReceipt = 1;
+  private long receiptBytes;
+  private long loadedBytes;
+  private byte @Nullable [] committed;
+
+  Notes(Database database) {
+    this.database = database;
+  }
+
+  /** The database cannot be used by this member. It is unchanged. */
+  static final class RefusedException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    RefusedException(String why) {
+      super(why);
+    }
+  }
+
+  /** Reads the bookmark, or gives one to a new database. */
+  @SuppressWarnings("try") // The caller handles every exception.
+  void open(String owner) throws Exception {
+    committed = database.note(BOOKMARK);
+    if (committed != null) {
+      decode(Value.of(committed));
+      if (!group.equals(owner)) {
+        throw new RefusedException(
+            "the database belongs to group %s, but this member to group %s. Name another database"
+                .formatted(group, owner));
+      }
+    } else {
+      // The first snapshot from another member would delete this data.
+      try (Database.View view = database.view()) {
+        if (view.next() != null) {
+          throw new RefusedException(
+              "the database has data, but no notes of a member. Start with an empty one, and insert"
+                  + " the data by commands");
+        }
+      }
+    }
+    // With auto-commit, a crash could separate a command's changes from its position.
+    database.putNote(PROBE, new byte[1]);
+    boolean isStored = database.note(PROBE) != null;
+    database.rollback();
+    if (!isStored || database.note(PROBE) != null) {
+      database.removeNote(PROBE);
+      throw new RefusedException(
+          "the database must store a note, and undo that in rollback(). Turn auto-commit off");
+    }
+    group = owner;
+    commit();
+  }
+
+  private void decode(Value bookmark) throws RefusedException {
+    try {
+      ValueReader in = new ValueReader(bookmark);
+      int version = in.takeInt();
+      if (version != VERSION) {
+        throw new RefusedException(
+            "the database's notes have version " + version + ", but this Remora reads " + VERSION);
+      }
+      group = in.takeValue().asText();
+      log = in.takeValue().asText();
+      position = Position.take(in);
+      isPartial = in.takeByte() != 0;
+      stateBytes = in.takeLong();
+      oldestReceipt = in.takeLong();
+      receiptBytes = in.takeLong();
+      in.end();
+    } catch (MalformedValueException e) {
+      throw new RefusedException(
+          "the database's note 0 is damaged. Move the database away: the member fills a new one");
+    }
+  }
+
+  /** Commits the open transaction, with the bookmark. */
+  void commit() throws Exception {
+    ValueWriter out =
+        new ValueWriter().putInt(VERSION).putValue(Value.of(group)).putValue(Value.of(log));
+    position.putInto(out).putByte(isPartial ? 1 : 0);
+    committed =
+        out.putLong(stateBytes).putLong(oldestReceipt).putLong(receiptBytes).toValue().toBytes();
+    database.putNote(BOOKMARK, committed);
+    database.commit();
+  }
+
+  /** Checks that the database still has the last commit. A pool may have hidden its restart. */
+  void checkUnchanged() throws Exception {
+    if (!Arrays.equals(committed, database.note(BOOKMARK))) {
+      throw new RefusedException(
+          "the database has changed its position by itself: it has lost commits, or another member"
+              + " uses it too. Give each member its own database, and start this one again");
+    }
+  }
+
+  long budgetBytes() {
+    return Math.max(BUDGET_BYTES_MIN, stateBytes / 2);
+  }
+
+  /** Commits a command's changes with its position and its receipt. */
+  void commit(Position next, Receipt receipt) throws Exception {
+    ValueWriter out = new ValueWriter().putLong(receipt.hash).putByte(receipt.failed ? 1 : 0);
+    database.putNote(next.count(), out.putBytes(receipt.value).toValue().toBytes());
+    receiptBytes += receipt.bytes();
+    for (int left = REMOVALS_MAX;
+        left > 0 && receiptBytes > budgetBytes() && oldestReceipt < next.count();
+        left--) {
+      Receipt old = receipt(oldestReceipt);
+      receiptBytes -= old == null ? 0 : old.bytes();
+      database.removeNote(oldestReceipt++);
+    }
+    position = next;
+    commit();
+  }
+
+  /** The receipt of a command that the database has; null if it is not kept. */
+  @Nullable Receipt receipt(long count) throws Exception {
+    byte[] note = count < oldestReceipt ? null : database.note(count);
+    if (note == null) {
+      return null;
+    }
+    Value bytes = Value.of(note);
+    ValueReader in = new ValueReader(bytes);
+    int from = Long.BYTES + 1;
+    return new Receipt(in.takeLong(), in.takeByte() != 0, bytes.slice(from, note.length - from));
+  }
+
+  /** Empties the database for the snapshot of a position. */
+  void beginLoad(Position target) throws Exception {
+    database.clear();
+    position = target;
+    isPartial = true;
+    loadedBytes = 0;
+    oldestReceipt = target.count() + 1;
+    receiptBytes = 0;
+    commit();
+  }
+
+  /** Loads one part. Each has its own transaction, so that none grows with the state. */
+  void load(Value data) throws Exception {
+    checkUnchanged();
+    database.load(data.toBytes());
+    loadedBytes += data.length();
+    commit();
+  }
+
+  void endLoad() throws Exception {
+    checkUnchanged();
+    isPartial = false;
+    stateBytes = loadedBytes;
+    commit();
+  }
+}
