@@ -89,6 +89,11 @@ public interface Archive extends AutoCloseable {
   /** Whether a new snapshot is due, for example because the records take too much space. */
   boolean wantsSnapshot();
 
+  /** Whether a snapshot is due if a Byzantine log has a newer stable state; by default not. */
+  default boolean wantsCheckpoint() {
+    return false;
+  }
+
   /**
    * Replaces all records up to a number by a snapshot.
    *

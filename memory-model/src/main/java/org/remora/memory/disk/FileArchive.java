@@ -90,6 +90,9 @@ public final class FileArchive implements Archive {
    */
   private boolean distrustsDisk;
 
+  private boolean isSnapshotRequested;
+  private boolean storesEachCheckpoint;
+
   private FileArchive(Path directory, boolean forces, boolean isOnlyCopy, LockFile lock)
       throws IOException {
     this.directory = directory;
@@ -101,7 +104,8 @@ public final class FileArchive implements Archive {
       throw new IOException(
           "the replica of "
               + directory
-              + " is to follow the others, but there are none. Run 'remora resolve' with --take or --cancel");
+              + " is to follow the others, but there are none. Run 'remora resolve' with --take or"
+              + " --cancel");
     }
     ArchiveFiles.useAsciiDigits(directory);
     check = new StoreCheck(directory);
@@ -318,9 +322,25 @@ public final class FileArchive implements Archive {
     recordBytesMin = bytes;
   }
 
+  /** Asks for one snapshot, whatever the size of the records. Call it on the event loop. */
+  public void requestSnapshot() {
+    isSnapshotRequested = true;
+  }
+
+  /** Asks for each stable checkpoint. Call it before a replica gets this archive. */
+  public void storeEachCheckpoint() {
+    storesEachCheckpoint = true;
+  }
+
+  @Override
+  public boolean wantsCheckpoint() {
+    return storesEachCheckpoint && snapshots.isReady(RETRY_NANOS);
+  }
+
   @Override
   public boolean wantsSnapshot() {
     return (distrustsDisk
+            || isSnapshotRequested
             || records.hasGap()
             // Only a success ends the trouble, and an idle log would bring no other attempt.
             || (!snapshots.trouble().isEmpty() && snapshots.isReady(6 * RETRY_NANOS))
@@ -339,6 +359,7 @@ public final class FileArchive implements Archive {
     last = number;
     recordBytes = 0;
     distrustsDisk = false;
+    isSnapshotRequested = false;
     snapshots.write(number, Objects.requireNonNull(parts));
   }
 

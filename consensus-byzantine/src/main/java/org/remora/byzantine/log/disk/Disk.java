@@ -425,7 +425,8 @@ public final class Disk {
     boolean isOwed = owed() > 0 && newest >= owedIndex;
     boolean closesGap = hasGap() && (urgent || kept >= last);
     // A backup from the stores trusts only stable states, so the next one follows an own state.
-    boolean proves = hasOwn && state != null && base.index > stateIndex;
+    boolean proves =
+        state != null && base.index > stateIndex && (hasOwn || archive.wantsCheckpoint());
     boolean isDue = closesGap || proves || archive.wantsSnapshot();
     if (!isOwed && (resolving || newest < storedIndex || !isDue)) {
       return;
