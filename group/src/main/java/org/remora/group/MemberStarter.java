@@ -22,6 +22,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.Ownership;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Trust;
+import org.remora.group.database.DatabaseMachine;
 import org.remora.group.service.ServiceMachine;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
@@ -218,6 +219,19 @@ public final class MemberStarter {
   }
 
   /**
+   * Starts the member with its state in a database; otherwise as {@link #start(StateMachine)}.
+   *
+   * @param database empty, or as an earlier run has left it. The member closes it; so does this
+   *     method if it throws
+   * @throws IOException also if the database fails, or has data that is not of this group
+   * @throws IllegalArgumentException if a request or a result has a type that cannot be encoded
+   */
+  public <D extends Database> DatabaseMember<D> start(DatabaseService<D> service, D database)
+      throws IOException {
+    return DatabaseMember.start(this, service, database);
+  }
+
+  /**
    * Starts the member, and returns without waiting for the others. If it throws, nothing is left
    * running.
    *
@@ -234,6 +248,10 @@ public final class MemberStarter {
     ByzantineGroup byzantine = group.byzantine();
     group.lossAtRestart(self).ifPresent(loss -> LOG.warn("replica {}: {}", self, loss));
     Resources held = new Resources(self);
+    if (machine instanceof DatabaseMachine stored) {
+      held.add(stored::close); // last, because the store reads its views
+      held.watch(stored::failure);
+    }
     boolean started = false;
     try {
       Member member =
@@ -271,6 +289,7 @@ public final class MemberStarter {
     // The store comes first. Its lock refuses a second start of this member, before that one's
     // connections make the memories refuse the first.
     Archive archive = openStore(held);
+    DatabaseMember.open(machine, group, identity::name, archive);
     startMemory(held, archive);
     Node node = held.add(Starts.process(group, self, null, callerRuns, identity, archive));
     held.watch(() -> node.failure().map(Throwable::toString));
@@ -334,6 +353,7 @@ public final class MemberStarter {
     ByzantineGroup.Joiner joiner = liar == null ? byzantine.joiner() : liar.apply(group);
     var signer = byzantine.ofReplica(self);
     Archive archive = openStore(held); // first, as for the crash log
+    DatabaseMember.open(machine, group, () -> "", archive);
     startMemory(held, archive);
     Node node = held.add(Starts.process(group, self, signer, false, null, archive));
     held.watch(() -> node.failure().map(Throwable::toString));

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
@@ -122,6 +123,20 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     return new Builder<>(
         members,
         (starter, rehearsal) -> starter.start(rehearsal.watch(starter.number(), machines.get())));
+  }
+
+  /**
+   * Describes a group of 1 to 15 members that keep their state in databases. A simulated power cut
+   * does not reach those.
+   *
+   * @param databases opens the database of the member with this number, for each start
+   */
+  public static <D extends Database> Builder<DatabaseMember<D>> of(
+      int members, DatabaseService<D> service, IntFunction<? extends D> databases) {
+    Objects.requireNonNull(service);
+    Objects.requireNonNull(databases);
+    return new Builder<>(
+        members, (starter, rehearsal) -> starter.start(service, databases.apply(starter.number())));
   }
 
   /**
@@ -348,6 +363,9 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     machines.kill(number);
     if (member != null) {
       member.abort();
+    }
+    if (member instanceof DatabaseMember<?> stored) {
+      stored.closeDatabase(); // A simulated process closes nothing when it dies.
     }
     Host memory = loneMemories.remove(number);
     if (memory != null) {
