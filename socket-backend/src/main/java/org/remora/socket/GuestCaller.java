@@ -75,10 +75,14 @@ final class GuestCaller implements Network.Ticking {
     }
   }
 
+  boolean isOpen() {
+    Calling now = connection;
+    return now != null && now.open;
+  }
+
   /** Why the process cannot be called now; empty if it can. */
   String trouble() {
-    Calling now = connection;
-    return now != null && now.open
+    return isOpen()
         ? ""
         : "process %d at %s: %s"
             .formatted(to, destination, trouble.isEmpty() ? "not connected yet" : trouble);
@@ -131,7 +135,8 @@ final class GuestCaller implements Network.Ticking {
 
     @Override
     void greet() {
-      handshake.greet(Handshake.CALLS, process.run(), 0);
+      boolean asClient = process.security() instanceof PreSharedKeys keys && keys.isOfClient;
+      handshake.greet(Handshake.CALLS, process.run(), asClient ? Handshake.AS_CLIENT : 0);
     }
 
     void call(int number, Value request, Consumer<Value> answer) {

@@ -45,6 +45,10 @@ final class Guests {
   private static final long SILENCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
   final int requestBytesMax;
+
+  /** Whether a guest under TLS needs the clients' certificate. Set before the first connection. */
+  boolean onlyClients;
+
   private final SocketProcess process;
   private final Function<Value, CompletableFuture<Value>> answers;
 

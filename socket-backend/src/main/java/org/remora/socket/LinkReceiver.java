@@ -70,7 +70,7 @@ final class LinkReceiver extends Connection {
             this, Identity.process(process.self()), Handshake.LINK, process.session());
     guests = process.guests;
     if (guests != null) {
-      handshake.admitGuests();
+      handshake.admitGuests(guests.onlyClients);
     }
     if (process.logCheck.isOn()) {
       handshake.checkLog(process.logCheck::log);

@@ -44,5 +44,15 @@ final class Pipes {
     public @Nullable Identity certified() {
       return pipe.peer();
     }
+
+    @Override
+    public byte @Nullable [] clientKey(Identity self) {
+      return security instanceof PreSharedKeys keys ? keys.clientKey(self) : null;
+    }
+
+    @Override
+    public boolean certifiesClient() {
+      return pipe instanceof TlsPipe tls && tls.peerName().equals("remora:client");
+    }
   }
 }

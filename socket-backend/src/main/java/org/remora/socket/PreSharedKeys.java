@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.remote.Authentication;
+import org.remora.socket.wire.Handshake;
 
 /**
  * Keys that both ends of a connection were given beforehand. When the connection is made, each end
@@ -22,7 +23,11 @@ public final class PreSharedKeys implements Security {
   private final byte @Nullable [] secret;
   private final Map<Identity, byte[]> keys;
 
-  private PreSharedKeys(byte @Nullable [] secret, Map<Identity, byte[]> keys) {
+  /** Whether {@link #secret} is the secret of the clients, and not that of the members. */
+  final boolean isOfClient;
+
+  private PreSharedKeys(byte @Nullable [] secret, Map<Identity, byte[]> keys, boolean isOfClient) {
+    this.isOfClient = isOfClient;
     this.secret = secret;
     this.keys = keys;
   }
@@ -34,7 +39,28 @@ public final class PreSharedKeys implements Security {
    * @throws IllegalArgumentException if it is shorter than {@value #KEY_BYTES_MIN} bytes
    */
   public static PreSharedKeys ofGroup(byte[] secret) {
-    return new PreSharedKeys(checked(secret), Map.of());
+    return new PreSharedKeys(checked(secret), Map.of(), false);
+  }
+
+  /**
+   * The keys of a {@link SocketGuest} that has only the {@link #clientSecret} of a group. It can
+   * call the group's processes, but cannot connect as a member.
+   *
+   * @throws IllegalArgumentException if it is shorter than {@value #KEY_BYTES_MIN} bytes
+   */
+  public static PreSharedKeys ofClient(byte[] clientSecret) {
+    return new PreSharedKeys(checked(clientSecret), Map.of(), true);
+  }
+
+  /** Derives the secret of a group's clients. It does not reveal the group's secret. */
+  public static byte[] clientSecret(byte[] groupSecret) {
+    return Authentication.hmac(
+        checked(groupSecret), "remora clients".getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** The key that {@code self} shares with the clients of its group; null if there is none. */
+  byte @Nullable [] clientKey(Identity self) {
+    return secret == null ? null : ofClient(clientSecret(secret)).key(self, Handshake.GUEST);
   }
 
   /**
@@ -46,7 +72,7 @@ public final class PreSharedKeys implements Security {
   public static PreSharedKeys ofPairs(Map<Identity, byte[]> keys) {
     Map<Identity, byte[]> copy = new HashMap<>();
     keys.forEach((peer, key) -> copy.put(Objects.requireNonNull(peer), checked(key)));
-    return new PreSharedKeys(null, copy);
+    return new PreSharedKeys(null, copy, false);
   }
 
   /** The key that {@code self} shares with {@code peer}; null if there is none. */

@@ -22,7 +22,9 @@ import org.remora.memory.Value;
  * and a signer, but no address and no memories. It is process 1 of 1.
  *
  * <p>The guest knows which process answers. That process knows only that the guest has the group's
- * key, or any certificate of a trusted authority. So requests must prove their sender themselves.
+ * key or {@linkplain PreSharedKeys#ofClient clients' secret}, or any certificate of a trusted
+ * authority. So requests must prove their sender themselves, unless the process {@linkplain
+ * #serveClients trusts its clients}.
  */
 public final class SocketGuest extends ForwardingProcess implements Node {
   /** The longest answer. A longer one ends the connection. */
@@ -65,6 +67,26 @@ public final class SocketGuest extends ForwardingProcess implements Node {
   public void ask(int number, Value request, Consumer<Value> answer) {
     own.loop().check();
     callers.get(number - 1).call(request, answer);
+  }
+
+  /** Whether the connection to a process is open now. On the event loop only. */
+  public boolean reaches(int number) {
+    own.loop().check();
+    return callers.get(number - 1).isOpen();
+  }
+
+  /**
+   * As {@link SocketProcess#serveGuests}, for requests that do not prove their sender. Under TLS a
+   * guest then needs the certificate of {@code remora:client}, because the authority may certify
+   * others too.
+   */
+  public static void serveClients(
+      SocketProcess process,
+      int requestBytesMax,
+      Function<Value, CompletableFuture<Value>> answers) {
+    Guests clients = new Guests(process, process::execute, requestBytesMax, answers);
+    clients.onlyClients = true;
+    process.guests = clients;
   }
 
   /** Says for each process that cannot be called now why that is so. On the event loop only. */
@@ -125,12 +147,26 @@ public final class SocketGuest extends ForwardingProcess implements Node {
         int requestBytesMax,
         Function<Value, CompletableFuture<Value>> answers)
         throws IOException {
+      return open(process, address, security, requestBytesMax, answers, false);
+    }
+
+    /** As above; with {@code onlyClients}, for the guests that {@link #serveClients} admits. */
+    public static Port open(
+        ProcessContext process,
+        Endpoint address,
+        Security security,
+        int requestBytesMax,
+        Function<Value, CompletableFuture<Value>> answers,
+        boolean onlyClients)
+        throws IOException {
       // The listener needs the number of the process. It never uses the addresses before its own.
       var group = new SocketProcess.Group(Collections.nCopies(process.self(), address), List.of());
       SocketProcess.Settings settings = SocketProcess.of(process.self(), group, security);
       settings.hasLinks = false;
       SocketProcess listener = settings.start();
-      listener.guests = new Guests(listener, process::execute, requestBytesMax, answers);
+      Guests guests = new Guests(listener, process::execute, requestBytesMax, answers);
+      guests.onlyClients = onlyClients;
+      listener.guests = guests;
       return new Port(listener);
     }
 

@@ -142,7 +142,11 @@ final class TlsPipe extends Pipe {
 
   @Override
   @Nullable Identity peer() {
-    return TlsSecurity.peer(engine);
+    return Identity.ofUri(peerName());
+  }
+
+  String peerName() {
+    return TlsSecurity.peerName(engine);
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
@@ -202,27 +203,18 @@ public final class TlsSecurity implements Security {
     return engine;
   }
 
-  /**
-   * The identity that the certificate of the other end names; null if it names none, or several.
-   */
-  static @Nullable Identity peer(SSLEngine engine) {
+  /** The {@code remora:} URI in the other end's certificate; empty unless it has exactly one. */
+  static String peerName(SSLEngine engine) {
     try {
       Certificate[] chain = engine.getSession().getPeerCertificates();
       if (!(chain[0] instanceof X509Certificate certificate)) {
-        return null;
+        return "";
       }
-      Identity found = null;
-      for (String uri : Authentication.uris(certificate)) {
-        if (uri.startsWith("remora:")) {
-          if (found != null) {
-            return null;
-          }
-          found = Identity.ofUri(uri);
-        }
-      }
-      return found;
+      List<String> names = Authentication.uris(certificate);
+      names.removeIf(uri -> !uri.startsWith("remora:"));
+      return names.size() == 1 ? names.get(0) : "";
     } catch (SSLPeerUnverifiedException | CertificateParsingException unproven) {
-      return null;
+      return "";
     }
   }
 }

@@ -52,6 +52,9 @@ public final class Handshake {
   /** The identity that every guest claims. It selects the key, and is in no certificate. */
   public static final Identity GUEST = Identity.process(Identity.NUMBER_MAX);
 
+  /** The {@link Hello#first} of a guest that proves the clients' secret, and not the group's. */
+  public static final long AS_CLIENT = 1;
+
   /** The first bytes of the nonce of a memory host that knows fences. */
   private static final long FENCE_MAGIC = 0x524d5241464e4331L; // RMRAFNC1
 
@@ -86,7 +89,8 @@ public final class Handshake {
     /** The two ends do not belong to the same log. */
     OTHER_LOG(6, "the two ends belong to different logs"),
     /** A guest has reached the right process, but that one answers no calls, or not yet. */
-    NO_GUESTS(7, "the process is still starting, or serves no guests such as learners");
+    NO_GUESTS(
+        7, "the process is still starting, or serves no guests such as learners or typed clients");
 
     /** The number on the wire. */
     public final int code;
@@ -110,7 +114,7 @@ public final class Handshake {
    *     earlier release takes for random ones
    * @param session generated anew at each start of the client; 0 to a memory in earlier releases
    * @param first for a link, the number of the oldest message that the sender still has; for a
-   *     memory, 0 or {@link Wire#WANTS_PROGRESS}
+   *     memory, 0 or {@link Wire#WANTS_PROGRESS}; for calls, 0 or {@link #AS_CLIENT}
    */
   public record Hello(
       int version,

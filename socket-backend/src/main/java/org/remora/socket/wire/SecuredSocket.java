@@ -22,4 +22,10 @@ public interface SecuredSocket {
 
   /** The identity in the other end's certificate; null without TLS, or if it names none. */
   @Nullable Identity certified();
+
+  /** The key that a member shares with its group's clients; null if there is none. */
+  byte @Nullable [] clientKey(Identity self);
+
+  /** Whether the other end's certificate is that of the group's clients. */
+  boolean certifiesClient();
 }

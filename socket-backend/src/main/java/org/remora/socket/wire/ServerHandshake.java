@@ -39,6 +39,7 @@ public final class ServerHandshake {
   private final long incarnation;
   private boolean durable;
   private boolean admitsGuests;
+  private boolean demandsClient;
   private boolean isGuest;
   private Handshake.@Nullable Hello hello;
 
@@ -74,8 +75,13 @@ public final class ServerHandshake {
     durable = true;
   }
 
-  /** Also offers the service {@link Handshake#CALLS}. {@link #hello} names the chosen one. */
-  public void admitGuests() {
+  /**
+   * Also offers the service {@link Handshake#CALLS}. {@link #hello} names the chosen one.
+   *
+   * @param onlyClients whether a guest under TLS needs the clients' certificate
+   */
+  public void admitGuests(boolean onlyClients) {
+    demandsClient = onlyClients;
     admitsGuests = true;
   }
 
@@ -184,12 +190,18 @@ public final class ServerHandshake {
     nonce = service == Handshake.MEMORY ? Handshake.nonceOfHost(durable) : Authentication.nonce();
     Value own = Value.EMPTY;
     if (security instanceof PreSharedKeys) {
-      key = connection.socket.key(self, said.from());
+      // The clients' secret opens the service for guests alone, so a client cannot act as a member.
+      key =
+          isGuest && said.first() == Handshake.AS_CLIENT
+              ? connection.socket.clientKey(self)
+              : connection.socket.key(self, said.from());
       if (key == null) {
         return refuse(Handshake.Refusal.NOT_PROVEN);
       }
       own = Handshake.serverProof(key, covered, nonce, incarnation);
-    } else if (!isGuest && !said.from().equals(connection.socket.certified())) {
+    } else if (isGuest
+        ? demandsClient && !connection.socket.certifiesClient()
+        : !said.from().equals(connection.socket.certified())) {
       // The certificate names another member than the client claims to be.
       return refuse(Handshake.Refusal.NOT_PROVEN);
     }
