@@ -1,5 +1,6 @@
 package org.remora.crash.log;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.remora.log.Log;
 import org.remora.memory.Value;
@@ -22,4 +23,30 @@ public interface ClientSessions {
    * @return as {@link Log#append(Value)}
    */
   CompletableFuture<Value> append(long session, long sequence, long answeredBelow, Value command);
+
+  /**
+   * Opens a session for {@link #appendInOrder}.
+   *
+   * @return its key. That is random, so it fits no session of another client or another log
+   */
+  default CompletableFuture<Long> openOrderedSession() {
+    throw new UnsupportedOperationException("this log has no ordered sessions");
+  }
+
+  /**
+   * Appends the next commands of a client, which are applied once and in this order. The client may
+   * send them to other replicas, too. The leader needs one round for as many as fit into an entry;
+   * another replica needs a round for each.
+   *
+   * @param first the number of the first command in the session, from 1. The client must have the
+   *     results of all earlier ones
+   * @return the results, as of {@link Log#append(Value)}, for as many of the first commands as the
+   *     session has room for. Fails with {@link SessionEndedException} if this replica does not
+   *     know the session. Unless a read has come first, the replica may only be behind
+   * @throws IllegalArgumentException if {@code first} is below 1, or as {@link Log#append(Value)}
+   */
+  default CompletableFuture<List<CompletableFuture<Value>>> appendInOrder(
+      long key, long first, List<Value> commands) {
+    throw new UnsupportedOperationException("this log has no ordered sessions");
+  }
 }

@@ -1,5 +1,7 @@
 package org.remora.crash.log;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -229,6 +231,32 @@ public final class Replica
         meters.command(
             result ->
                 core.requests.appends().append(session, sequence, answeredBelow, command, result)));
+  }
+
+  @Override
+  public CompletableFuture<Long> openOrderedSession() {
+    return this.<Long>ask(core.requests.appends()::open)
+        .thenCompose(id -> ask(key -> key.complete(core.requests.appends().keyOf(id))));
+  }
+
+  @Override
+  public CompletableFuture<List<CompletableFuture<Value>>> appendInOrder(
+      long key, long first, List<Value> commands) {
+    if (first < 1 || first > Long.MAX_VALUE / 2) {
+      throw new IllegalArgumentException("no command of a session has the number " + first);
+    }
+    List<Value> taken = commands.stream().limit(core.settings().sessionCommands()).toList();
+    taken.forEach(this::check);
+    return ask(
+        all -> {
+          List<CompletableFuture<Value>> results = new ArrayList<>();
+          taken.forEach(any -> meters.command(results::add).accept(new LoopFuture<>(process)));
+          if (core.requests.appends().appendInOrder(key, first, taken, results)) {
+            all.complete(results);
+          } else {
+            all.completeExceptionally(new SessionEndedException());
+          }
+        });
   }
 
   @Override

@@ -212,6 +212,75 @@ public final class Appends {
     }
   }
 
+  /** The key of an open session, for {@link #appendInOrder}; 0 if it has ended. */
+  public long keyOf(long id) {
+    Sessions.Session session = owner.sessions().peek(id);
+    return session == null ? 0 : session.openedAs;
+  }
+
+  /**
+   * Appends the next commands of a session that keeps their order. All commands before {@code
+   * first} must have been applied.
+   *
+   * @return false if this replica knows no session with that key
+   */
+  public boolean appendInOrder(
+      long key, long first, List<Value> payloads, List<CompletableFuture<Value>> results) {
+    Sessions.Session session = owner.sessions().openedAs(key);
+    if (session == null) {
+      return false;
+    }
+    LocalSession local = byId.computeIfAbsent(session.id, i -> new LocalSession(settings, 0, i));
+    local.keepsOrder = true;
+    for (int i = 0; i < payloads.size(); i++) {
+      var unused = results.get(i).whenComplete((result, thrown) -> continueSoon(local));
+      append(session.id, first + i, first, payloads.get(i), results.get(i));
+    }
+    pushInOrder(local, 0);
+    return true;
+  }
+
+  /** Not at once, because an entry may be half applied. */
+  private void continueSoon(LocalSession session) {
+    if (!session.continuesSoon && !core.isClosed()) {
+      session.continuesSoon = true;
+      core.process()
+          .execute(
+              () -> {
+                session.continuesSoon = false;
+                pushInOrder(session, 0);
+              });
+    }
+  }
+
+  /**
+   * Sends the first pending commands of a session that keeps their order. Each goes out only when
+   * its predecessor is applied, or in the same entry as that. Consecutive entries would not do: a
+   * new leader can replace an entry by a no-op, and adopt the next one. Only the leader can fill an
+   * entry, so a follower sends one command at a time.
+   *
+   * @param lost as for {@link #pushAll}; 0 to send only a command that no leader has got
+   */
+  private void pushInOrder(LocalSession session, long lost) {
+    if (session.count() == 0 || core.isDisputed() || core.isClosed()) {
+      return;
+    }
+    List<LocalSession.Pending> waiting = new ArrayList<>();
+    session.collect(waiting);
+    LocalSession.Pending first = waiting.get(0);
+    LeaderTerm current = owner.term();
+    if (current == null) {
+      if (first.marker <= lost) {
+        first.marker = owner.nextMarker();
+        forward(List.of(session.command(first)));
+      }
+    } else if (current.isLeading() && first.queuedIn != current.proposal) {
+      int queued = current.queue.addTogether(waiting.stream().map(session::command).toList());
+      waiting.subList(0, queued).forEach(each -> each.queuedIn = current.proposal);
+      current.fillSoon();
+    }
+  }
+
   /** Appends a command of a session that may have been opened elsewhere. */
   public void append(
       long id, long sequence, long answeredBelow, Value payload, CompletableFuture<Value> result) {
@@ -263,7 +332,7 @@ public final class Appends {
   }
 
   private void push(LocalSession session, LocalSession.Pending pending) {
-    if (core.isDisputed()) {
+    if (core.isDisputed() || session.keepsOrder) {
       return;
     }
     LeaderTerm current = owner.term();
@@ -305,6 +374,10 @@ public final class Appends {
     byNumber.values().forEach(this::pushOpening);
     for (LocalSession session : byId.values()) {
       if (session.count() == 0 || core.isDisputed()) {
+        continue;
+      }
+      if (session.keepsOrder) {
+        pushInOrder(session, lost);
         continue;
       }
       List<LocalSession.Pending> waiting = new ArrayList<>();

@@ -172,7 +172,9 @@ public final class LeaderTerm {
   /** The index of the entry that ends the term; 0 for none. Nothing is proposed after it. */
   private long change;
 
-  private final CommandQueue queue;
+  /** The commands that wait for room in the window. */
+  public final CommandQueue queue;
+
   private final ReadBarrier reads;
   private final RingGuard ring;
   private final CommitAnnouncer announcer;

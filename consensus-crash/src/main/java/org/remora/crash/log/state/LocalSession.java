@@ -31,6 +31,12 @@ public final class LocalSession {
   /** The term in which its opening was put into the leader's queue; 0 for none. */
   public long queuedIn;
 
+  /** Whether its commands must be applied in the order of their numbers. */
+  public boolean keepsOrder;
+
+  /** Whether the next commands of such a session are about to be sent. */
+  public boolean continuesSoon;
+
   /** The pending commands, by number modulo the length, which is a power of 2. */
   private @Nullable Pending[] pending = new Pending[8];
 
