@@ -198,6 +198,23 @@ public final class ByzantineClient {
         log.config(), log.processes() + number, signer, log.identity(signer.group()), rules);
   }
 
+  /** Makes all commands take effect in the order of their calls. Call it before the first one. */
+  public void keepOrder() {
+    exchanges.keepsOrder = true;
+  }
+
+  /** How many further requests this client takes now; see {@link #REQUESTS_MAX}. */
+  public int room() {
+    // The replicas accept no numbers far beyond an unanswered one.
+    long span = ordered.isEmpty() ? 0 : last - ordered.firstKey();
+    return REQUESTS_MAX - (int) Math.max(span, ordered.size() + reads.size() + unnumbered.size());
+  }
+
+  /** The answer of a replica in place of one that is too long for the client's connection. */
+  public static Value discardedAnswer() {
+    return new Reply(Reply.Kind.FAILURE, Value.of(RequestExecutor.DISCARDED)).encode();
+  }
+
   /**
    * Appends a command. It is applied exactly once at every correct replica.
    *
@@ -455,6 +472,7 @@ public final class ByzantineClient {
         new ByzantineClient(
             successor, self - log.processes(), signer, session, clock, connections, rules);
     next.last = last;
+    next.exchanges.keepsOrder = exchanges.keepsOrder;
     next.seed = seed == null ? null : seed.on(clock);
     next.hasSession = hasSession;
     heir = next;
@@ -506,11 +524,9 @@ public final class ByzantineClient {
               ? "a request must not be Value.BOTTOM (no value)"
               : "a request may have at most " + bytesMax + " bytes, not " + content.length());
     }
-    // The replicas accept no numbers far beyond an unanswered one.
     if (closed) {
       result.completeExceptionally(new IllegalStateException(closing));
-    } else if (ordered.size() + reads.size() + unnumbered.size() >= REQUESTS_MAX
-        || (!ordered.isEmpty() && last - ordered.firstKey() >= REQUESTS_MAX)) {
+    } else if (room() <= 0) {
       result.completeExceptionally(
           new IllegalStateException(
               "more than " + REQUESTS_MAX + " requests of this client are unanswered"));

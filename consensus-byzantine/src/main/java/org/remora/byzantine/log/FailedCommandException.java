@@ -19,4 +19,9 @@ public final class FailedCommandException extends RuntimeException {
     super("the state machine threw " + type);
     this.type = type;
   }
+
+  /** The name of the original exception's class. */
+  public String type() {
+    return type;
+  }
 }

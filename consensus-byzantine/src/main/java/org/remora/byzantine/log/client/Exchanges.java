@@ -1,8 +1,10 @@
 package org.remora.byzantine.log.client;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.format.Batch;
@@ -76,6 +78,17 @@ public final class Exchanges {
   /** The most calls in a request, judged by the size of the last results. */
   private int together = Request.UNANSWERED_MAX;
 
+  /** The same for unordered questions, if the order is kept: their results may be far longer. */
+  private int questionsTogether = Request.UNANSWERED_MAX;
+
+  /** Whether an ordered request waits until all earlier ones are answered. */
+  public boolean keepsOrder;
+
+  /** The calls of the requests that wait for that, and the number of those under way. */
+  private final Queue<List<Call>> held = new ArrayDeque<>(0);
+
+  private int underWay;
+
   /** The calls of this turn, which are not signed yet. */
   private final List<Call> unsigned = new ArrayList<>();
 
@@ -122,7 +135,39 @@ public final class Exchanges {
    * its last number, so a batch must never grow at its front: they would skip the new part.
    */
   public void resubmit(Call call) {
-    var unused = clock.after(0, () -> send(List.of(call), 1));
+    if (keepsOrder) {
+      hold(List.of(call));
+    } else {
+      var unused = clock.after(0, () -> send(List.of(call), 1));
+    }
+  }
+
+  /**
+   * The replicas apply the calls of one request in order, but a leader may reorder requests. So
+   * only one ordered request is under way at a time.
+   */
+  private void hold(List<Call> batch) {
+    held.add(batch);
+    var unused = clock.after(0, this::sendHeld);
+  }
+
+  private void sendHeld() {
+    while (underWay == 0 && !held.isEmpty()) {
+      List<Call> batch = held.remove();
+      // Ordered calls that were never sent stop all together, with their session or their client.
+      if (!batch.get(0).isStopped()) {
+        new Exchange(batch).begin();
+      }
+    }
+  }
+
+  private void begin(List<Call> batch) {
+    // Calls that are under way already only ask again for their results.
+    if (keepsOrder && batch.get(0).number > 0 && batch.get(0).exchange == null) {
+      hold(batch);
+    } else {
+      new Exchange(batch).begin();
+    }
   }
 
   private void sendUnsigned() {
@@ -133,7 +178,7 @@ public final class Exchanges {
     }
     unsigned.clear();
     send(ordered, together);
-    send(questions, together);
+    send(questions, keepsOrder ? questionsTogether : together);
   }
 
   /** Sends the calls that are not stopped, at most {@code most} in a request. */
@@ -146,7 +191,7 @@ public final class Exchanges {
           && (batch.size() >= Math.min(most, Request.UNANSWERED_MAX)
               || bytes + size > commandBytes
               || !follows(call, batch.get(batch.size() - 1)))) {
-        new Exchange(batch).begin();
+        begin(batch);
         batch = new ArrayList<>();
         bytes = Batch.HEADER_BYTES;
       }
@@ -156,7 +201,7 @@ public final class Exchanges {
       }
     }
     if (!batch.isEmpty()) {
-      new Exchange(batch).begin();
+      begin(batch);
     }
   }
 
@@ -225,6 +270,7 @@ public final class Exchanges {
 
     void begin() {
       open = calls.size();
+      underWay += ordered ? 1 : 0;
       openBytes += request.length();
       for (Call call : calls) {
         call.leave();
@@ -315,7 +361,7 @@ public final class Exchanges {
       }
       if (open > 0 && Integer.bitCount(cut) > config.faults()) {
         // A correct replica had no room for all results.
-        together = fitting;
+        fit(fitting);
         Exchanges.this.send(calls.stream().filter(this::isHere).toList(), fitting);
       } else if (open > 0 && heard == asked && asked != all) {
         widen();
@@ -357,7 +403,15 @@ public final class Exchanges {
       if (open == 0) {
         boolean prompt = clock.now() - since <= config.promptNanos();
         first = prompt && Integer.bitCount(actives) > config.faults() ? actives : all;
-        together = Math.max(1, config.entryBytes() / largest);
+        fit(Math.max(1, config.entryBytes() / largest));
+      }
+    }
+
+    private void fit(int most) {
+      if (keepsOrder && !ordered) {
+        questionsTogether = most;
+      } else {
+        together = most;
       }
     }
 
@@ -370,6 +424,9 @@ public final class Exchanges {
         }
         openBytes -= request.length();
         cancel();
+        if (ordered && --underWay == 0 && !held.isEmpty()) {
+          var unused = clock.after(0, Exchanges.this::sendHeld);
+        }
       }
     }
 
