@@ -75,14 +75,10 @@ final class GuestCaller implements Network.Ticking {
     }
   }
 
-  boolean isOpen() {
-    Calling now = connection;
-    return now != null && now.open;
-  }
-
   /** Why the process cannot be called now; empty if it can. */
   String trouble() {
-    return isOpen()
+    Calling now = connection;
+    return now != null && now.open
         ? ""
         : "process %d at %s: %s"
             .formatted(to, destination, trouble.isEmpty() ? "not connected yet" : trouble);

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessContext;
@@ -46,14 +47,18 @@ public final class SocketGuest extends ForwardingProcess implements Node {
    * Starts a guest. It connects by itself, and again whenever a connection breaks.
    *
    * @param processes the addresses of processes 1, 2, …
+   * @param signer null for none
    * @param callerRuns see {@link SocketProcess.Settings#callerRuns}
    * @throws IOException if the system has no selector left
    */
   public static SocketGuest start(
-      List<Endpoint> processes, Security security, Signer signer, boolean callerRuns)
+      List<Endpoint> processes, Security security, @Nullable Signer signer, boolean callerRuns)
       throws IOException {
     var alone = new SocketProcess.Group(List.of(Endpoint.tcp("localhost", 0)), List.of());
-    SocketProcess.Settings settings = SocketProcess.of(1, alone, security).signer(signer);
+    SocketProcess.Settings settings = SocketProcess.of(1, alone, security);
+    if (signer != null) {
+      settings.signer(signer);
+    }
     return new SocketGuest((callerRuns ? settings.callerRuns() : settings).start(null), processes);
   }
 
@@ -67,12 +72,6 @@ public final class SocketGuest extends ForwardingProcess implements Node {
   public void ask(int number, Value request, Consumer<Value> answer) {
     own.loop().check();
     callers.get(number - 1).call(request, answer);
-  }
-
-  /** Whether the connection to a process is open now. On the event loop only. */
-  public boolean reaches(int number) {
-    own.loop().check();
-    return callers.get(number - 1).isOpen();
   }
 
   /**

@@ -131,6 +131,21 @@ class GuestsTest extends SocketScene {
   }
 
   @Test
+  void theSecretOfTheClientsIsGoodForCallsAlone() throws IOException {
+    byte[] secret = PreSharedKeys.clientSecret(new byte[32]);
+    var keys = PreSharedKeys.ofGroup(new byte[32]);
+    var group = new SocketProcess.Group(List.of(address, freePort()), List.of());
+    SocketProcess process = open(SocketProcess.of(1, group, keys).start());
+    SocketGuest.serveClients(process, REQUEST_BYTES_MAX, CompletableFuture::completedFuture);
+    assertThat(ask(guest(PreSharedKeys.ofClient(secret)), "a")).isEqualTo("a");
+    awaitTrouble(guest(PreSharedKeys.ofGroup(secret)), "a key that differs");
+    for (Identity member : List.of(Identity.process(1), Identity.memory(1))) {
+      assertThat(PreSharedKeys.ofClient(secret).key(Identity.process(2), member))
+          .isNotEqualTo(keys.key(Identity.process(2), member));
+    }
+  }
+
+  @Test
   void aRequestThatIsTooLongEndsOnlyItsConnection() throws IOException {
     SocketProcess process = server(request -> request);
     SocketGuest guest = guest(KEYS);
