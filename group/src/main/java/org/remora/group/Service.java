@@ -36,7 +36,7 @@ import org.remora.memory.Value;
  * }
  * }</pre>
  *
- * <p>States, commands, queries and results may consist of:
+ * <p>States, commands, queries, results and events may consist of:
  *
  * <ul>
  *   <li>primitives and their boxes, strings, enums, arrays, {@link Value}, {@code Optional}, {@code
@@ -70,6 +70,7 @@ public final class Service<S> {
     final Map<String, Comparator<?>> comparators = new TreeMap<>();
     final Map<Class<?>, Conversion> conversions = new HashMap<>();
     final List<Class<? extends RuntimeException>> refusals = new ArrayList<>();
+    final List<Class<?>> events = new ArrayList<>();
     final NavigableMap<Integer, BiConsumer<Object, Context>> migrations = new TreeMap<>();
     final List<Consumer<Object>> afterRestore = new ArrayList<>();
     Senders<S> senders = (sender, command, state) -> true;
@@ -166,6 +167,17 @@ public final class Service<S> {
   public Service<S> withRefusal(Class<? extends RuntimeException> type) {
     Objects.requireNonNull(type);
     return with(next -> next.refusals.add(type));
+  }
+
+  /**
+   * This service with classes of events, which commands can {@linkplain Context#emit emit}. They
+   * are encoded as results are. Later programs must keep them.
+   *
+   * @param types a sealed interface stands for all its subtypes
+   */
+  public Service<S> withEvents(Class<?>... types) {
+    List<Class<?>> added = List.of(types);
+    return with(next -> next.events.addAll(added));
   }
 
   /**
@@ -317,6 +329,14 @@ public final class Service<S> {
     return (R) program().schema().result(query, bytes);
   }
 
+  Schema schema() {
+    return program().schema();
+  }
+
+  boolean isRefusal(RuntimeException thrown) {
+    return options.refusals.contains(thrown.getClass());
+  }
+
   /** The schema is made at the first use, when all comparators have their names. */
   @SuppressWarnings("unchecked") // The rule gets only states and their commands.
   private Program program() {
@@ -325,7 +345,12 @@ public final class Service<S> {
       Schema schema =
           new Schema(
               new Schema.Declared(
-                  initial, requests, options.comparators, options.conversions, options.refusals));
+                  initial,
+                  requests,
+                  options.comparators,
+                  options.conversions,
+                  options.refusals,
+                  options.events));
       known =
           new Program(
               schema,

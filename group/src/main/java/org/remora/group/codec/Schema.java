@@ -58,6 +58,7 @@ public final class Schema {
   private final Map<Class<?>, Kind> byClass = new HashMap<>();
   private final Map<Value, Kind> byHeader = new HashMap<>();
   private final List<RefusalCodec> refusals;
+  private final EventCodec events;
   private final Declared program;
   private final Codec.Factory codecs;
   private final Codec state;
@@ -71,7 +72,8 @@ public final class Schema {
       List<Class<?>> requests,
       Map<String, Comparator<?>> comparators,
       Map<Class<?>, Conversion> conversions,
-      List<Class<? extends RuntimeException>> refusals) {}
+      List<Class<? extends RuntimeException>> refusals,
+      List<Class<?>> events) {}
 
   /** A class of commands or queries. */
   public record Kind(String name, Value header, Codec fields, Codec result) {}
@@ -124,6 +126,7 @@ public final class Schema {
     roots.put(STATE, stateType);
     refusals =
         program.refusals.stream().map(type -> new RefusalCodec(type, codecs, roots)).toList();
+    events = new EventCodec(program.events, codecs, roots);
     shape = new Shape(roots, program.comparators.keySet(), program.conversions);
     // Without its added fields, the initial state need not be valid. Nobody uses it then.
     initial = modules.isEmpty() ? tested(encodeState(first)) : Value.EMPTY;
@@ -138,6 +141,11 @@ public final class Schema {
     return shape;
   }
 
+  /** The codec of this program's events. */
+  public EventCodec events() {
+    return events;
+  }
+
   /** Whether any command takes a context. */
   public boolean usesContext() {
     return byClass.keySet().stream().anyMatch(Command.InContext.class::isAssignableFrom);
@@ -150,14 +158,15 @@ public final class Schema {
   }
 
   /**
-   * A part of another shape that this program lacks: of its state, and if asked for, of its
-   * commands and queries.
+   * A part of another shape that this program lacks: of its state and events, and if asked for, of
+   * its commands and queries.
    */
   public Optional<String> lacks(Shape other, boolean commands, boolean queries) {
     return shape.lacks(
         other,
         root ->
             root.equals(STATE)
+                || root.startsWith(EventCodec.ROOT)
                 || (other.has(ANSWER + root.substring(root.indexOf(' ') + 1))
                     ? queries
                     : commands));

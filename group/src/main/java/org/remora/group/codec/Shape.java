@@ -27,10 +27,10 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The names that a program knows: its requests, and all fields, subtypes and enum constants that
- * they or the state can hold. A group agrees on one shape, so members with different programs
- * accept the same commands and write the same bytes. Types are matched by their paths from the
- * roots, never by the names of their classes. Immutable.
+ * The names that a program knows: its requests and events, and all fields, subtypes and enum
+ * constants that they or the state can hold. A group agrees on one shape, so members with different
+ * programs accept the same commands and write the same bytes. Types are matched by their paths from
+ * the roots, never by the names of their classes. Immutable.
  */
 public final class Shape {
   private static final Nesting MESSAGES = new Nesting(false);
@@ -186,6 +186,12 @@ public final class Shape {
                 (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT))
                     == Modifier.TRANSIENT)
         .findFirst();
+  }
+
+  /** Whether the program declares events. */
+  public boolean hasEvents() {
+    return nodes.get(ROOTS).parts.keySet().stream()
+        .anyMatch(root -> root.startsWith(EventCodec.ROOT));
   }
 
   boolean has(String root) {
