@@ -42,6 +42,7 @@ final class Frame {
   ProcessSet comparing = ProcessSet.none();
 
   Timers timers = new Timers();
+  Events events = new Events();
   final AgreedTime time = new AgreedTime();
   final Ballot ballot = new Ballot();
 
@@ -64,6 +65,7 @@ final class Frame {
     shape = from.shape;
     position = from.position;
     timers = from.timers;
+    events = from.events;
     time.now = Math.max(time.now, from.time.now);
     return this;
   }
@@ -85,7 +87,7 @@ final class Frame {
             .putValue(timers.encode());
     time.put(out);
     ballot.put(out);
-    Control.put(out.putLong(compared), comparing);
+    Control.put(out.putLong(compared), comparing).putBytes(events.encode());
     return new ValueWriter().putBytes(HEADER).putValue(out.toValue()).toValue();
   }
 
@@ -115,6 +117,7 @@ final class Frame {
       frame.ballot.take(in);
       frame.compared = in.takeLong();
       frame.comparing = Control.takeReplicas(in);
+      frame.events.take(in);
       in.end();
     }
     return frame;

@@ -327,8 +327,11 @@ final class Snapshots {
     Value head = head(parts, 0);
     SortedMap<String, Long> hashes =
         machine.program.schema().fieldHashes(new PartsInput(Frame.stateOf(head), parts));
-    hashes.put(
-        "(timers)", new ValueReader(Control.hash(Frame.of(head).timers.encode())).takeLong());
+    Frame frame = Frame.of(head);
+    hashes.put("(timers)", new ValueReader(Control.hash(frame.timers.encode())).takeLong());
+    if (frame.events.last > 0) {
+      hashes.put("(events)", new ValueReader(Control.hash(frame.events.encode())).takeLong());
+    }
     return hashes;
   }
 }

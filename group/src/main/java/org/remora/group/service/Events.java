@@ -1,0 +1,128 @@
+package org.remora.group.service;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * The newest events of a service, as a part of its replicated state. Their positions count from 1,
+ * without holes. Subscribers read them by a query, so a replica keeps nothing for a subscriber.
+ */
+public final class Events {
+  /** The most bytes of one event. */
+  static final int EVENT_BYTES_MAX = 64 << 10;
+
+  /** The size of the window. Replicas with another size or overhead would differ. */
+  private static final int WINDOW_BYTES = 2 << 20;
+
+  private static final int OVERHEAD_BYTES = 32;
+
+  /** A page ends with the event that reaches this size. */
+  private static final int PAGE_BYTES = 128 << 10;
+
+  /** Begins the question for a page. No {@link Control} command has this kind. */
+  private static final Value QUESTION =
+      new ValueWriter().putBytes(Control.MARK).putByte(0x40).toValue();
+
+  /** The query for a page whose end is the position of the newest event. */
+  public static final Value NEWEST = question(Long.MAX_VALUE, Long.MAX_VALUE);
+
+  /** The position of the newest event; 0 if there was none. */
+  long last;
+
+  /** Oldest first. The first {@link #dropped} have left the window, and are empty. */
+  private final List<Value> kept = new ArrayList<>();
+
+  private int dropped;
+  private int bytes;
+
+  Events() {}
+
+  /**
+   * Consecutive events.
+   *
+   * @param end the position up to which the question has asked, or that of the newest event if that
+   *     is lower
+   * @param after the position before the first event. It is above the one in the question if events
+   *     have left the window
+   */
+  public record Page(long end, long after, List<Value> events) {
+    /** Decodes the answer to a {@link #question}. */
+    public static Page decode(Value bytes) {
+      ValueReader in = new ValueReader(bytes);
+      Page page = new Page(in.takeLong(), in.takeLong(), new ArrayList<>());
+      while (!in.isAtEnd()) {
+        page.events.add(in.takeValue());
+      }
+      return page;
+    }
+  }
+
+  /**
+   * The query for a page. The upper end makes replicas give equal answers while new events arrive,
+   * so a Byzantine client need not put the query into the log.
+   */
+  public static Value question(long after, long upTo) {
+    return new ValueWriter().putBytes(QUESTION).putLong(after).putLong(upTo).toValue();
+  }
+
+  static boolean isQuestion(Value query) {
+    return query.length() == QUESTION.length() + 2 * Long.BYTES
+        && query.slice(0, QUESTION.length()).equals(QUESTION);
+  }
+
+  Value answer(Value question) {
+    ValueReader in = new ValueReader(question.slice(QUESTION.length(), 2 * Long.BYTES));
+    long after = Math.max(in.takeLong(), last - (kept.size() - dropped));
+    long end = Math.min(in.takeLong(), last);
+    ValueWriter out = new ValueWriter().putLong(end).putLong(after);
+    int size = 0;
+    for (long before = after; before < end && size < PAGE_BYTES; before++) {
+      Value event = kept.get(kept.size() - (int) (last - before));
+      out.putValue(event);
+      size += ValueWriter.sizeOf(event);
+    }
+    return out.toValue();
+  }
+
+  void add(Value event) {
+    last++;
+    kept.add(event);
+    bytes += OVERHEAD_BYTES + event.length();
+    while (bytes > WINDOW_BYTES) {
+      bytes -= OVERHEAD_BYTES + kept.set(dropped++, Value.EMPTY).length();
+    }
+    if (dropped > kept.size() / 2) {
+      kept.subList(0, dropped).clear();
+      dropped = 0;
+    }
+  }
+
+  /** Empty before the first event, so the snapshots of a service without events have none of it. */
+  Value encode() {
+    if (last == 0) {
+      return Value.EMPTY;
+    }
+    List<Value> window = kept.subList(dropped, kept.size());
+    ValueWriter out = new ValueWriter().putLong(last - window.size()).putInt(window.size());
+    window.forEach(out::putValue);
+    return out.toValue();
+  }
+
+  /**
+   * Reads the result of {@link #encode}, which is the last part of a frame.
+   *
+   * @throws MalformedValueException if it is cut short
+   */
+  void take(ValueReader in) {
+    if (!in.isAtEnd()) {
+      last = in.takeLong();
+      for (int left = in.takeInt(); left > 0; left--) {
+        add(Control.takeCopy(in));
+      }
+    }
+  }
+}
