@@ -43,6 +43,20 @@ public interface Context {
   Origin origin();
 
   /**
+   * Emits an event to the {@linkplain ServiceAccess#subscribe subscribers}. It is copied now, and
+   * dropped if the calling command throws. Until the group has switched to a program with this
+   * class of events, the call has no effect.
+   *
+   * @return the position of the event: 1 for the group's first, and 1 more for each; 0 if the call
+   *     has no effect. A state that keeps it lets a reader subscribe exactly after what it has read
+   * @throws IllegalArgumentException if the class is not {@linkplain Service#withEvents declared},
+   *     or the event cannot be encoded or has more than 64 KiB
+   */
+  default long emit(Object event) {
+    throw new UnsupportedOperationException("this context has no events");
+  }
+
+  /**
    * Sets a timer, in place of any other with this key. Its command is applied once, when {@link
    * #now} has reached the time; timers fire in the order of their times, and then of their keys.
    * Timers are part of the replicated state. The command's result is dropped, and its failure is

@@ -22,7 +22,7 @@ final class LocalMachines implements TestMachines {
     this.replicas = replicas;
     this.size = size;
     try {
-      network = new Network(temporary, size);
+      network = new Network(temporary, size + 1); // The last machine is that of the clients.
     } catch (IOException e) {
       delete(temporary);
       throw e;

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ import org.remora.crash.log.ReplicaMetrics;
 import org.remora.crash.log.ReplicaStarter;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.client.Reception;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Ownership;
@@ -26,11 +28,11 @@ import org.remora.group.database.DatabaseMachine;
 import org.remora.group.service.ServiceMachine;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
-import org.remora.log.SignedRequests;
 import org.remora.memory.Archive;
 import org.remora.memory.Host;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
+import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
@@ -324,7 +326,7 @@ public final class MemberStarter {
     if (metrics != null) {
       metrics.observe(replica, ReplicaMetrics.PERIOD_NANOS);
     }
-    return new Member(group, node, replica, metrics, held, machine, restored);
+    return serve(new Member(group, node, replica, metrics, held, machine, restored), null);
   }
 
   private Member startByzantine(
@@ -358,15 +360,32 @@ public final class MemberStarter {
     Node node = held.add(Starts.process(group, self, signer, false, null, archive));
     held.watch(() -> node.failure().map(Throwable::toString));
     StateLimit.amongLiars(machine, group.replicas().size());
-    Log log = joiner.join(node, machine, archive, held::watch);
-    SocketGuest.Port learners =
-        Starts.learnerPort(group, node, log.feature(SignedRequests.class).orElseThrow()::answer);
-    if (learners != null) {
-      held.add(learners);
-      held.watch(() -> learners.failure().map(why -> "the port for learners: " + why));
-    }
+    ByzantineGroup.Joined joined = joiner.join(node, machine, archive, held::watch);
+    Log log = joined.log();
     FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
-    return new Member(group, node, log, null, held, machine, restored);
+    return serve(new Member(group, node, log, null, held, machine, restored), joined.answers());
+  }
+
+  /**
+   * Lets a member answer learners, and the clients of a typed service.
+   *
+   * @param signed null on the crash log
+   */
+  private Member serve(Member member, @Nullable Function<Value, CompletableFuture<Value>> signed)
+      throws IOException {
+    Function<Value, CompletableFuture<Value>> answers =
+        member.keeper == null
+            ? signed
+            : new Reception(group, member.node(), member.log(), member.keeper, signed)::answer;
+    SocketGuest.Port port =
+        answers == null
+            ? null
+            : Starts.serveGuests(group, member.node(), Reception.callBytesMax(group), answers);
+    if (port != null) {
+      member.resources.add(port);
+      member.resources.watch(() -> port.failure().map(why -> "the port for learners: " + why));
+    }
+    return member;
   }
 
   private Archive openStore(Resources held) throws IOException {

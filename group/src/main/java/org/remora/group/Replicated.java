@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.client.Feed;
 import org.remora.group.config.GroupFile;
+import org.remora.group.service.Events;
 import org.remora.group.service.ServiceKeeper;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -21,7 +23,7 @@ import org.remora.memory.Value;
  *
  * @param <S> the type of the state
  */
-public final class Replicated<S> extends Member {
+public final class Replicated<S> extends Member implements ServiceAccess<S> {
   private final Service<S> service;
 
   Replicated(Member member, Service<S> service) {
@@ -42,6 +44,7 @@ public final class Replicated<S> extends Member {
    *
    * @return the command's result; see {@link org.remora.log.Log#append} for its failures
    */
+  @Override
   public <R extends @Nullable Object> CompletableFuture<R> submit(Command<S, R> command) {
     Value encoded = service.encode(command);
     return (keeper == null ? log().append(encoded) : keeper.submit(encoded, 0))
@@ -65,6 +68,7 @@ public final class Replicated<S> extends Member {
   }
 
   /** Answers a query from a state that includes every command that any member has answered. */
+  @Override
   public <R extends @Nullable Object> CompletableFuture<R> read(Query<S, R> query) {
     Value encoded = service.encode(query);
     return (keeper == null ? log().read(encoded) : keeper.read(encoded))
@@ -76,6 +80,20 @@ public final class Replicated<S> extends Member {
     Value encoded = service.encode(query);
     return (keeper == null ? log().readStale(encoded) : keeper.readStale(encoded))
         .thenApply(bytes -> service.result(query, bytes));
+  }
+
+  @Override
+  public <E> Subscription subscribe(
+      Class<E> type, long after, Subscription.Listener<? super E> listener) {
+    ServiceKeeper own = keeper();
+    Feed.Source source =
+        new Feed.Source(own.eventWaits::after, own::readAsItIs, node(), resources.platform);
+    return new Feed<>(source, service.schema().events(), type, after, listener);
+  }
+
+  @Override
+  public CompletableFuture<Long> lastEvent() {
+    return keeper().readAsItIs(Events.NEWEST).thenApply(page -> Events.Page.decode(page).end());
   }
 
   /**
@@ -114,7 +132,8 @@ public final class Replicated<S> extends Member {
 
   private ServiceKeeper keeper() {
     if (keeper == null) {
-      throw new IllegalStateException("a service has no versions if its state machine is wrapped");
+      throw new IllegalStateException(
+          "a service has no versions or events if its state machine is wrapped");
     }
     return keeper;
   }

@@ -11,7 +11,8 @@ import org.remora.sim.disk.SimDisk;
 import org.remora.socket.Endpoint;
 
 /** Runs the members of a test group in the simulator, which is an optional dependency. */
-record SimulatedMachines(int replicas, int size, SimCluster cluster) implements TestMachines {
+record SimulatedMachines(int replicas, int size, SimCluster cluster, long seed, boolean byzantine)
+    implements TestMachines {
   static TestMachines of(int replicas, int size, long seed, boolean byzantine) throws IOException {
     SimCluster cluster;
     try {
@@ -26,7 +27,7 @@ record SimulatedMachines(int replicas, int size, SimCluster cluster) implements 
       ByzantineGroup.createKeys(disk.path("/data/keys"), replicas, 1, new Random(seed));
       disk.sync();
     }
-    return new SimulatedMachines(replicas, size, cluster);
+    return new SimulatedMachines(replicas, size, cluster, seed, byzantine);
   }
 
   @Override
@@ -40,6 +41,9 @@ record SimulatedMachines(int replicas, int size, SimCluster cluster) implements 
       group.memory(Endpoint.tcp(host, 7100));
     }
     SimMachine machine = cluster.machine(number);
+    if (byzantine && number > size) { // the machine of the clients
+      ByzantineGroup.createKeys(machine.disk().path("/data/keys"), replicas, 1, new Random(seed));
+    }
     return machine.run(() -> start.with(group, machine.disk().path("/")));
   }
 

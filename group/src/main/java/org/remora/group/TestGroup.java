@@ -77,6 +77,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
   private final Map<Integer, Host> loneMemories = new TreeMap<>();
   private final Set<Integer> isolated = new TreeSet<>();
   private final Map<Integer, Launcher<M>> upgrades = new TreeMap<>();
+  private final List<Client<?>> clients = new ArrayList<>();
   private final Rehearsal rehearsal = new Rehearsal();
   private @Nullable Path backup;
   private boolean compares;
@@ -335,6 +336,20 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     return members.get(Math.floorMod(turn++, members.size()));
   }
 
+  /**
+   * Starts a client with this program, which may be older or newer than that of the members. All
+   * clients run on the machine after the group's last one, and have the key of client 1. The group
+   * closes them at its end.
+   */
+  public <S> Client<S> client(Service<S> program) throws IOException {
+    Client<S> client =
+        machines.start(
+            checked(memories) + 1,
+            (group, home) -> Client.start(complete(group, home), program, 1));
+    clients.add(client);
+    return client;
+  }
+
   /** Waits until a member that is not isolated leads, and all such members follow it. */
   public M leader() throws InterruptedException {
     return leader(TIMEOUT);
@@ -571,6 +586,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
 
   private void release() {
     if (!closed) {
+      clients.forEach(Client::close);
       List.copyOf(running.keySet()).forEach(this::kill);
       List.copyOf(loneMemories.keySet()).forEach(this::kill);
       closed = true;

@@ -131,9 +131,10 @@ public final class ClientCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "an action is missing: put, get, cas, delete, members, resize, backup, restore, accept-loss,"
-            + " status, clients, add-client, remove-client, rekey-client, replace-replica,"
-            + " add-learner, remove-learner, allow, deny, servers, hand-over or token; see --help");
+        "an action is missing: put, get, cas, delete, members, resize, backup, restore,"
+            + " accept-loss, status, clients, add-client, remove-client, rekey-client,"
+            + " replace-replica, add-learner, remove-learner, allow, deny, servers, hand-over or"
+            + " token; see --help");
   }
 
   /**
@@ -197,7 +198,8 @@ public final class ClientCommand implements Runnable {
       OrderingLimits.refuseSuccessor(file);
       throw new BadInputException(
           "a Byzantine group has no members, resize and accept-loss: 'hand-over' continues it with"
-              + " other members or sizes, and 'backup FILE --from-stores' saves its data if the memories are lost");
+              + " other members or sizes, and 'backup FILE --from-stores' saves its data if the"
+              + " memories are lost");
     }
     return ask(file, action);
   }
@@ -541,7 +543,8 @@ public final class ClientCommand implements Runnable {
   @Command(
       name = "token",
       description =
-          "Prints the token for HTTP clients, which send it as Authorization: Bearer TOKEN.",
+          "Prints the token for HTTP clients, which send it as Authorization: Bearer TOKEN. Typed"
+              + " clients read it from the file client.token.",
       footer = {"", "Examples:", "  remora client --group demo/group.yaml token"})
   int token() {
     String token = security(group()).token();

@@ -73,7 +73,7 @@ record NewGroup(
     /** Only orderers have this port and the next. */
     PARTICIPATION(9443),
     OPERATIONS(8443),
-    /** Only Byzantine replicas over RDMA have this port. */
+    /** Only replicas over RDMA have this port, for learners and typed clients. */
     LEARNERS(7500);
 
     final int standard;
@@ -301,7 +301,7 @@ record NewGroup(
       if (!isStore() || firstPort == 0) {
         text.append("    admin: ").append(address(Port.ADMIN, member)).append('\n');
       }
-      if (isOverRdma() && isByzantine() && !isOrdering()) {
+      if (isOverRdma() && (isStore() || hasLearner())) {
         text.append("    learners: ").append(address(Port.LEARNERS, member)).append('\n');
       }
     }

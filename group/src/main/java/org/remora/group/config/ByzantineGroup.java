@@ -389,7 +389,8 @@ public final class ByzantineGroup {
     if (!settings.has("memories")) {
       throw settings.mistake(
           "over RDMA the memories need keys, too: in the section 'byzantine', add 'memories: FILE'"
-              + " with their public keys. 'remora init --byzantine --transport rdma' writes such a group");
+              + " with their public keys. 'remora init --byzantine --transport rdma' writes such a"
+              + " group");
     }
     int replicas = log.processes();
     List<PublicKey> keys = new ArrayList<>(members.keys().subList(0, replicas));
@@ -455,18 +456,21 @@ public final class ByzantineGroup {
     if (owner.isPresent() && !owner.get().equals(region().name())) {
       throw new IOException(
           ("the store %s belongs to log %s, but the group file describes %s. If 'members', 'run',"
-                  + " 'administrator', 'lying-memories', 'limit-servers' or a size was changed, undo that: only a successor can have"
-                  + " other ones. To add a client, run 'remora client add-client'. If the store is"
-                  + " of another group, move it away")
+               + " 'administrator', 'lying-memories', 'limit-servers' or a size was changed, undo"
+               + " that: only a successor can have other ones. To add a client, run 'remora client"
+               + " add-client'. If the store is of another group, move it away")
               .formatted(store, owner.get(), region().name()));
     }
     return store;
   }
 
+  /** A running replica, with its answers to signed requests and to learners. */
+  public record Joined(Log log, Function<Value, CompletableFuture<Value>> answers) {}
+
   /** Starts a replica on a process. */
   public interface Joiner {
     /** Joins the log. {@code watch} gets the source of the reason why the replica has stopped. */
-    Log join(
+    Joined join(
         Node process,
         StateMachine machine,
         Archive archive,
@@ -484,8 +488,8 @@ public final class ByzantineGroup {
       ReplicaBuilder builder = log.replica(process, machine).archive(archive);
       ByzantineReplica replica = beginning == null ? builder.start() : succeed(builder, beginning);
       watch.accept(() -> replica.failure().map(ByzantineGroup::reason));
-      serveLearners(process, replica.asLog().feature(SignedRequests.class).orElseThrow()::answer);
-      return replica.asLog();
+      return new Joined(
+          replica.asLog(), replica.asLog().feature(SignedRequests.class).orElseThrow()::answer);
     };
   }
 
@@ -503,8 +507,7 @@ public final class ByzantineGroup {
       if (liar.replicas().size() == 1) { // Twins can break each other, and then lie on.
         watch.accept(() -> replica.failure().map(ByzantineGroup::reason));
       }
-      serveLearners(process, liar.answers());
-      return replica.asLog();
+      return new Joined(replica.asLog(), liar.answers());
     };
   }
 

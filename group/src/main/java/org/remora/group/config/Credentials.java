@@ -1,6 +1,7 @@
 package org.remora.group.config;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Map;
@@ -20,6 +21,9 @@ import org.remora.socket.TlsSecurity;
  * its own. The methods throw {@link GroupException} if that fails.
  */
 public final class Credentials {
+  /** The file beside the group file with the clients' secret, in hexadecimal. */
+  private static final String TOKEN = "client.token";
+
   private final YamlMap top;
   private final @Nullable YamlMap tls;
 
@@ -77,6 +81,20 @@ public final class Credentials {
 
   Security ofClient() {
     return security("client");
+  }
+
+  /** Those of a typed client of the crash log, which needs no member's key. */
+  Security ofTypedClient() {
+    if (tls != null || given != null || Files.exists(top.path("key-file"))) {
+      return ofClient();
+    }
+    Path token = top.file().resolveSibling(TOKEN);
+    if (!Files.exists(token)) {
+      throw new GroupException(
+          "a client needs %s. Create it where the group's key is: remora client --group %s token > %s"
+              .formatted(token, top.file().getFileName(), TOKEN));
+    }
+    return PreSharedKeys.ofClient(Secrets.token(token));
   }
 
   private Security security(String name) {

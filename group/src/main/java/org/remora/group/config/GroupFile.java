@@ -163,10 +163,10 @@ public final class GroupFile implements Group {
           "tls", "replaces the shared key; only the crash log with transport rdma has both");
     }
     for (int replica = 1; replica <= replicas.size(); replica++) {
-      if (learners(replica).isPresent() && !(hasCards && toleratesLies())) {
+      if (learners(replica).isPresent() && !hasCards) {
         throw replicaEntries
             .get(replica - 1)
-            .mistake("learners", "only for a Byzantine group with transport rdma");
+            .mistake("learners", "only for a group with transport rdma");
       }
     }
   }
@@ -359,13 +359,14 @@ public final class GroupFile implements Group {
     return entry.has("learners") ? Optional.of(entry.endpoint("learners")) : Optional.empty();
   }
 
-  /** The addresses that a learner calls. Each replica must have one. */
+  /** The addresses that a learner or a typed client calls. Each replica must have one. */
   List<Endpoint> learners() {
     List<Endpoint> all = new ArrayList<>();
     for (YamlMap entry : replicaEntries) {
       if (isOverRdma() && !entry.has("learners")) {
         throw entry.mistake(
-            "learners cannot use RDMA: add 'learners: tcp:HOST:PORT' to each replica, and restart it");
+            "learners and clients cannot use RDMA: add 'learners: tcp:HOST:PORT' to each replica,"
+                + " and restart it");
       }
       all.add(entry.endpoint(entry.has("learners") ? "learners" : "listen"));
     }
@@ -407,7 +408,8 @@ public final class GroupFile implements Group {
     String missing =
         service == null || service.equals(DEFAULT_SERVICE)
             ? "clients is missing; a service other than the store needs 'admin: PORT' instead"
-            : "admin is missing: add 'admin: PORT' to each replica, and restart it; or correct 'service: "
+            : "admin is missing: add 'admin: PORT' to each replica, and restart it; or correct"
+                + " 'service: "
                 + service
                 + "' if that is mistyped";
     List<InetSocketAddress> all = new ArrayList<>();

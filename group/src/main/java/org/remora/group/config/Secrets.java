@@ -47,6 +47,15 @@ public final class Secrets {
     return checked(key, "the key " + file);
   }
 
+  /** The bytes of the clients' token. */
+  static byte[] token(Path file) {
+    String text = text(file).strip();
+    if (!text.matches("\\p{XDigit}{64}")) {
+      throw new GroupException(file + " must hold the line that 'remora client token' prints");
+    }
+    return HexFormat.of().parseHex(text);
+  }
+
   /** Returns a key, if it is long enough. */
   static byte[] checked(byte[] key, String name) {
     try {

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +26,7 @@ import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
+import org.remora.socket.PreSharedKeys;
 import org.remora.socket.Security;
 import org.remora.socket.SocketGuest;
 import org.remora.socket.SocketProcess;
@@ -206,28 +207,50 @@ public final class Starts {
     return settings.start();
   }
 
-  /** Starts the process of a learner, which calls the replicas over sockets. */
-  public static SocketGuest guest(GroupFile file, Signer signer, boolean callerRuns)
+  /**
+   * Starts the process of a learner or a typed client, which calls the replicas over sockets.
+   *
+   * @param signer null on the crash log
+   */
+  public static SocketGuest guest(GroupFile file, @Nullable Signer signer, boolean callerRuns)
       throws IOException {
-    return SocketGuest.start(
-        file.learners(), current(file, file.credentials().ofClient()), signer, callerRuns);
+    Credentials own = file.credentials();
+    Security security = signer == null ? own.ofTypedClient() : own.ofClient();
+    return SocketGuest.start(file.learners(), current(file, security), signer, callerRuns);
   }
 
-  /** Opens the port of a Byzantine replica for learners; null if the group gives it none. */
-  public static SocketGuest.@Nullable Port learnerPort(
-      GroupFile file, Node replica, Function<Value, CompletableFuture<Value>> answers)
+  /** Starts an event loop without connections. */
+  public static Node clientLoop() throws IOException {
+    return SocketGuest.start(List.of(), PreSharedKeys.ofPairs(Map.of()), null, false);
+  }
+
+  /**
+   * Lets a replica answer learners and typed clients at its address for members, if that is a
+   * socket. The requests to a crash log are not signed, so only the group's clients may connect.
+   *
+   * @return the further port for them; null if the group gives the replica none
+   */
+  public static SocketGuest.@Nullable Port serveGuests(
+      GroupFile file,
+      Node replica,
+      int requestBytesMax,
+      Function<Value, CompletableFuture<Value>> answers)
       throws IOException {
+    if (replica instanceof SocketProcess sockets && file.toleratesLies()) {
+      sockets.serveGuests(requestBytesMax, answers);
+    } else if (replica instanceof SocketProcess sockets) {
+      SocketGuest.serveClients(sockets, requestBytesMax, answers);
+    }
     if (file.learners(replica.self()).isEmpty()) {
       return null;
     }
-    Endpoint address = file.boundReplica(replica.self(), "learners");
-    int requestBytesMax = Objects.requireNonNull(file.byzantine()).log().entryBytes();
     return SocketGuest.Port.open(
         replica,
-        address,
+        file.boundReplica(replica.self(), "learners"),
         current(file, file.credentials().ofReplica(replica.self())),
         requestBytesMax,
-        answers);
+        answers,
+        !file.toleratesLies());
   }
 
   /** Opens the store of a replica; {@link Archive#NONE} if it has none. */
@@ -273,8 +296,8 @@ public final class Starts {
       // Replicas of release 0.1 had no stores, so their group file may be in a read-only directory.
       LoggerFactory.getLogger(Starts.class)
           .warn(
-              "replica {} cannot use its store directory, so it does not save its state to disk: {}."
-                  + " Set another store directory for it in {}",
+              "replica {} cannot use its store directory, so it does not save its state to disk:"
+                  + " {}. Set another store directory for it in {}",
               self,
               e.getMessage(),
               file);

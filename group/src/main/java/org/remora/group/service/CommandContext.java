@@ -2,7 +2,9 @@ package org.remora.group.service;
 
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
@@ -26,6 +28,9 @@ final class CommandContext implements Context {
   /** Restores the timers, newest change first. */
   private final Deque<Runnable> undo = new ArrayDeque<>(0);
 
+  /** They count only once the command has succeeded. */
+  private final List<Value> emitted = new ArrayList<>(0);
+
   private @Nullable Random random;
   private int ids;
   private boolean hasEnded;
@@ -40,7 +45,9 @@ final class CommandContext implements Context {
 
   void end(boolean hasSucceeded) {
     hasEnded = true;
-    if (!hasSucceeded) {
+    if (hasSucceeded) {
+      emitted.forEach(frame.events::add);
+    } else {
       undo.forEach(Runnable::run);
     }
   }
@@ -100,6 +107,22 @@ final class CommandContext implements Context {
   @Override
   public Origin origin() {
     return origin;
+  }
+
+  @Override
+  public long emit(Object event) {
+    long last = frame().events.last;
+    // Replicas with an earlier program emit neither a new class nor a new field.
+    Value bytes = agreed.sending().events().encode(event, Objects.requireNonNull(agreed.shape()));
+    if (bytes == null) {
+      return 0;
+    }
+    if (bytes.length() > Events.EVENT_BYTES_MAX) {
+      throw new IllegalArgumentException(
+          "an event may have at most " + Events.EVENT_BYTES_MAX + " bytes, not " + bytes.length());
+    }
+    emitted.add(bytes);
+    return last + emitted.size();
   }
 
   @Override

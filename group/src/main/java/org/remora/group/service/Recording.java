@@ -67,7 +67,8 @@ final class Recording {
    */
   @Nullable String check() {
     String cure =
-        ". A command must not use a clock, a random number or a static field; Command.InContext has the time, random numbers and ids";
+        ". A command must not use a clock, a random number or a static field; Command.InContext has"
+            + " the time, random numbers and ids";
     ServiceMachine replayed = copy();
     for (Step step : steps) {
       if (!step.repeatsOn(replayed)) {
@@ -81,7 +82,8 @@ final class Recording {
           + ". A query must change nothing";
     }
     cure =
-        ". Rebuild transient fields with Service.afterRestore, and do not depend on the order of a hash table or on == between records";
+        ". Rebuild transient fields with Service.afterRestore, and do not depend on the order of a"
+            + " hash table or on == between records";
     ServiceMachine restored = copy();
     long spent = 0;
     for (int i = 0; i < steps.size(); i++) {
@@ -114,7 +116,9 @@ final class Recording {
   String difference(Value other) {
     Value own = Frame.stateOf(end());
     return own.equals(Frame.stateOf(other))
-        ? "a timer"
+        ? Frame.of(end()).events.encode().equals(Frame.of(other).events.encode())
+            ? "a timer"
+            : "an event"
         : machine.program.schema().difference(own, Frame.stateOf(other));
   }
 }

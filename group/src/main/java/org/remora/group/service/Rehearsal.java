@@ -122,10 +122,12 @@ public final class Rehearsal {
         if (fault == null
             && other != null
             && frame.shape.equals(Frame.of(other.end()).shape)
-            && !Frame.stateOf(other.end()).equals(Frame.stateOf(recording.end()))) {
+            && !(Frame.stateOf(other.end()).equals(Frame.stateOf(recording.end()))
+                && frame.events.encode().equals(Frame.of(other.end()).events.encode()))) {
           fault =
               recording.difference(other.end())
-                  + " differs from that of another member or run. A program may change what a command does only after Context.version() has changed";
+                  + " differs from that of another member or run. A program may change what a"
+                  + " command does only after Context.version() has changed";
         }
         if (fault != null) {
           throw new IllegalStateException("member " + run.member + ": " + fault);

@@ -45,6 +45,9 @@ public final class ServiceKeeper implements AutoCloseable {
 
   private static final int WAITING_MAX = 65_536;
 
+  /** The subscribers and clients that wait for this replica's next events. */
+  public final EventWaits eventWaits = new EventWaits();
+
   private final ServiceMachine machine;
   private final Node node;
   private final Log log;
@@ -77,6 +80,7 @@ public final class ServiceKeeper implements AutoCloseable {
   private boolean isVoting;
   private boolean isReporting;
   private boolean checksSoon;
+  private boolean announcesSoon;
   private boolean isComparing;
   private long comparedAt;
   private boolean wasUnfounded;
@@ -128,6 +132,7 @@ public final class ServiceKeeper implements AutoCloseable {
     node.execute(
         () -> {
           machine.listener = this::checkSoon;
+          machine.onEvent = this::announceSoon;
           if (voter != null) {
             voter.listen(this::checkSoon);
           }
@@ -147,6 +152,7 @@ public final class ServiceKeeper implements AutoCloseable {
     ready.fail(closed);
     settled.fail(closed);
     timely.fail(closed);
+    eventWaits.fail(closed);
     upgraded.completeExceptionally(closed);
   }
 
@@ -237,6 +243,54 @@ public final class ServiceKeeper implements AutoCloseable {
         : log.readStale(query);
   }
 
+  /** Reads linearizably, with a query that needs no narrowing. */
+  public CompletableFuture<Value> readAsItIs(Value query) {
+    return ready.pass(WAITING_MAX, () -> log.read(query));
+  }
+
+  /** Completes when this replica has applied all that was answered before this call. */
+  public CompletableFuture<Value> catchUp() {
+    return readAsItIs(Control.MARK);
+  }
+
+  /** The description of a {@link GroupProgram}, as of a time after this call. */
+  public CompletableFuture<Value> describe() {
+    return ready
+        .pass(WAITING_MAX, () -> settled.pass(WAITING_MAX, this::catchUp))
+        .thenApply(current -> GroupProgram.describe(machine.agreed));
+  }
+
+  /** Sends a client's commands when this member would send its own. */
+  public CompletableFuture<Value> whenReady(Supplier<CompletableFuture<Value>> send) {
+    return ready.pass(WAITING_MAX, () -> timely.pass(WAITING_MAX, send));
+  }
+
+  /**
+   * Checks the command of a client of the crash log.
+   *
+   * @throws IllegalArgumentException if the log must not take it
+   */
+  public void checkCommand(Value command) {
+    Arguments.checkCommand(command, log.commandBytes());
+    // That log does not record senders, so a client could vote in the name of any member.
+    if (Control.is(command)) {
+      throw new IllegalArgumentException("only members may give this command");
+    }
+    machine.check(command);
+  }
+
+  /** Not at once, because an entry may be half applied. */
+  private void announceSoon() {
+    if (!announcesSoon) {
+      announcesSoon = true;
+      node.execute(
+          () -> {
+            announcesSoon = false;
+            eventWaits.reached(machine.frame.events.last);
+          });
+    }
+  }
+
   private void tick() {
     memberFailure.get().ifPresent(this::stop);
     if (isStopped) {
@@ -296,6 +350,7 @@ public final class ServiceKeeper implements AutoCloseable {
   }
 
   private void check() {
+    eventWaits.reached(machine.frame.events.last); // A snapshot may have brought events.
     Reconfigurable changing = log.feature(Reconfigurable.class).orElse(null);
     if (changing == null) {
       act();

@@ -74,6 +74,9 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
   /** Runs after each {@link Control} command and each restore. */
   Runnable listener = () -> {};
 
+  /** Runs after each command that has emitted an event. */
+  Runnable onEvent = () -> {};
+
   /** Null outside a test group. */
   Rehearsal.@Nullable Run watcher;
 
@@ -169,11 +172,15 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
   public Value apply(Origin origin, long index, Value command) {
     Value result = Value.BOTTOM;
     hasWorked = false;
+    long lastEvent = frame.events.last;
     try {
       result =
           Control.is(command) ? control(origin, index, command) : request(origin, index, command);
       return result;
     } finally {
+      if (frame.events.last != lastEvent) {
+        onEvent.run();
+      }
       if (watcher != null) {
         watcher.applied(origin, index, command, result);
       }
@@ -443,11 +450,12 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
     };
   }
 
-  /** Whether the state and the timers are those of {@link #start}. */
+  /** Whether the state, the events and the timers are those of {@link #start}. */
   boolean isAsAtStart() {
     try {
       Value first = Frame.stateOf(start);
       return first.equals(snapshots.small(first.length(), first.length()))
+          && frame.events.last == Frame.of(start).events.last
           && frame.timers.encode().equals(Frame.of(start).timers.encode());
     } catch (IllegalArgumentException reportedAsTrouble) {
       return false;
@@ -459,6 +467,9 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
     if (question.equals(Control.MARK)) {
       return Value.EMPTY;
     }
+    if (Events.isQuestion(question)) {
+      return frame.events.answer(question);
+    }
     runOwnVersionIfAlone();
     // A newer query may need the migration.
     return agreed.version() < program.version() ? queryInLog(question) : answer(question);
@@ -466,6 +477,11 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
 
   @Override
   public Value queryInLog(Value question) {
+    // Without events, a replica may run an earlier Remora. That refuses this question below.
+    Shape shape = agreed.shape();
+    if (Events.isQuestion(question) && shape != null && shape.hasEvents()) {
+      return frame.events.answer(question);
+    }
     agreed.check(question);
     return answer(question);
   }

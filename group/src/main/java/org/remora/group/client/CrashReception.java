@@ -1,0 +1,179 @@
+package org.remora.group.client;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.ClientSessions;
+import org.remora.crash.log.ClosedReplicaException;
+import org.remora.crash.log.CommandFailedException;
+import org.remora.crash.log.OverloadedException;
+import org.remora.crash.log.SessionEndedException;
+import org.remora.group.service.ServiceKeeper;
+import org.remora.log.LeadershipListener;
+import org.remora.log.Log;
+import org.remora.log.internal.Thrown;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/** Puts the commands and queries of typed clients into the crash log. Thread-safe. */
+final class CrashReception {
+  /** The memory for unanswered calls. Clients repeat theirs while the log makes no progress. */
+  private static final long BYTES_MAX = 32 << 20;
+
+  /** About the memory of a waiting command or query, besides its bytes. */
+  private static final int OVERHEAD_BYTES = 512;
+
+  private final ClientSessions sessions;
+  private final ServiceKeeper keeper;
+  private final AtomicLong waitingBytes = new AtomicLong();
+  private volatile boolean leads;
+
+  CrashReception(Log log, ServiceKeeper keeper) {
+    this.keeper = keeper;
+    sessions = log.feature(ClientSessions.class).orElseThrow();
+    log.watchLeadership(
+        new LeadershipListener() {
+          @Override
+          public void began(long term) {
+            leads = true;
+          }
+
+          @Override
+          public void ended(long term, Reason why) {
+            leads = false;
+          }
+        });
+  }
+
+  CompletableFuture<Value> serve(int kind, Value body) {
+    if (waitingBytes.get() > BYTES_MAX) {
+      return Reception.noAnswer();
+    }
+    try {
+      return switch (kind) {
+        case Calls.OPEN ->
+            counted(
+                OVERHEAD_BYTES,
+                keeper.whenReady(() -> sessions.openOrderedSession().thenApply(Value::ofWord)));
+        case Calls.APPEND -> append(body);
+        case Calls.READ -> counted(OVERHEAD_BYTES + body.length(), read(body));
+        default -> Reception.noAnswer();
+      };
+    } catch (MalformedValueException | IllegalArgumentException garbage) {
+      return Reception.noAnswer();
+    }
+  }
+
+  private CompletableFuture<Value> counted(long bytes, CompletableFuture<Value> answer) {
+    waitingBytes.addAndGet(bytes);
+    return answer.whenComplete((result, thrown) -> waitingBytes.addAndGet(-bytes));
+  }
+
+  private CompletableFuture<Value> read(Value query) {
+    return keeper
+        .readAsItIs(query)
+        .handle(
+            (result, thrown) -> {
+              Throwable cause = thrown == null ? null : cause(thrown);
+              if (cause instanceof ClosedReplicaException || cause instanceof OverloadedException) {
+                throw new CompletionException(cause); // Another member may answer.
+              }
+              return cause == null ? outcome(result) : outcome(Calls.FAILED, Thrown.text(cause));
+            });
+  }
+
+  private CompletableFuture<Value> append(Value body) {
+    ValueReader in = new ValueReader(body);
+    long key = in.takeLong();
+    long first = in.takeLong();
+    List<Value> commands = new ArrayList<>();
+    while (!in.isAtEnd() && commands.size() < CrashSession.COMMANDS_MAX) {
+      commands.add(in.takeValue());
+    }
+    if (first < 1 || first > Long.MAX_VALUE / 2 || commands.isEmpty()) {
+      return Reception.noAnswer();
+    }
+    return counted(
+        body.length() + (long) OVERHEAD_BYTES * commands.size(),
+        keeper.whenReady(() -> append(key, first, commands)));
+  }
+
+  private CompletableFuture<Value> append(long key, long first, List<Value> commands) {
+    Map<Integer, String> invalid = new HashMap<>();
+    for (int i = 0; i < commands.size(); i++) {
+      try {
+        keeper.checkCommand(commands.get(i));
+      } catch (IllegalArgumentException refused) {
+        // Another member may have taken the command, so the log must decide what its number stands
+        // for. An empty command fails at every replica, and changes no state of the application.
+        invalid.put(i, String.valueOf(refused.getMessage()));
+        commands.set(i, Value.EMPTY);
+      }
+    }
+    return sessions
+        .appendInOrder(key, first, commands)
+        // This replica may be behind. After a read it has every session that the client can know.
+        .exceptionallyCompose(
+            unknown ->
+                keeper.catchUp().thenCompose(any -> sessions.appendInOrder(key, first, commands)))
+        .exceptionally(thrown -> List.of(CompletableFuture.failedFuture(thrown)))
+        .thenCompose(
+            results ->
+                CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+                    .handle((all, thrown) -> outcomes(results, invalid)));
+  }
+
+  /** The outcomes up to the first that this replica does not know, or that does not fit. */
+  private Value outcomes(List<CompletableFuture<Value>> results, Map<Integer, String> invalid) {
+    ValueWriter out = new ValueWriter().putByte(leads ? 1 : 0);
+    int bytes = 0;
+    for (int i = 0; i < results.size(); i++) {
+      Value outcome = outcome(results.get(i), invalid.get(i));
+      if (outcome == null && i == 0) {
+        throw new IllegalStateException("this replica does not know the outcome");
+      } else if (outcome == null || (i > 0 && bytes + outcome.length() > Calls.RESULT_BYTES_MAX)) {
+        break;
+      }
+      out.putBytes(outcome);
+      bytes += outcome.length();
+    }
+    return out.toValue();
+  }
+
+  private static @Nullable Value outcome(CompletableFuture<Value> done, @Nullable String invalid) {
+    try {
+      return outcome(done.join());
+    } catch (CompletionException e) {
+      if (cause(e) instanceof CommandFailedException failed) {
+        return invalid == null
+            ? outcome(Calls.FAILED, String.valueOf(failed.getMessage()))
+            : outcome(Calls.INVALID, invalid);
+      }
+      return cause(e) instanceof SessionEndedException ? outcome(Calls.SESSION_ENDED, "") : null;
+    }
+  }
+
+  private static Value outcome(Value result) {
+    return result.length() > Calls.RESULT_BYTES_MAX
+        ? outcome(Calls.TOO_LONG, "")
+        : new ValueWriter().putByte(Calls.RESULT).putValue(result).toValue();
+  }
+
+  private static Value outcome(int kind, String text) {
+    return new ValueWriter().putByte(kind).putValue(Value.of(text)).toValue();
+  }
+
+  static Throwable cause(Throwable thrown) {
+    return thrown instanceof CompletionException
+        ? Objects.requireNonNullElse(thrown.getCause(), thrown)
+        : thrown;
+  }
+}

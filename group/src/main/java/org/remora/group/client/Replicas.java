@@ -1,0 +1,82 @@
+package org.remora.group.client;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.Starts;
+import org.remora.memory.Node;
+import org.remora.memory.Signer;
+import org.remora.memory.Value;
+import org.remora.socket.SocketGuest;
+
+/**
+ * A client's connections to the replicas of one log. They have a thread of their own, because a
+ * successor needs new ones while the client goes on. Used on the client's event loop.
+ */
+final class Replicas implements AutoCloseable {
+  final int count;
+
+  /** How many replicas must say the same, so that one of them is correct. */
+  final int needed;
+
+  private final Node loop;
+  private final SocketGuest guest;
+  private final int log;
+  private volatile List<String> troubles = List.of();
+  private volatile boolean isClosed;
+
+  /** Gets the notes of a successor. They are not checked yet. */
+  Consumer<Value> moved = note -> {};
+
+  Replicas(Node loop, GroupFile group, @Nullable Signer signer, int log, int liars)
+      throws IOException {
+    this.loop = loop;
+    this.log = log;
+    count = group.replicas().size();
+    needed = liars + 1;
+    guest = Starts.guest(group, signer, false);
+    guest.execute(this::noteTroubles);
+    guest.onEnd(why -> loop.execute(() -> ended(why)));
+  }
+
+  private void ended(Throwable why) {
+    if (!isClosed) {
+      throw new IllegalStateException("the thread of the connections has ended", why);
+    }
+  }
+
+  private void noteTroubles() {
+    troubles = guest.troubles();
+    guest.clock().after(Reception.AWAIT_NANOS / 4, this::noteTroubles);
+  }
+
+  /** Says for each replica that cannot be reached why that is so. */
+  List<String> troubles() {
+    return troubles;
+  }
+
+  /** Calls a replica. {@code answer} gets the body later, or never. */
+  void ask(int replica, int kind, Value body, Consumer<Value> answer) {
+    Value call = Calls.call(kind, log, body);
+    guest.execute(
+        () -> guest.ask(replica, call, bytes -> loop.execute(() -> received(bytes, answer))));
+  }
+
+  private void received(Value bytes, Consumer<Value> answer) {
+    Value body = Calls.body(Calls.ANSWER, bytes);
+    Value note = Calls.body(Calls.MOVED, bytes);
+    if (body != null && !isClosed) {
+      answer.accept(body);
+    } else if (note != null && !isClosed) {
+      moved.accept(note);
+    }
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    guest.close();
+  }
+}
