@@ -83,6 +83,29 @@ public interface Group {
   }
 
   /**
+   * Starts a client of a crash group, and returns without waiting for the members. It needs the
+   * clients' certificate, or else the file {@code client.token} beside the group file. The group's
+   * key also serves, if this machine has it.
+   *
+   * @throws IOException if the system has no file descriptor left
+   * @throws GroupException if the group is Byzantine, if the credentials cannot be used, or if the
+   *     transport is RDMA and a replica lacks the address {@code learners}
+   * @throws IllegalArgumentException as {@link Service#machine}
+   */
+  default <S> Client<S> client(Service<S> service) throws IOException {
+    return Client.start(this, service, 0);
+  }
+
+  /**
+   * As {@link #client(Service)}, for either log. In a Byzantine group the client also needs the key
+   * with this number. At most eight clients can use one key at a time. A crash group has no such
+   * keys, and does not use the number.
+   */
+  default <S> Client<S> client(Service<S> service, int number) throws IOException {
+    return Client.start(this, service, number);
+  }
+
+  /**
    * Starts a memory that runs apart from the replicas, as {@code remora memory} does.
    *
    * @throws IOException if its address or its store cannot be used
@@ -126,7 +149,10 @@ public interface Group {
     return GroupFile.of(this).isOverRdma();
   }
 
-  /** The socket at which a replica answers learners, if that is not its address for members. */
+  /**
+   * The socket at which a replica answers learners and typed clients, if that is not its address
+   * for members.
+   */
   default Optional<Endpoint> learners(int replica) {
     return GroupFile.of(this).learners(replica);
   }
