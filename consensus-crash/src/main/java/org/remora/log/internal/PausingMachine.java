@@ -1,13 +1,12 @@
 package org.remora.log.internal;
 
 import java.util.Iterator;
-import org.remora.crash.log.StateMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 
 /**
  * A state machine that has no cheap copy of its state. It writes and reads a large state on another
- * thread, and <em>pauses</em> meanwhile. A pause begins only in {@link #capture} or {@link
+ * thread, and <em>pauses</em> meanwhile. A pause begins only in {@code capture} or {@link
  * #restoreSoon}.
  *
  * <p>During a pause, {@code apply} and {@code query} block until it ends. So a log is correct if it
@@ -16,7 +15,7 @@ import org.remora.memory.Value;
  * <p>A captured state is one sequence of bytes. The machine may cut it into parts anywhere, and
  * restores it from any cut.
  */
-public interface PausingMachine extends StateMachine {
+public interface PausingMachine {
   /**
    * Allows pauses. Without this call, the machine does all work on the calling thread and the heap.
    *
@@ -32,8 +31,8 @@ public interface PausingMachine extends StateMachine {
   void awaitPause();
 
   /**
-   * As {@link #restore(Iterator)}, but may begin a pause. The parts must stay readable until a job
-   * runs that is given to {@link Archive#offload} after this call.
+   * As {@code restore}, but may begin a pause. The parts must stay readable until a job runs that
+   * is given to {@link Archive#offload} after this call.
    */
   void restoreSoon(Iterator<Value> parts);
 

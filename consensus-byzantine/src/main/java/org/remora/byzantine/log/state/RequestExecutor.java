@@ -238,7 +238,7 @@ public final class RequestExecutor {
     } else if (mayPause) {
       pausing.restoreSoon(parts.inPieces());
     } else {
-      pausing.restore(parts.inPieces());
+      machine.restore(parts.inPieces());
     }
     lastApplied = snapshot.checkpoint.index();
   }
