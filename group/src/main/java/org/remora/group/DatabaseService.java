@@ -98,7 +98,8 @@ public final class DatabaseService<D extends Database> {
     Map<Class<?>, Conversion> all = new HashMap<>(conversions);
     all.put(database.getClass(), new Conversion(String.class, any -> "", any -> database));
     Schema schema =
-        new Schema(new Schema.Declared(() -> database, requests, Map.of(), all, refusals));
+        new Schema(
+            new Schema.Declared(() -> database, requests, Map.of(), all, refusals, List.of()));
     if (schema.usesContext()) {
       throw new IllegalArgumentException(
           "a command of a DatabaseService has no Context: put the time or an id into its fields");
