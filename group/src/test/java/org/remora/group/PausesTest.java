@@ -190,9 +190,9 @@ class PausesTest {
       CompletableFuture<?> held = work(member, 0);
       CompletableFuture<Value> stale = started.member(member).log().readStale(Value.EMPTY);
       length = () -> Duration.ZERO;
-      // More entries than the ring has, so the paused member must go on storing them.
+      // More entries than the ring has, and more bytes than a backlog keeps on the heap.
       for (int i = 0; i < 1200; i++) {
-        started.await("an answer", work(3, 0)::isDone);
+        started.await("an answer", work(3, 10_000)::isDone);
       }
       var late = started.member(member).log().read(Value.EMPTY);
       assertThat(held).isNotDone();
@@ -260,7 +260,7 @@ class PausesTest {
   @Test
   void theMembersOfACrashLogTakeTheirSnapshotsInTurns() throws Exception {
     try (var started = start(false, false, Seeds.SEED)) {
-      length = () -> Duration.ofSeconds(2);
+      length = () -> Duration.ofSeconds(8);
       List<Integer> before = machines.stream().map(machine -> machine.begun).toList();
       // A snapshot is due after 64 MiB of entries.
       for (int i = 0; i < 1150; i++) {
@@ -268,7 +268,7 @@ class PausesTest {
         runFor(2);
         assertThat(machines).filteredOn(Counter::isPaused).hasSizeLessThan(2);
       }
-      for (int i = 0; i < 150; i++) {
+      for (int i = 0; i < 400; i++) {
         runFor(100);
         assertThat(machines).filteredOn(Counter::isPaused).hasSizeLessThan(2);
       }

@@ -561,7 +561,7 @@ final class LogCore
           || (!guard.received(from, entries) && !statusProbe.received(from, entries))) {
         catchUp.received(from, entries);
       }
-    } else if (!state.divergence().received(from, message)) {
+    } else if (!state.received(from, message)) {
       catchUp.received(from, message);
     }
   }

@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.PriorityBlockingQueue;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.codec.compact.KeyOrder;
 
 /**
  * A collection or map as one array: the name of its {@link Container} (in a state only), the name
@@ -224,7 +225,7 @@ final class ContainerForm implements Form {
       }
     }
     List<?> sorted = order.sort(unsorted);
-    if (out.ranks == null && order.hasTie) {
+    if (out.ranks == null && order.hasTie()) {
       if (fixed == null) {
         throw new Survey.Needed();
       }

@@ -9,6 +9,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.codec.compact.ObjectNumbers;
 
 /** The generator of one encoding, with the objects that the encoding has met. */
 final class Output extends JsonGeneratorDelegate {

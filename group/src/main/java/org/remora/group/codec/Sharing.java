@@ -24,6 +24,7 @@ import com.fasterxml.jackson.databind.type.CollectionType;
 import com.fasterxml.jackson.databind.type.MapType;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.codec.compact.ObjectNumbers;
 
 /**
  * Keeps shared references in a state. If a job is both in a queue and in a map, a change of it must

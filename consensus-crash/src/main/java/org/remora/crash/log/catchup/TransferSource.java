@@ -47,8 +47,8 @@ final class TransferSource {
    */
   private static final int INQUIRY_PART = 16;
 
-  /** More than a replica takes into its backlog during a pause. */
-  private static final long KEPT_IN_PAUSE_BYTES = 128 << 20;
+  /** The entries that are kept, mostly in files, for the receiver of a state that needs a pause. */
+  private static final long KEPT_IN_PAUSE_BYTES = 1 << 30;
 
   private final LogContext core;
   private final ReplicatedState state;
@@ -224,9 +224,9 @@ final class TransferSource {
           new SnapshotSender(lastNumber, core.decided(), parts, core.settings().chunkBytes(), now);
       senders.put(to, begun);
       receivers.add(to);
-      if (state.pausedBytes() > 0) {
+      if (core.hasBacklog()) {
         // The log goes on while the state is encoded, and no chunk has shown its size yet.
-        keepAtLeast(Math.max(KEPT_IN_PAUSE_BYTES, state.pausedBytes()));
+        keepAtLeast(KEPT_IN_PAUSE_BYTES);
       }
       return begun;
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked

@@ -196,6 +196,9 @@ public sealed interface LogMessage {
     }
   }
 
+  /** The sender's state machine pauses; see {@code SnapshotTurns}. Earlier releases ignore it. */
+  record Pausing() implements LogMessage {}
+
   /** The message as a value. */
   default Value encode() {
     if (this instanceof Notice m) {
@@ -274,6 +277,8 @@ public sealed interface LogMessage {
       return new ValueWriter().putByte(16).putLong(m.position).putValue(m.hashes).toValue();
     } else if (this instanceof Vote m) {
       return encodeVote(m);
+    } else if (this instanceof Pausing) {
+      return new ValueWriter(1).putByte(18).toValue();
     } else if (this instanceof Offer m) {
       return new ValueWriter().putByte(15).putLong(m.decided).putLong(m.first).toValue();
     } else if (this instanceof Refused m) {
@@ -359,6 +364,7 @@ public sealed interface LogMessage {
                   reader.takeLong(),
                   Membership.takeLongs(reader),
                   takeBytes(reader));
+          case 18 -> new Pausing();
           default -> throw Format.unknownKind("a message", kind);
         };
     reader.end();

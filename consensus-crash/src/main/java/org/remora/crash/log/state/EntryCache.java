@@ -83,7 +83,7 @@ public final class EntryCache {
       }
       batches[at(first++)] = null;
     }
-    spilled.trim(bytesMax - bytes);
+    spilled.trim(spilled.hasFailed() ? 0 : bytesMax - bytes);
   }
 
   /** Begins anew after a snapshot. */

@@ -9,6 +9,7 @@ import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.Command;
+import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
 import org.remora.crash.log.format.Shape;
 import org.remora.memory.Archive;
@@ -113,7 +114,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
     keeper = new StateKeeper(core, this, archive);
     divergence = new DivergenceDetector(core, this, owner, machine);
     history = new History(settings.ring());
-    backlog = new Backlog(core, this.machine, this::backlogShrank);
+    backlog = new Backlog(core, this.machine, archive, this::applyDeferred, this::backlogShrank);
     this.machine.allowPauses(archive, backlog::resume);
     identity =
         new LogIdentity(
@@ -298,20 +299,26 @@ public final class ReplicatedState implements StateKeeper.Owner {
 
   /** The store gets the entry now, without its outcomes, because the leader's ring waits for it. */
   private void defer(long index, Value batch, List<Command> commands) {
-    boolean namesMemories = commands.size() == 1 && commands.get(0).kind() == Command.Kind.MEMORIES;
-    if (namesMemories) {
+    if (namesMemories(commands)) {
       apply(index, 0, commands.get(0)); // It has no session.
     }
-    backlog.add(
-        batch.length(),
-        () -> {
-          apply(index, batch, namesMemories ? List.of() : commands);
-          if (!core.isClosed()) {
-            var unused = divergence.endEntry(index, batch);
-          }
-        });
+    backlog.add(index, batch);
     keeper.decided(index, batch);
+    keeper.turns.announce();
     backlog.keepUp(batch.length());
+  }
+
+  private static boolean namesMemories(List<Command> commands) {
+    return commands.size() == 1 && commands.get(0).kind() == Command.Kind.MEMORIES;
+  }
+
+  private void applyDeferred(Value batch) {
+    long index = applied + 1;
+    List<Command> commands = batch.length() == 0 ? List.of() : Command.decodeAll(batch);
+    apply(index, batch, namesMemories(commands) ? List.of() : commands);
+    if (!core.isClosed()) {
+      var unused = divergence.endEntry(index, batch);
+    }
   }
 
   private void apply(long index, Value batch, List<Command> commands) {
@@ -415,6 +422,15 @@ public final class ReplicatedState implements StateKeeper.Owner {
     return divergence;
   }
 
+  /** Processes a message; false if it is for another part. */
+  public boolean received(int from, LogMessage message) {
+    if (message instanceof LogMessage.Pausing) {
+      keeper.turns.heard();
+      return true;
+    }
+    return divergence.received(from, message);
+  }
+
   // ---- Snapshots.
 
   @Override
@@ -438,7 +454,9 @@ public final class ReplicatedState implements StateKeeper.Owner {
 
   @Override
   public Iterator<Value> capture() {
-    return machine.capture();
+    Iterator<Value> parts = machine.capture();
+    keeper.turns.announce();
+    return parts;
   }
 
   /** The frame, and then the state machine's parts. Throws what the user's code throws. */

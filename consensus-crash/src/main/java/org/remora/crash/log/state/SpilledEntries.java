@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The oldest batches of an {@link EntryCache}, in temporary files. The receiver of a large snapshot
- * needs all entries that are decided meanwhile, and those may not fit on the heap.
+ * Consecutive batches in temporary files. The entries that are decided while a large state is
+ * written or sent may not fit on the heap.
  */
 final class SpilledEntries {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -24,6 +24,7 @@ final class SpilledEntries {
   private static final class File {
     final Archive.Staging batches;
     long bytes;
+    long last;
 
     File(Archive.Staging batches) {
       this.batches = batches;
@@ -51,6 +52,11 @@ final class SpilledEntries {
     return !files.isEmpty() && files.lastEntry().getValue().batches.isBacklogged();
   }
 
+  /** Whether the heap stands in for the disk. */
+  boolean hasFailed() {
+    return !files.isEmpty() && files.lastEntry().getValue().batches.spilledBytes() > 0;
+  }
+
   /** Adds the batch after the last one; it counts as so many bytes. */
   void add(long index, Value batch, long size) {
     if (files.isEmpty() || files.lastEntry().getValue().bytes >= FILE_BYTES) {
@@ -59,6 +65,7 @@ final class SpilledEntries {
     File last = files.lastEntry().getValue();
     last.batches.add(batch);
     last.bytes += size;
+    last.last = index;
     bytes += size;
   }
 
@@ -68,7 +75,7 @@ final class SpilledEntries {
     try {
       return file.getValue().batches.part((int) (index - file.getKey()));
     } catch (UncheckedIOException e) {
-      LOG.warn("entry {} cannot be read, so a lagging replica will need a snapshot", index, e);
+      LOG.warn("entry {} cannot be read from its temporary file", index, e);
       trim(0);
       return null;
     }
@@ -77,9 +84,20 @@ final class SpilledEntries {
   /** Drops the oldest files, until the newest batch of the first one is within so many bytes. */
   void trim(long bytesMax) {
     while (!files.isEmpty() && bytes - files.firstEntry().getValue().bytes >= bytesMax) {
-      File oldest = files.pollFirstEntry().getValue();
-      bytes -= oldest.bytes;
-      oldest.batches.close();
+      dropOldest();
     }
+  }
+
+  /** Drops the files that end before an index. */
+  void dropBefore(long index) {
+    while (!files.isEmpty() && files.firstEntry().getValue().last < index) {
+      dropOldest();
+    }
+  }
+
+  private void dropOldest() {
+    File oldest = files.pollFirstEntry().getValue();
+    bytes -= oldest.bytes;
+    oldest.batches.close();
   }
 }

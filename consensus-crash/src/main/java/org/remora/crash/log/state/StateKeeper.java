@@ -55,11 +55,7 @@ public final class StateKeeper {
 
   private static final long RETRY_NANOS = 30 * LOOK_NANOS;
 
-  /** A turn for a snapshot lasts a second, and several times as long as the encoding. */
-  private static final long TURN_NANOS_PER_BYTE = 30;
-
-  private static final long NO_TURN = Long.MIN_VALUE;
-
+  final SnapshotTurns turns;
   private final LogContext core;
   private final Owner owner;
   private final Archive archive;
@@ -91,9 +87,6 @@ public final class StateKeeper {
 
   private boolean snapshotRequested;
 
-  /** When this replica takes the snapshot that is due. */
-  private long turnAt = NO_TURN;
-
   /** The operator's decision, until the archive gets a snapshot of the state that it leads to. */
   private Archive.@Nullable Resolution resolution;
 
@@ -104,6 +97,7 @@ public final class StateKeeper {
     this.core = core;
     this.owner = owner;
     this.archive = archive;
+    turns = new SnapshotTurns(core);
     for (String damage : archive.damage()) {
       LOG.warn(
           "replica {} uses its store only up to the damage that it has found, and takes the rest"
@@ -214,7 +208,7 @@ public final class StateKeeper {
   /** Stores the present state, unless a snapshot includes this entry. */
   void cover(long index) {
     if (snapshotAt < index) {
-      awaitTurn();
+      turns.request();
       snapshotIfDue();
     }
   }
@@ -270,27 +264,20 @@ public final class StateKeeper {
   /** Takes a snapshot that is due, unless that would block the event loop. */
   void snapshotIfDue() {
     if (archive.wantsSnapshot()) {
-      awaitTurn();
+      turns.request();
     }
-    boolean hasTurn = turnAt != NO_TURN && core.process().clock().now() >= turnAt;
-    if ((hasTurn || snapshotRequested) && !core.hasBacklog()) {
+    if ((snapshotRequested || (turns.isWaiting() && hasTurn())) && !core.hasBacklog()) {
       snapshot(core.decided());
+    } else if (turns.isWaiting()) {
+      lookLater();
     }
   }
 
-  /**
-   * The same entries make a snapshot due at all replicas. If it pauses them, they take turns by
-   * their numbers. A store that lags may need the snapshot to go on, and does not wait.
-   */
-  private void awaitTurn() {
-    long bytes = owner.pausedBytes();
-    long now = core.process().clock().now();
-    if (bytes == 0 || core.decided() - archive.kept() >= core.layout().reach) {
-      turnAt = now;
-    } else if (turnAt == NO_TURN) {
-      turnAt = now + (core.process().self() - 1) * (LOOK_NANOS + TURN_NANOS_PER_BYTE * bytes);
-      lookLater();
-    }
+  /** A small state needs no turn. A store that lags may need the snapshot to go on. */
+  private boolean hasTurn() {
+    return owner.pausedBytes() == 0
+        || core.decided() - archive.kept() >= core.layout().reach
+        || turns.hasCome();
   }
 
   /** Keeps the stored entries up to {@code last} when the next snapshot replaces them. */
@@ -332,7 +319,7 @@ public final class StateKeeper {
 
   private void snapshot(long index) {
     long now = core.process().clock().now();
-    turnAt = NO_TURN;
+    turns.end();
     if (archive == Archive.NONE || now < noSnapshotUntil || index < replacedUpTo || needsState()) {
       return;
     }
@@ -556,7 +543,7 @@ public final class StateKeeper {
     // A lone leader may decide nothing more until the archive is complete again. So the next entry
     // cannot be what brings the snapshot.
     if (lacksSnapshot) {
-      awaitTurn();
+      turns.request();
     }
     snapshotIfDue();
     String now = archive.trouble();
@@ -565,7 +552,7 @@ public final class StateKeeper {
       core.listener().diskFails(now.isEmpty() ? hang : now);
       owner.stand();
     }
-    if (!now.isEmpty() || lacksSnapshot || turnAt != NO_TURN) {
+    if (!now.isEmpty() || lacksSnapshot) {
       lookLater();
     }
   }

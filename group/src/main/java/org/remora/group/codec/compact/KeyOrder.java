@@ -1,39 +1,41 @@
-package org.remora.group.codec;
+package org.remora.group.codec.compact;
 
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/**
- * Collects the encoded keys of a hash table, and sorts the table by them. All keys share one array,
- * for the same reason as in {@link ObjectNumbers}.
- */
-final class KeyOrder extends ByteArrayOutputStream {
+/** Collects the encoded keys of a hash table in one array, and sorts the table by them. */
+public final class KeyOrder extends ByteArrayOutputStream {
   /** The key with the number i is from {@code bounds[i]} to before {@code bounds[i + 1]}. */
   private final int[] bounds;
 
   private int keys;
 
-  /** Whether {@link #sort} has found equal keys. */
-  boolean hasTie;
+  private boolean hasTie;
 
-  KeyOrder(int size) {
+  /** Room for so many keys. */
+  public KeyOrder(int size) {
     bounds = new int[size + 1];
   }
 
   /** The bytes since the last call are a key. */
-  void endKey() {
+  public void endKey() {
     bounds[++keys] = count;
   }
 
   /** Returns the items, which are given in the order of the keys. Equal keys keep their order. */
-  List<?> sort(Object[] items) {
+  public List<?> sort(Object[] items) {
     int[] order = IntStream.range(0, keys).toArray();
     sort(order.clone(), order, 0, keys);
     Object[] sorted = new Object[keys];
     Arrays.setAll(sorted, place -> items[order[place]]);
     return Arrays.asList(sorted);
+  }
+
+  /** Whether the sort has found equal keys. */
+  public boolean hasTie() {
+    return hasTie;
   }
 
   /** A merge sort into {@code target}. Both ranges begin with the same contents. */

@@ -1,16 +1,14 @@
-package org.remora.group.codec;
+package org.remora.group.codec.compact;
 
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A number for each object, by identity. It has no object for each entry: the garbage collector
- * would copy millions of them while the event loop stands still.
- */
-final class ObjectNumbers {
-  static final int NONE = Integer.MIN_VALUE;
+/** A number for each object, by identity. */
+public final class ObjectNumbers {
+  /** Stands for an object without a number. */
+  public static final int NONE = Integer.MIN_VALUE;
 
   private @Nullable Object[] objects = new Object[4];
   private int[] numbers = new int[objects.length];
@@ -26,12 +24,14 @@ final class ObjectNumbers {
     return place;
   }
 
-  int get(Object object) {
+  /** The number of an object, or {@link #NONE}. */
+  public int get(Object object) {
     int place = placeOf(object);
     return objects[place] == null ? NONE : numbers[place];
   }
 
-  void put(Object object, int number) {
+  /** Sets the number of an object. */
+  public void put(Object object, int number) {
     int place = placeOf(object);
     size += objects[place] == null ? 1 : 0;
     objects[place] = object;
@@ -55,12 +55,13 @@ final class ObjectNumbers {
     }
   }
 
-  boolean isEmpty() {
+  /** Whether no object has a number. */
+  public boolean isEmpty() {
     return size == 0;
   }
 
   /** All objects, in no order. */
-  List<Object> objects() {
+  public List<Object> objects() {
     return Arrays.stream(objects).filter(Objects::nonNull).map(Objects::requireNonNull).toList();
   }
 }
