@@ -70,6 +70,10 @@ final class LimitKeeper {
   static Member start(Member member, long heap) {
     LimitSetting setting = GroupFile.of(member.group()).stateLimit();
     StateLimit limit = member.stateLimit().orElse(null);
+    if (member.keeper != null && member.log() instanceof Replica replica) {
+      // A typed service has no limit, and needs the rest of its heap for snapshots.
+      replica.limitRingBytes(Math.max(1, heap / (2 * RING_DIVISOR)));
+    }
     if (limit != null) {
       member.node().execute(new LimitKeeper(member, limit, setting, heap)::check);
     } else if (setting.isOn()) {
@@ -151,13 +155,15 @@ final class LimitKeeper {
     if (isLarge && !hasWarned) {
       if (bytes.equals(OptionalLong.of(most))) {
         LOG.warn(
-            "replica {}: the state is nearly full, with {} of {}. Delete data, or raise the members' heaps or 'state-limit'",
+            "replica {}: the state is nearly full, with {} of {}. Delete data, or raise the"
+                + " members' heaps or 'state-limit'",
             self,
             mib(limit.size()),
             mib(most));
       } else {
         LOG.warn(
-            "replica {}: the state may outgrow the heap. It has {}, and a heap of {} is safe for {}. Raise the heap, or set a 'state-limit' that fits",
+            "replica {}: the state may outgrow the heap. It has {}, and a heap of {} is safe for"
+                + " {}. Raise the heap, or set a 'state-limit' that fits",
             self,
             mib(limit.size()),
             mib(heap),

@@ -167,6 +167,14 @@ public interface Archive extends AutoCloseable {
     void close();
   }
 
+  /**
+   * Whether many records wait on the heap for a disk that works; by default not. The process should
+   * then fetch no more.
+   */
+  default boolean isBacklogged() {
+    return false;
+  }
+
   /** Asks for {@link #kept} to grow as soon as possible, because a caller waits for it. */
   void hurry();
 

@@ -393,6 +393,11 @@ public final class FileArchive implements Archive {
   }
 
   @Override
+  public boolean isBacklogged() {
+    return records.isBacklogged() && hang().isEmpty();
+  }
+
+  @Override
   public void hurry() {
     records.hurry();
   }

@@ -205,6 +205,10 @@ final class RecordWriter {
     }
   }
 
+  synchronized boolean isBacklogged() {
+    return queueBytes > QUEUE_BYTES_MAX / 32;
+  }
+
   /** Limits how many records wait for others before they are written. */
   synchronized void gatherAtMost(int records) {
     gatherMax = Math.max(1, records);

@@ -257,8 +257,8 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
   }
 
   @Override
-  public boolean isBacklogFull() {
-    return state.isBacklogFull();
+  public boolean isBacklogged() {
+    return state.isBacklogFull() || state.keeper().isBacklogged();
   }
 
   @Override

@@ -54,8 +54,8 @@ final class Transfer {
     /** Room for the state of another replica while it arrives. */
     Archive.Staging stage();
 
-    /** Whether further entries would soon block the event loop, because the machine pauses. */
-    default boolean isBacklogFull() {
+    /** Whether too many entries wait for the state machine or for the disk. */
+    default boolean isBacklogged() {
       return false;
     }
 
@@ -368,8 +368,8 @@ final class Transfer {
   }
 
   private void ask() {
-    if (phase == Phase.SNAPSHOT ? download.isBacklogged() : owner.isBacklogFull()) {
-      // More would make the event loop wait for the disk, or for the state machine.
+    if (phase == Phase.SNAPSHOT ? download.isBacklogged() : owner.isBacklogged()) {
+      // More would fill the heap, or make the event loop wait.
       download.keepAlive();
       after(core.settings().timing().pollNanosMax(), this::ask);
       return;

@@ -24,6 +24,11 @@ public final class EntryCache {
   private final long bytesUsual;
   private long bytesMax;
 
+  /** The two reasons to keep more: a transfer, and the pause of another replica. */
+  private long forTransfer;
+
+  private long forPause;
+
   /** By index, modulo the length, which is a power of 2. */
   private @Nullable Value[] batches = new Value[16];
 
@@ -65,7 +70,14 @@ public final class EntryCache {
 
   /** Keeps up to {@code more} bytes beyond the usual bound from now on. */
   public void keepMore(long more) {
-    bytesMax = bytesUsual + more;
+    forTransfer = more;
+    keepForPause(forPause);
+  }
+
+  /** As {@link #keepMore}. The larger of the two numbers counts. */
+  void keepForPause(long more) {
+    forPause = more;
+    bytesMax = bytesUsual + Math.max(forTransfer, forPause);
     trim();
   }
 

@@ -13,6 +13,7 @@ import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
 import org.remora.crash.log.format.Shape;
 import org.remora.memory.Archive;
+import org.remora.memory.Clock;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -66,6 +67,11 @@ public final class ReplicatedState implements StateKeeper.Owner {
     void disputeEnded();
   }
 
+  /** The entries that are kept for a replica that pauses, and how long after its pause. */
+  private static final long KEPT_BYTES_MIN = 256 << 20;
+
+  private static final long KEPT_NANOS = 30_000_000_000L;
+
   private final LogContext core;
   private final Owner owner;
   private final Function<String, RuntimeException> failure;
@@ -76,6 +82,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
   private final DivergenceDetector divergence;
   private final History history;
   private final Backlog backlog;
+  private Clock.@Nullable Timer pauseEnd;
   private LogIdentity identity;
 
   /** The value of {@link History#log} at the last {@link #checkLog}. */
@@ -426,9 +433,19 @@ public final class ReplicatedState implements StateKeeper.Owner {
   public boolean received(int from, LogMessage message) {
     if (message instanceof LogMessage.Pausing) {
       keeper.turns.heard();
+      keepEntriesForPause();
       return true;
     }
     return divergence.received(from, message);
+  }
+
+  /** A replica that pauses may fall behind. Entries cost far less than a snapshot of its state. */
+  private void keepEntriesForPause() {
+    if (pauseEnd != null) {
+      pauseEnd.cancel();
+    }
+    cache.keepForPause(keeper.hasStore() ? Math.max(KEPT_BYTES_MIN, pausedBytes()) : 0);
+    pauseEnd = core.after(KEPT_NANOS, () -> cache.keepForPause(0));
   }
 
   // ---- Snapshots.

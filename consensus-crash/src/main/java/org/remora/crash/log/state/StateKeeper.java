@@ -447,6 +447,11 @@ public final class StateKeeper {
     archive.offload(job);
   }
 
+  /** As {@link Archive#isBacklogged}. */
+  public boolean isBacklogged() {
+    return archive.isBacklogged();
+  }
+
   /** Room for the state of another replica while it arrives. */
   public Archive.Staging stage() {
     return archive.stage();
