@@ -62,7 +62,7 @@ final class Backlog {
   }
 
   void add(long index, Value batch) {
-    long size = ENTRY_BYTES + batch.length();
+    long size = (long) ENTRY_BYTES + batch.length();
     // The files have no gaps, so once one entry is there, all later ones follow it.
     boolean spills = bytes >= HEAP_BYTES || spilled.first(0) > 0;
     if (spills) {
