@@ -6,6 +6,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
+import org.remora.group.member.Resources;
 import org.remora.log.Log;
 import org.remora.socket.SocketGuest;
 

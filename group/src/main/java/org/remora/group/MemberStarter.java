@@ -25,6 +25,8 @@ import org.remora.group.config.Ownership;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Trust;
 import org.remora.group.database.DatabaseMachine;
+import org.remora.group.member.FaultLogger;
+import org.remora.group.member.Resources;
 import org.remora.group.service.ServiceMachine;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;

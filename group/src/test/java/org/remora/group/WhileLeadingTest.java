@@ -14,6 +14,7 @@ import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.group.member.LeaderThread;
 import org.remora.log.LeadershipListener.Reason;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;

@@ -1,4 +1,4 @@
-package org.remora.group;
+package org.remora.group.member;
 
 import java.util.Deque;
 import java.util.List;
@@ -9,28 +9,30 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.Member;
 import org.remora.memory.metrics.DiskMetrics;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 import org.slf4j.LoggerFactory;
 
 /** The running parts of a member. Reports their failures, and closes them once. Thread-safe. */
-final class Resources {
-  final Platform platform = Platform.current();
-  volatile @Nullable DiskMetrics store;
-  volatile @Nullable DiskMetrics journal;
+public final class Resources {
+  public final Platform platform = Platform.current();
+  public volatile @Nullable DiskMetrics store;
+  public volatile @Nullable DiskMetrics journal;
   private final int member;
   private final Deque<AutoCloseable> parts = new ConcurrentLinkedDeque<>();
   private final List<Supplier<Optional<String>>> failures = new CopyOnWriteArrayList<>();
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
 
-  Resources(int member) {
+  /** No parts yet, for the member with this number. */
+  public Resources(int member) {
     this.member = member;
   }
 
   /** Adds a part, which is closed before all earlier ones; at once if the member has closed. */
-  <T extends AutoCloseable> T add(T part) {
+  public <T extends AutoCloseable> T add(T part) {
     parts.push(part);
     if (closing.get()) {
       var unused = closed.thenRun(this::closeParts);
@@ -39,21 +41,23 @@ final class Resources {
   }
 
   /** Runs a task on a thread of its own. Closing waits for it, after all other parts. */
-  void offload(Runnable task) {
+  public void offload(Runnable task) {
     Worker worker = platform.start("remora-files-" + member, Worker.once(task));
     parts.addLast(() -> worker.awaitEnd(Long.MAX_VALUE));
   }
 
   /** Adds a source of the reason why a part has stopped by itself. */
-  void watch(Supplier<Optional<String>> failure) {
+  public void watch(Supplier<Optional<String>> failure) {
     failures.add(failure);
   }
 
-  Optional<String> failure() {
+  /** Why a part has stopped by itself. */
+  public Optional<String> failure() {
     return failures.stream().map(Supplier::get).flatMap(Optional::stream).findFirst();
   }
 
-  boolean isClosing() {
+  /** Whether {@link #close} was called. */
+  public boolean isClosing() {
     return closing.get();
   }
 
@@ -63,7 +67,7 @@ final class Resources {
    *
    * @param waits whether to return only when all are closed; an interrupt is kept for later
    */
-  void close(boolean waits) {
+  public void close(boolean waits) {
     if (closing.compareAndSet(false, true)) {
       platform.start("remora-close-" + member, false, Worker.once(this::closeAll));
     }

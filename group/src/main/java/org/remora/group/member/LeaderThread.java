@@ -1,7 +1,9 @@
-package org.remora.group;
+package org.remora.group.member;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.remora.group.LeaderTask;
+import org.remora.group.Member;
 import org.remora.log.LeadershipListener;
 import org.remora.log.Log;
 import org.slf4j.Logger;
@@ -11,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * Runs one {@link LeaderTask} in each term that a replica leads. All runs use this one thread, so
  * they cannot overlap. A term that ends before the previous run has returned gets no run.
  */
-final class LeaderThread extends Thread implements LeadershipListener, AutoCloseable {
+public final class LeaderThread extends Thread implements LeadershipListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
   private static final long CLOSE_SECONDS_MAX = 5;
 
@@ -30,7 +32,8 @@ final class LeaderThread extends Thread implements LeadershipListener, AutoClose
 
   private boolean closed;
 
-  LeaderThread(Log log, LeaderTask task) {
+  /** A thread that is not started yet. */
+  public LeaderThread(Log log, LeaderTask task) {
     super("remora-leader-" + log.process());
     this.log = log;
     this.task = task;
@@ -38,7 +41,7 @@ final class LeaderThread extends Thread implements LeadershipListener, AutoClose
   }
 
   /** Whether the calling thread runs a task of this replica. */
-  static boolean isCurrent(Log log) {
+  public static boolean isCurrent(Log log) {
     return Thread.currentThread() instanceof LeaderThread thread && thread.log.equals(log);
   }
 

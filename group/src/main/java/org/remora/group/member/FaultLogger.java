@@ -1,8 +1,9 @@
-package org.remora.group;
+package org.remora.group.member;
 
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.remora.group.Member;
 import org.remora.log.FaultStatus;
 import org.remora.log.LogStatus;
 import org.remora.log.LogStatus.Health;
@@ -14,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * Checks a replica of the Byzantine log every few seconds, and logs what has changed. An idle
  * replica sends nothing, so it would notice no fault otherwise. Runs on the event loop.
  */
-final class FaultLogger {
+public final class FaultLogger {
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -34,7 +35,7 @@ final class FaultLogger {
   }
 
   /** Begins the checks. They end with the replica. */
-  static void start(Node node, FaultStatus log) {
+  public static void start(Node node, FaultStatus log) {
     node.execute(new FaultLogger(node, log)::checkLater);
   }
 
