@@ -109,7 +109,7 @@ final class ArchiveFiles {
       Pattern.compile(
           "(records|snapshot)-\\p{Nd}{19}(\\.part)?|identity(\\.part)?|closed|forgotten|barred|lock"
               + "|(diverged|resolution(\\.barred)?|barred)(\\.part)?|diverged\\.(resolved|replayed)"
-              + "|(damaged-\\d+|forgotten|skipped)\\..+");
+              + "|(damaged-\\d+|forgotten|skipped)\\..+|database-\\d+-[0-9a-f]{16}");
 
   /** The kind of a file. */
   enum Kind {
@@ -272,7 +272,8 @@ final class ArchiveFiles {
       if (kind == Kind.DIVERGED) {
         throw new IOException(
             file
-                + " is not the saved state of a replica that differed: name the file 'diverged' of a store");
+                + " is not the saved state of a replica that differed: name the file 'diverged' of"
+                + " a store");
       }
       return null; // the name shows that the file is one of the store
     } catch (EOFException cutOff) {
