@@ -122,8 +122,11 @@ public enum CrashAlgorithm {
    * @throws IllegalStateException if this process has joined an instance of this number before
    */
   public Consensus join(ProcessContext process, Omega omega, Instance instance) {
+    // A part does nothing before its start, so a failure to create it leaves the number unused.
+    SingleDecree part = type.maker().create(process, omega, instance, PaxosRules.KEPT);
     JoinedInstances.CRASH.add(process, instance.number());
-    return joinUnder(PaxosRules.KEPT, process, omega, instance);
+    part.start(type);
+    return part;
   }
 
   /**

@@ -10,10 +10,15 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.remora.crash.internal.Instances;
 import org.remora.memory.EarlierRuns;
+import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
+import org.remora.memory.Memory;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Seeds;
 
@@ -167,5 +172,74 @@ class CloseTest {
     assertQuiet();
     assertThatThrownBy(() -> pending.getNow(RED)).hasMessageContaining("closed before it decided");
     assertThatThrownBy(() -> instance.join(world.process(1))).hasMessageContaining("has joined");
+  }
+
+  @Test
+  void aChangeOfTheLeaderMayCloseARefusedPart() {
+    ProcessContext full =
+        new ForwardingProcess(world.process(2)) {
+          @Override
+          public Memory memory(int number) {
+            return new ForwardingMemory(super.memory(number)) {
+              @Override
+              public String refusal(Region region) {
+                return "it is full";
+              }
+            };
+          }
+        };
+    Omega omega = ScriptedOmega.start(full, 1, List.of(new ScriptedOmega.Change(1_000_000, 2)));
+    List<CompletableFuture<Value>> all = new ArrayList<>();
+    for (int number = 1; number <= 3; number++) {
+      all.add(CrashAlgorithm.DISK_PAXOS.join(full, omega, Instance.of(number)).propose(RED));
+    }
+    assertQuiet();
+    for (CompletableFuture<Value> each : all) {
+      assertThatThrownBy(() -> each.getNow(RED)).hasMessageContaining("cannot decide: it is full");
+    }
+  }
+
+  /** Process 2 acts as one of an earlier release, which asks again and again. */
+  @Test
+  void aClosedPartSendsLittleAndNothingThatAnEarlierReleaseReads() {
+    CrashAlgorithm.PAXOS.join(world.process(1), new Fixed(1), INSTANCE).close();
+    assertQuiet();
+    ProcessContext old = world.process(2);
+    List<Value> read = new ArrayList<>();
+    List<Value> unread = new ArrayList<>();
+    old.execute(
+        () -> {
+          var links = old.links(Instances.learning(INSTANCE), Value::toString);
+          links.onReceive((from, message) -> read.add(message));
+          old.links(Instances.closing(INSTANCE), Value::toString)
+              .onReceive((from, message) -> unread.add(message));
+          for (int i = 0; i < 100; i++) {
+            links.send(1, new ValueWriter().putByte(2).putValue(RED).toValue());
+          }
+        });
+    assertQuiet();
+    assertThat(read).isEmpty();
+    assertThat(unread).hasSize(7);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aFailedJoinLeavesItsNumberUnused(CrashAlgorithm algorithm) {
+    ProcessContext failsOnce =
+        new ForwardingProcess(world.process(1)) {
+          private boolean hasFailed;
+
+          @Override
+          public Memory memory(int number) {
+            if (!hasFailed) {
+              hasFailed = true;
+              throw new IllegalStateException("not yet");
+            }
+            return super.memory(number);
+          }
+        };
+    assertThatThrownBy(() -> algorithm.join(failsOnce, new Fixed(1), INSTANCE))
+        .hasMessage("not yet");
+    assertThat(algorithm.join(failsOnce, new Fixed(1), INSTANCE)).isNotNull();
   }
 }

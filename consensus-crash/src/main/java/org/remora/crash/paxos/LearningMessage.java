@@ -24,7 +24,10 @@ sealed interface LearningMessage {
     }
   }
 
-  /** Answers a question: the sender was closed without a decision, and makes no attempts. */
+  /**
+   * Answers a question: the sender was closed without a decision, and makes no attempts. It has its
+   * own channel, because an unknown kind of message ends a process of an earlier release.
+   */
   record Closed() implements LearningMessage {
     @Override
     public Value value() {

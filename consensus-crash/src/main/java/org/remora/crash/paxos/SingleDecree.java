@@ -63,6 +63,7 @@ public abstract class SingleDecree implements Consensus {
   final ProposalNumbers numbers;
   private final Omega omega;
   private final Links links;
+  private final Links closings;
   private final CompletableFuture<Value> decision = new CompletableFuture<>();
 
   /** Whether it is certain that no earlier run of this process took part. */
@@ -109,6 +110,8 @@ public abstract class SingleDecree implements Consensus {
     links =
         process.links(
             Instances.learning(instance), message -> LearningMessage.decode(message) + "");
+    closings =
+        process.links(Instances.closing(instance), message -> LearningMessage.decode(message) + "");
   }
 
   /** Starts this process's part in the instance. */
@@ -120,7 +123,10 @@ public abstract class SingleDecree implements Consensus {
     process.execute(
         () -> {
           if (!isClosed) { // The task of close() may have run first.
-            links.onReceive((from, message) -> received(from, LearningMessage.decode(message)));
+            Links.Receiver receiver =
+                (from, message) -> received(from, LearningMessage.decode(message));
+            links.onReceive(receiver);
+            closings.onReceive(receiver);
             omega.onChange(listener);
           }
           started();
@@ -160,11 +166,14 @@ public abstract class SingleDecree implements Consensus {
     }
     isClosed = true;
     stopAttempts();
-    omega.removeListener(listener);
+    // Later, because Ω may be calling its listeners: a change of the leader can close this part.
+    process.execute(() -> omega.removeListener(listener));
     input = Value.BOTTOM;
     boolean hasDecided = decision.isDone() && !decision.isCompletedExceptionally();
     // The new receiver does not refer to this object, which can then be collected.
-    links.onReceive(new ClosedPart(links, hasDecided ? decision.join() : Value.BOTTOM));
+    ClosedPart rest = new ClosedPart(links, closings, hasDecided ? decision.join() : Value.BOTTOM);
+    links.onReceive(rest);
+    closings.onReceive(rest);
     closed();
     decision.completeExceptionally(why);
   }
