@@ -65,10 +65,18 @@ public final class DecisionTable implements Electorate {
     senderBytes = bytes;
   }
 
-  /** Drops the requests to forget that have had no effect yet. Only Remora calls this. */
+  /**
+   * Drops all that names a sender, because the numbers belong to others in another log. The present
+   * decisions then count for no sender's limit. Only Remora calls this.
+   */
   @Override
   public void clearVotes() {
-    entries.values().forEach(entry -> entry.votes = 0);
+    used.clear();
+    for (Entry entry : entries.values()) {
+      entry.votes = 0;
+      entry.sender = 0;
+      entry.answered.clear();
+    }
   }
 
   /**

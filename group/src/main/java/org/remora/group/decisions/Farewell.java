@@ -16,26 +16,31 @@ import org.remora.memory.Value;
  *
  * <p>A member that is done says so to all others, and acknowledges their messages from then on. It
  * leaves when all have acknowledged its own. An acknowledgement may be lost when its sender leaves,
- * so the member also leaves a second after all have said that they are done. A liar can only be
- * silent, or speak too early about itself.
+ * so a member that was done and is unreachable counts as well. A reachable one must acknowledge:
+ * its message may be from an earlier run, and its present run may have new work. For the same
+ * reason an acknowledgement repeats a random number of the message. A liar can only be silent, or
+ * speak too early about itself.
  */
 final class Farewell {
   /** Above the channels of the logs and of single decisions. */
   private static final int CHANNEL = Integer.MAX_VALUE - 16;
 
-  private static final Value DONE = Value.of("done");
-  private static final Value ACKNOWLEDGED = Value.of("acknowledged");
+  private static final String DONE = "done ";
+  private static final String ACKNOWLEDGED = "acknowledged ";
+  private static final int MESSAGE_BYTES_MAX = 64;
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Node node;
   private final Links links;
   private final CompletableFuture<ProcessSet> missing;
+  private final long nonce;
   private ProcessSet busy;
   private ProcessSet unaware;
 
   private Farewell(Node node, ProcessSet members, CompletableFuture<ProcessSet> missing) {
     this.node = node;
     this.missing = missing;
+    nonce = node.nonceBelow(Long.MAX_VALUE);
     links = node.links(CHANNEL, Value::asText);
     busy = members.without(ProcessSet.of(node.self()));
     unaware = busy;
@@ -69,23 +74,42 @@ final class Farewell {
 
   private void start(long nanosMax) {
     links.onReceive(this::received);
-    busy.stream().forEach(other -> links.send(other, DONE));
-    node.clock().after(busy.isEmpty() ? 0 : nanosMax, () -> missing.complete(busy));
+    busy.stream().forEach(other -> links.send(other, Value.of(DONE + nonce)));
+    node.clock().after(busy.isEmpty() ? 0 : nanosMax, () -> missing.complete(notDone()));
   }
 
   private void received(int from, Value message) {
     ProcessSet sender = ProcessSet.of(from);
-    if (message.equals(DONE)) {
-      links.send(from, ACKNOWLEDGED);
-    } else {
+    String text =
+        message.isBottom() || message.length() > MESSAGE_BYTES_MAX ? "" : message.asText();
+    if (text.startsWith(DONE)) {
+      links.send(from, Value.of(ACKNOWLEDGED + text.substring(DONE.length())));
+    } else if (text.equals(ACKNOWLEDGED + nonce)) {
       unaware = unaware.without(sender);
+    } else {
+      return;
     }
     boolean wasLast = busy.equals(sender);
     busy = busy.without(sender);
     if (unaware.isEmpty()) {
       missing.complete(busy);
     } else if (wasLast) {
-      node.clock().after(LINGER_NANOS, () -> missing.complete(busy));
+      node.clock().after(LINGER_NANOS, this::linger);
     }
+  }
+
+  private void linger() {
+    if (notDone().isEmpty()) {
+      missing.complete(ProcessSet.none());
+    } else if (!missing.isDone()) {
+      node.clock().after(LINGER_NANOS, this::linger);
+    }
+  }
+
+  private ProcessSet notDone() {
+    return unaware.stream()
+        .filter(other -> links.unreachableNanos(other) == 0)
+        .mapToObj(ProcessSet::of)
+        .reduce(busy, ProcessSet::union);
   }
 }

@@ -150,4 +150,23 @@ class DecisionTableTest {
     }
     assertThat(machine.snapshot().length()).isLessThanOrEqualTo(empty + Long.BYTES);
   }
+
+  @Test
+  void aSuccessorsReplicaInheritsNothingFromTheLiarWithItsNumber() {
+    Value large = Value.of(new byte[(16 << 20) - 300]);
+    apply(replica(5), new Propose("a", large));
+    apply(replica(5), new Propose("b", large));
+
+    ((CheckedMachine) machine).beginSuccessor();
+
+    assertThatThrownBy(() -> ask(new Answered("a", 5))).hasMessageContaining("has not proposed");
+    assertThat(ask(new Read("a")).orElseThrow().sender()).isZero();
+    apply(replica(5), new Propose("c", large));
+    apply(replica(5), new Propose("d", large));
+    for (int voter = 1; voter <= 3; voter++) {
+      apply(replica(voter), new Forget("a", 1));
+    }
+    assertThatThrownBy(() -> apply(replica(5), new Propose("e", large)))
+        .hasMessageContaining("would exceed its limit");
+  }
 }

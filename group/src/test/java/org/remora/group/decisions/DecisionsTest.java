@@ -146,4 +146,54 @@ class DecisionsTest {
       assertThat(learner.read("x").get()).isEmpty();
     }
   }
+
+  @Test
+  void theFarewellOfAnEarlierRunDoesNotCount() throws Exception {
+    try (var group = start(false)) {
+      assertThat(Farewell.say(group.member(3), MINUTE / 60).get()).isEqualTo(ProcessSet.of(1, 2));
+      group.kill(3);
+      Decisions again = Decisions.of(group.restart(3));
+      again.read("x").get();
+
+      var one = Farewell.say(group.member(1), MINUTE);
+      var two = Farewell.say(group.member(2), MINUTE / 20);
+      group.simulation().runFor(Duration.ofSeconds(4));
+      assertThat(one).isNotDone();
+      assertThat(two).isCompletedWithValue(ProcessSet.of(3));
+      assertThat(again.propose("x", "new work").get().text()).isEqualTo("new work");
+
+      // Member 3 now holds the acknowledgements for its earlier run.
+      group.kill(2);
+      group.restart(2).awaitReady(Duration.ofMinutes(1));
+      assertThat(Farewell.say(group.member(3), MINUTE / 20).get()).isEqualTo(ProcessSet.of(2));
+      assertThat(one).isCompletedWithValue(ProcessSet.none());
+    }
+  }
+
+  @Test
+  void aMemberThatWasDoneAndHasLeftNeedNotAcknowledge() throws Exception {
+    try (var group = start(false)) {
+      Farewell.say(group.member(3), MINUTE / 60).get();
+      var one = Farewell.say(group.member(1), MINUTE);
+      group.kill(3);
+      var two = Farewell.say(group.member(2), MINUTE);
+      group.simulation().runFor(Duration.ofSeconds(3));
+      assertThat(List.of(one, two)).allMatch(each -> ProcessSet.none().equals(each.getNow(null)));
+    }
+  }
+
+  /** The leader bounds the ring by following large entries with empty ones. */
+  @Test
+  void theRingOfTheCrashLogIsBounded() throws Exception {
+    try (var group =
+        TestGroup.of(3, Decisions.SERVICE).seed(Seeds.SEED).productionSizes().start()) {
+      Decisions one = at(group).get(0);
+      group.simulation().runFor(Duration.ofSeconds(2));
+      String large = "x".repeat(one.member().log().commandBytes() / 2);
+      for (int i = 0; i < 40; i++) {
+        one.propose("n" + i, large).get();
+      }
+      assertThat(one.member().log().summary().get().applied()).isGreaterThan(100);
+    }
+  }
 }
