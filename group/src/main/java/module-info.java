@@ -13,7 +13,7 @@ module org.remora.group {
   requires static org.remora.verbs;
   requires static micrometer.core;
   requires static java.desktop; // this and the next three for the copy of Jackson in the jar
-  requires static java.sql;
+  requires static java.sql; // also for the exceptions of a Database
   requires static java.xml;
   requires java.logging;
   requires com.fasterxml.jackson.databind;

@@ -1,9 +1,7 @@
 package org.remora.group;
 
-import java.util.Collections;
-import java.util.IdentityHashMap;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.database.Failures;
 
 /**
  * One member's own database, as the state of a {@link DatabaseService}. Commands and queries get
@@ -55,20 +53,16 @@ public interface Database extends AutoCloseable {
   void load(byte[] part) throws Exception;
 
   /**
-   * Whether an exception of a command or query means that this database has failed. That stops this
-   * member alone. Any other exception refuses the command, and must occur at all members alike.
+   * Whether an exception of a command means that this database has failed. That stops this member.
+   * Any other exception refuses the command, and must occur at all members alike.
    *
    * <p>By default it is a failure if the exception or any of its causes is a checked one, such as
-   * {@code SQLException} or {@code IOException}.
+   * {@code SQLException} or {@code IOException}. But a data error or a violated constraint is a
+   * refusal: SQLState class 22 or 23, or the subclass of {@code SQLException} for either. Override
+   * this method if the driver reports those in another way, or one bad input stops every member.
    */
   default boolean isFailure(Throwable thrown) {
-    Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-    for (Throwable each = thrown; each != null && seen.add(each); each = each.getCause()) {
-      if (!(each instanceof RuntimeException || each instanceof Error)) {
-        return true;
-      }
-    }
-    return false;
+    return Failures.isFailure(thrown);
   }
 
   /** The data at one moment, in parts. Any thread may use it, but only one at a time. */

@@ -1,13 +1,13 @@
 package org.remora.group;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.Ownership;
 import org.remora.group.database.DatabaseMachine;
@@ -52,7 +52,9 @@ public final class DatabaseMember<D extends Database> extends Member {
       return;
     }
     Runnable request = () -> {};
+    Path directory = null;
     if (store instanceof FileArchive files) {
+      directory = files.directory();
       if (group.toleratesLies()) {
         // A replay that passes a checkpoint needs its state, which the database no longer has.
         files.storeEachCheckpoint();
@@ -62,7 +64,7 @@ public final class DatabaseMember<D extends Database> extends Member {
     }
     stored.open(
         new DatabaseMachine.Place(
-            Ownership.firstNameOf(group), log, group.toleratesLies(), store, request));
+            Ownership.firstNameOf(group), log, group.toleratesLies(), store, directory, request));
   }
 
   /** For a test group, after the member has ended. */
@@ -117,10 +119,7 @@ public final class DatabaseMember<D extends Database> extends Member {
             return (R) machine.schema().result(request, bytes);
           }
           Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
-          throw new CompletionException(
-              cause instanceof CommandFailedException failed
-                  ? DatabaseMachine.original(failed)
-                  : cause);
+          throw new CompletionException(cause == null ? thrown : DatabaseMachine.original(cause));
         });
   }
 }

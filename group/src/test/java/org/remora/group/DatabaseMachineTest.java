@@ -5,11 +5,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLDataException;
+import java.sql.SQLException;
+import java.sql.SQLIntegrityConstraintViolationException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.group.database.DatabaseMachine;
@@ -17,6 +26,8 @@ import org.remora.log.Origin;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.memory.disk.FileArchive;
+import org.remora.memory.disk.StateFile;
 
 /** A database's machine, driven as a log would, in each relation of their positions. */
 class DatabaseMachineTest {
@@ -35,11 +46,14 @@ class DatabaseMachineTest {
   private String log = "";
   private boolean amongLiars;
   private int requests;
+  private Archive store = Archive.NONE;
+  @TempDir private Path directory;
 
   private DatabaseMachine start(Stock.Files from) throws IOException {
     DatabaseMachine machine = Stock.SERVICE.machine(new Stock(from));
     machine.open(
-        new DatabaseMachine.Place(group, () -> log, amongLiars, Archive.NONE, () -> requests++));
+        new DatabaseMachine.Place(
+            group, () -> log, amongLiars, store, directory, () -> requests++));
     return machine;
   }
 
@@ -154,6 +168,7 @@ class DatabaseMachineTest {
     first.forEach(result -> assertThat(apply(again, large)).isEqualTo(result));
     assertThat(files.rows).isEqualTo(Map.of(0L, 12L));
     assertThat(files.clears).isOne();
+    assertThat(keptFiles()).isEmpty();
   }
 
   @ParameterizedTest
@@ -238,13 +253,137 @@ class DatabaseMachineTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aFailureInAQueryIsNoOutcomeOfTheByzantineLog(boolean byzantine) throws Exception {
+  void aQueryStopsItsMemberOnlyIfTheRollbackFails(boolean byzantine) throws Exception {
     amongLiars = byzantine;
     DatabaseMachine machine = start(files);
     files.failAt("select");
     assertThatThrownBy(() -> all(machine))
-        .isInstanceOf(byzantine ? LinkageError.class : IllegalStateException.class);
+        .isInstanceOf(RuntimeException.class)
+        .matches(thrown -> thrown.getClass().getName().endsWith("QueryFailure") == byzantine)
+        .extracting(DatabaseMachine::original)
+        .isInstanceOf(IllegalStateException.class);
     assertThat(all(machine)).isEqualTo(Map.of());
+
+    files.failAt("rollback");
+    assertThatThrownBy(() -> all(machine)).isInstanceOf(LinkageError.class);
+    assertThat(machine.failure()).isPresent();
+  }
+
+  @Test
+  void badDataIsARefusal() throws Exception {
+    DatabaseMachine machine = start(files);
+    for (SQLException bad :
+        List.of(
+            new SQLException("too long", "22001"),
+            new SQLException("duplicate", "23505"),
+            new SQLDataException("no number", new IOException()),
+            new SQLIntegrityConstraintViolationException())) {
+      files.before =
+          operation -> {
+            if (operation.equals("add")) {
+              throw new IllegalStateException(bad);
+            }
+          };
+      assertThat(apply(machine, COMMANDS.get(0))).asString().contains(bad.toString());
+    }
+    assertThat(machine.position()).isEqualTo(4);
+    assertThat(List.of(new SQLException("no connection", "08006"), new SQLException()))
+        .allMatch(new Stock(files)::isFailure);
+  }
+
+  private List<Path> keptFiles() throws IOException {
+    try (Stream<Path> all = Files.list(directory)) {
+      return all.filter(file -> file.toString().contains("database-")).toList();
+    }
+  }
+
+  /** A checkpoint rewinds a database of six commands to the second one. */
+  private DatabaseMachine rewound() throws IOException {
+    amongLiars = true;
+    apply(start(files), 0, 6);
+    DatabaseMachine again = start(files);
+    apply(again, 0, 2);
+    capture(again);
+    return again;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theDataOfARewoundDatabaseIsKeptUntilTheLogConfirmsIt(boolean restarts) throws Exception {
+    DatabaseMachine machine = rewound();
+    if (restarts) {
+      Files.createFile(directory.resolve(".database-1-0.0.partial"));
+      machine = start(files);
+      apply(machine, 0, 2);
+    }
+    apply(machine, 2, 5);
+    assertThat(keptFiles()).hasSize(1);
+    apply(machine, 5, 6);
+    assertThat(keptFiles()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theKeptDataStaysIfTheLogGoesAnotherWay(boolean bySnapshot) throws Exception {
+    DatabaseMachine machine = rewound();
+    DatabaseMachine log = bySnapshot ? start(new Stock.Files()) : machine;
+    apply(log, bySnapshot ? 0 : 2, 2);
+    apply(log, 0, 6);
+    if (bySnapshot) {
+      machine.restore(capture(log).iterator());
+    }
+    FileArchive.open(directory, false).close(); // A store accepts the file.
+
+    Stock empty = new Stock(new Stock.Files());
+    StateFile kept = StateFile.open(keptFiles().get(0));
+    kept.check();
+    try (StateFile.Parts parts = kept.parts()) {
+      parts.forEachRemaining(part -> empty.load(part.toBytes()));
+    }
+    assertThat(empty.files.rows).isEqualTo(END);
+    assertThat(files.views).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDatabaseThatCannotBeSavedIsNotRewound(boolean hasStore) throws Exception {
+    amongLiars = true;
+    apply(start(files), 0, 6);
+    directory = hasStore ? Files.createDirectory(directory.resolve("gone")) : null;
+    DatabaseMachine again = start(files);
+    apply(again, 0, 2);
+    if (hasStore) {
+      Files.delete(directory);
+    }
+    assertThatThrownBy(() -> all(again))
+        .isInstanceOf(LinkageError.class)
+        .hasMessageContaining(hasStore ? "cannot write" : "has no store");
+    again.close();
+    assertThat(files.rows).isEqualTo(END);
+    assertThat(files.views).isZero();
+  }
+
+  @Test
+  void aRejectedDatabaseAnswersNothingAndIsLoadedOnce() throws Exception {
+    apply(start(files), 0, 6);
+    List<Value> chosen = snapshotAt(6);
+    store =
+        (Archive)
+            Proxy.newProxyInstance(
+                Archive.class.getClassLoader(),
+                new Class<?>[] {Archive.class},
+                (proxy, method, arguments) ->
+                    method.getName().equals("resolution")
+                        ? Optional.of(new Archive.Resolution.Follow())
+                        : method.invoke(Archive.NONE, arguments));
+    DatabaseMachine machine = start(files);
+
+    assertThatThrownBy(() -> all(machine)).hasMessageContaining("remora resolve");
+    assertThat(files.rows).isEqualTo(END);
+    machine.restore(chosen.iterator());
+    machine.restore(chosen.iterator());
+    assertThat(all(machine)).isEqualTo(END);
+    assertThat(files.clears).isOne();
   }
 
   record Newer() implements Command<Stock, Long> {
@@ -281,7 +420,7 @@ class DatabaseMachineTest {
         Stock.SERVICE
             .withSenders((sender, command, stock) -> sender.equals(Origin.client(1)))
             .machine(new Stock(files));
-    machine.open(new DatabaseMachine.Place(group, () -> "", true, Archive.NONE, () -> {}));
+    machine.open(new DatabaseMachine.Place(group, () -> "", true, store, null, () -> {}));
     Value add = machine.schema().encode(new Stock.Add(1, 1));
 
     machine.apply(Origin.client(1), 1, add);

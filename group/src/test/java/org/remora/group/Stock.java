@@ -175,6 +175,7 @@ final class Stock implements Database {
 
   @Override
   public void rollback() {
+    statement("rollback");
     files.undo();
   }
 

@@ -18,7 +18,7 @@ public class Shop extends Sqlite {
   /** A delivery, or a sale if the amount is negative. Returns the new count. */
   record Move(String item, int amount, String remark) implements Command<Shop, Long> {
     Move {
-      // Check all input here. An SQLException counts as a failure of the database, and stops the member.
+      // The database would accept texts that a view cannot hold.
       if (item == null || remark == null || !(item + " " + remark).matches("[!-~]{1,40} [ -~]{0,200}")) {
         throw new IllegalArgumentException("an item has 1 to 40 ASCII characters, and a remark at most 200");
       }

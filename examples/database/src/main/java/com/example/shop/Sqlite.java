@@ -48,7 +48,7 @@ public class Sqlite implements Database {
     try {
       prepare(sql, values).executeUpdate();
     } catch (SQLException e) {
-      throw new IllegalStateException(e); // Keep the cause: it makes this a failure, not a refusal.
+      throw failed(sql, e);
     }
   }
 
@@ -56,8 +56,25 @@ public class Sqlite implements Database {
     try (ResultSet row = prepare(sql, values).executeQuery()) {
       return row.next() ? row.getLong(1) : 0;
     } catch (SQLException e) {
-      throw new IllegalStateException(e);
+      throw failed(sql, e);
     }
+  }
+
+  private IllegalStateException failed(String sql, SQLException cause) {
+    PreparedStatement used = statements.remove(sql); // The driver closes it after some errors.
+    try {
+      if (used != null) used.close();
+    } catch (SQLException e) {
+      cause.addSuppressed(e);
+    }
+    return new IllegalStateException(cause); // Keep the cause: isFailure needs it.
+  }
+
+  /** SQLite has no SQLState. Its codes for bad input are 18 (too big), 19 (constraint) and 20 (mismatch). */
+  @Override
+  public boolean isFailure(Throwable thrown) {
+    if (thrown.getCause() instanceof SQLException e && Set.of(18, 19, 20).contains(e.getErrorCode())) return false;
+    return Database.super.isFailure(thrown);
   }
 
   @Override

@@ -8,7 +8,8 @@ import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.remora.group.TestGroup;
+import org.remora.crash.log.CommandFailedException;
+import org.remora.group.*;
 
 /** Three members with real databases, in simulated time. */
 class ShopTest {
@@ -52,6 +53,27 @@ class ShopTest {
       for (int i = 1; i <= 200; i++) assertEquals(i, group.member(1).submit(new Shop.Move("tea", 1, "x".repeat(200))).join());
       assertTrue(full.failure().orElseThrow().contains("SQLITE_FULL"), full.failure().get());
       group.kill(3);
+    }
+  }
+
+  record Insert(String id) implements Command<Shop, Long> {
+    public Long applyTo(Shop shop) {
+      shop.update("INSERT INTO moves VALUES (?, 'tea', 1, '')", id);
+      return shop.number("SELECT count(*) FROM moves");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void badInputIsRefused(boolean byzantine) throws Exception {
+    var builder = TestGroup.of(3, DatabaseService.<Shop>of(Insert.class), this::open).seed(1);
+    try (var group = (byzantine ? builder.byzantine() : builder).start()) {
+      group.any().submit(new Insert("1")).join();
+      for (String id : new String[] {"1", "no number"}) {
+        var refused = assertThrows(CompletionException.class, group.any().submit(new Insert(id))::join);
+        assertInstanceOf(CommandFailedException.class, refused.getCause());
+      }
+      assertEquals(2, group.any().submit(new Insert("2")).join());
     }
   }
 }

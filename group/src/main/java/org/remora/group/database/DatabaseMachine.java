@@ -1,9 +1,11 @@
 package org.remora.group.database;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Iterator;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
@@ -16,6 +18,7 @@ import org.remora.group.codec.Schema;
 import org.remora.group.database.Notes.Receipt;
 import org.remora.group.database.Notes.RefusedException;
 import org.remora.log.Origin;
+import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -38,6 +41,7 @@ import org.slf4j.LoggerFactory;
  * <p>A database that is ahead cannot always stand in for the log's state. The receipt may be gone.
  * The Byzantine log needs equal bytes in each capture, and its queries may be part of its state. In
  * these cases the machine <em>rewinds</em>: it loads the backlog, which makes the database level.
+ * Its data goes to {@link KeptViews} first, because the log may never reach its position.
  *
  * <p>The machine stops its replica by a {@link LinkageError}, which neither log takes for the
  * result of a command. It is no {@code CheckedMachine}, because the Byzantine log captures one
@@ -51,7 +55,7 @@ public final class DatabaseMachine implements StateMachine {
   private final Notes notes;
   private final Captures captures = new Captures(Platform.current()::nanoTime);
   private final MessageDigest digest;
-  private Place place = new Place("", () -> "", false, Archive.NONE, () -> {});
+  private Place place = new Place("", () -> "", false, Archive.NONE, null, () -> {});
 
   /** The log's position. */
   private volatile Position at = Position.START;
@@ -59,7 +63,7 @@ public final class DatabaseMachine implements StateMachine {
   /** Whether the database has the state after {@code notes.position}. */
   private volatile boolean isValid;
 
-  /** Whether an operator has rejected the state, which a database's position does not show. */
+  /** Whether an operator has rejected the database's state, and no other has been loaded yet. */
   private boolean isResolving;
 
   private boolean hasCheckedLog;
@@ -67,6 +71,9 @@ public final class DatabaseMachine implements StateMachine {
 
   /** The state at {@link #at}; null unless the database is ahead. */
   private @Nullable Backlog backlog;
+
+  /** Null without a store. */
+  private @Nullable KeptViews kept;
 
   private long bytesSinceRequest;
   private volatile @Nullable String failure;
@@ -76,6 +83,7 @@ public final class DatabaseMachine implements StateMachine {
    *
    * @param group the name of the group
    * @param log the identity of a crash log, once that is known; else empty
+   * @param directory that of the store; null if it has none
    * @param requestSnapshot asks the store for a snapshot, after which older receipts are not needed
    */
   public record Place(
@@ -83,6 +91,7 @@ public final class DatabaseMachine implements StateMachine {
       Supplier<String> log,
       boolean amongLiars,
       Archive store,
+      @Nullable Path directory,
       Runnable requestSnapshot) {}
 
   /** The failure of a command. The class is the same in a replay: the Byzantine log compares it. */
@@ -91,6 +100,15 @@ public final class DatabaseMachine implements StateMachine {
 
     Refusal(String text) {
       super(text, null, false, false);
+    }
+  }
+
+  /** The failure of a query among liars. It has one class, because that log compares the class. */
+  static final class QueryFailure extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    QueryFailure(Throwable cause) {
+      super(Thrown.text(cause), cause, false, false);
     }
   }
 
@@ -120,6 +138,7 @@ public final class DatabaseMachine implements StateMachine {
     } catch (Exception e) {
       throw new IOException("cannot use the database: " + e, e);
     }
+    kept = where.directory == null ? null : new KeptViews(where.directory);
     isResolving = where.store.resolution().isPresent();
     isValid = !notes.isPartial && !isResolving;
   }
@@ -150,11 +169,14 @@ public final class DatabaseMachine implements StateMachine {
         "the database has commands that the log has not confirmed since this member's start");
   }
 
-  /** A command's failure, with a message that begins with the class that the command threw. */
-  public static CommandFailedException original(CommandFailedException failed) {
+  /** A query's own exception, or a command's with a message that begins with its own class. */
+  public static Throwable original(Throwable failed) {
+    if (failed instanceof QueryFailure) {
+      return Objects.requireNonNull(failed.getCause());
+    }
     String prefix = Refusal.class.getName() + ": ";
     String text = String.valueOf(failed.getMessage());
-    return text.startsWith(prefix)
+    return failed instanceof CommandFailedException && text.startsWith(prefix)
         ? new CommandFailedException(text.substring(prefix.length()))
         : failed;
   }
@@ -189,7 +211,7 @@ public final class DatabaseMachine implements StateMachine {
       Receipt receipt = checkedReceipt(next);
       if (receipt != null) {
         backlog().add(command);
-        at = next;
+        moveTo(next);
         if (!isAhead()) {
           dropBacklog();
           database.rollback(); // An open read would hold locks or old versions of rows.
@@ -201,22 +223,35 @@ public final class DatabaseMachine implements StateMachine {
     repair();
     notes.checkUnchanged();
     Receipt receipt = requests.apply(command, next.hash());
-    at = next; // first, or other threads would see a database that is ahead
+    moveTo(next); // first, or other threads would see a database that is ahead
     notes.commit(next, receipt);
     return receipt;
   }
 
+  private void moveTo(Position ofLog) {
+    at = ofLog;
+    if (kept != null) {
+      kept.reached(ofLog);
+    }
+  }
+
   @Override
   public Value query(Value question) {
+    // The query would get an emptied database. The Byzantine log refuses such a read itself.
+    if (isResolving && !place.amongLiars) {
+      throw new IllegalStateException(
+          "the database waits for the state that 'remora resolve' has chosen");
+    }
     if (!orStop(this::prepareQuery)) {
       throw unconfirmed();
     }
     try {
       return requests.answer(question);
     } catch (Throwable thrown) {
-      // A question in the Byzantine log has its outcome in the state. A plain read only fails.
-      if (place.amongLiars && requests.isOfThisReplica(thrown)) {
-        throw new LinkageError("the database has failed in a query: " + thrown, thrown);
+      // A client's bad argument reaches every replica through the log, so it must not stop one.
+      // The rollback below detects a dead database.
+      if (place.amongLiars && !Thrown.isOfThisJvm(thrown)) {
+        throw new QueryFailure(thrown);
       }
       throw thrown;
     } finally {
@@ -324,13 +359,15 @@ public final class DatabaseMachine implements StateMachine {
     }
   }
 
-  /** The parts of a view. */
+  /** The parts of a view: as a snapshot if it has a head, and otherwise as they are. */
   private final class Dump implements Captures.Source {
     private final Database.View view;
+    private final boolean isSnapshot;
     private @Nullable Value head;
     private long bytes;
 
-    Dump(Value head, Database.View view) {
+    Dump(@Nullable Value head, Database.View view) {
+      isSnapshot = head != null;
       this.head = head;
       this.view = view;
     }
@@ -348,7 +385,7 @@ public final class DatabaseMachine implements StateMachine {
         return null;
       }
       bytes += data.length;
-      return Part.of(Part.DATA, Value.of(data));
+      return isSnapshot ? Part.of(Part.DATA, Value.of(data)) : Value.of(data);
     }
 
     @Override
@@ -363,7 +400,7 @@ public final class DatabaseMachine implements StateMachine {
     orStop(
         () -> {
           checkLog(base);
-          boolean loads = !isValid || isResolving || position() < base.count();
+          boolean loads = !isValid || position() < base.count();
           if (loads) {
             LOG.info("the database is loaded from the snapshot after command {}", base.count());
           } else {
@@ -377,7 +414,7 @@ public final class DatabaseMachine implements StateMachine {
 
   private void install(Position base, Iterator<Value> parts, boolean loads) throws Exception {
     dropBacklog();
-    at = base;
+    moveTo(base);
     if (loads) {
       isValid = false;
       notes.beginLoad(base);
@@ -394,6 +431,7 @@ public final class DatabaseMachine implements StateMachine {
     if (loads) {
       notes.endLoad();
       isValid = true;
+      isResolving = false;
     }
     while (part != null) {
       for (ValueReader in = new ValueReader(Part.contents(part)); !in.isAtEnd(); ) {
@@ -412,9 +450,32 @@ public final class DatabaseMachine implements StateMachine {
 
   /** Makes the database level with the log. */
   private void rewind(String why) throws Exception {
+    if (isAhead()) {
+      keepView(why);
+    }
     LOG.info("the database is loaded again, because {}", why);
     Iterator<Value> parts = captures.of(backlog().read());
     install(Part.position(parts.next()), parts, true);
+  }
+
+  /** Saves the data of a database that is ahead. Only a prefix of its history was compared. */
+  private void keepView(String why) throws Exception {
+    String trouble = "this member has no store. Give it one";
+    if (kept != null) {
+      try {
+        Iterator<Value> parts = captures.of(new Dump(null, database.view()));
+        kept.keep(notes.position, parts);
+        return;
+      } catch (IOException e) {
+        trouble = e.getMessage() + ". Mend that";
+      }
+    }
+    throw new RefusedException(
+        "the database is unchanged, but must be loaded again, because "
+            + why
+            + ". It is ahead of the log, and its data cannot be saved first: "
+            + trouble
+            + ", or move the database away: the member then fills a new one");
   }
 
   private Backlog backlog() {

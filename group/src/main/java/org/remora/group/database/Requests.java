@@ -39,7 +39,7 @@ record Requests(Database database, Schema schema, Service.Senders<Object> sender
     }
   }
 
-  boolean isOfThisReplica(Throwable thrown) {
+  private boolean isOfThisReplica(Throwable thrown) {
     return Thrown.isOfThisJvm(thrown) || database.isFailure(thrown);
   }
 
