@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -90,6 +93,43 @@ class DatabaseTest {
       group.restartAll();
       assertThat(group.member(1).read(new Stock.All()).join()).isEqualTo(Map.of(0L, 40L));
       assertThat(files[1].clears).isZero();
+    }
+  }
+
+  private static List<Path> filesIn(Path directory, String prefix) {
+    try (Stream<Path> all = Files.walk(directory)) {
+      return all.filter(file -> String.valueOf(file.getFileName()).startsWith(prefix)).toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void aDatabaseIsSavedInTheStoreWhileAReplayRewindsIt() throws Exception {
+    try (var group = three(false).seed(Seeds.SEED).productionSizes().start()) {
+      for (int i = 0; i < 40; i++) {
+        group.member(3).submit(new Stock.Echo(1 << 18)).join();
+      }
+      group.stop(3);
+      // A simulated path is valid for one run only.
+      Supplier<Path> store =
+          () -> group.simulation().machine(3).disk().path("/data/member-3/replica");
+      for (String kind : List.of("records-", "snapshot-", "closed")) {
+        for (Path file : filesIn(store.get(), kind)) {
+          Files.delete(file);
+        }
+      }
+      List<Path> duringLoad = new ArrayList<>();
+      files[3].before =
+          operation -> {
+            if (operation.equals("add") && duringLoad.isEmpty()) {
+              duringLoad.addAll(filesIn(store.get(), "database-40-"));
+            }
+          };
+
+      assertThat(group.restart(3).read(new Stock.All()).join()).isEqualTo(Map.of(0L, 40L));
+      assertThat(duringLoad).hasSize(1);
+      assertThat(filesIn(store.get(), "database-")).isEmpty();
     }
   }
 
