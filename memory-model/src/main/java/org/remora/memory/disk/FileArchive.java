@@ -394,7 +394,7 @@ public final class FileArchive implements Archive {
 
   @Override
   public boolean isBacklogged() {
-    return records.isBacklogged() && hang().isEmpty();
+    return records.isBacklogged() && trouble().isEmpty() && hang().isEmpty();
   }
 
   @Override
