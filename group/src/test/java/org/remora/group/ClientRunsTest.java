@@ -42,7 +42,10 @@ class ClientRunsTest {
   }
 
   private static void play(boolean byzantine, Random random, List<Fault> story) throws Exception {
-    try (var group = Counter.group(byzantine, random.nextLong())) {
+    var builder = TestGroup.of(3, Counter.SERVICE).seed(random.nextLong());
+    // With short entries a batch needs several rounds, so a fault can find it half applied.
+    try (var group =
+        (byzantine ? builder.byzantine() : builder.set("log.entry-bytes", 16_384)).start()) {
       Client<Counter> client = group.client(Counter.SERVICE).withTimeout(Duration.ofHours(1));
       List<Long> heard = new ArrayList<>();
       client.subscribe(Counter.Counted.class, 0, (at, event) -> heard.add(event.number()));
@@ -50,12 +53,24 @@ class ClientRunsTest {
       for (int round = 0; round < 6; round++) {
         group.simulation().machine(1 + random.nextInt(4)).links(1L << 27, millis(random, 3));
         int leader = group.leader().number();
+        if (!byzantine && round % 2 == 1) { // The member that opens a session treats it specially.
+          Counter.joined(results);
+          client = group.client(Counter.SERVICE).withTimeout(Duration.ofHours(1));
+        }
         // Long commands fill several entries, which a leader could reorder.
         for (int i = 0; i < 40; i++) {
           String padding = "x".repeat(random.nextInt(4) == 0 ? random.nextInt(12_000) : 0);
           results.add(client.submit(new Counter.Next(results.size() + 1, padding)));
         }
-        group.simulation().runFor(millis(random, 20));
+        if (random.nextInt(3) == 0) {
+          group.simulation().runFor(millis(random, 20));
+        } else { // The fault comes when the leader has applied a part of these commands.
+          long part = results.size() - random.nextInt(40);
+          Subscription progress =
+              group.member(leader).subscribe(Counter.Counted.class, 0, (at, event) -> {});
+          group.simulation().runUntil(() -> progress.position() >= part, Duration.ofSeconds(1));
+          progress.close();
+        }
         story.add(Fault.values()[random.nextInt(Fault.values().length)]);
         strike(group, story.get(round), leader, random);
         long answered = results.stream().filter(CompletableFuture::isDone).count();

@@ -24,6 +24,9 @@ import org.remora.crash.log.Reconfigurable;
 import org.remora.crash.log.SessionEndedException;
 import org.remora.group.Counter.Count;
 import org.remora.group.Counter.Next;
+import org.remora.group.decisions.Decision;
+import org.remora.group.decisions.DecisionTable;
+import org.remora.group.decisions.Decisions;
 import org.remora.memory.Value;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
@@ -202,6 +205,62 @@ class ClientTest {
         entries.add(SERVICE.result(command, result.get()));
       }
       assertThat(entries).hasSize(3).isSorted().doesNotHaveDuplicates();
+    }
+  }
+
+  private static ClientSessions sessions(Member member) {
+    return member.log().feature(ClientSessions.class).orElseThrow();
+  }
+
+  @Test
+  void theMemberThatOpensASessionConfirmsNoResultForTheClient() throws Exception {
+    try (var group = Counter.group(false, Seeds.SEED)) {
+      Member leader = group.leader();
+      ClientSessions follower = sessions(group.member(leader.number() % 3 + 1));
+      long key = follower.openOrderedSession().get();
+      List<Value> batch = numbers(1, 6).stream().map(n -> SERVICE.encode(new Next(n))).toList();
+      follower.appendInOrder(key, 1, batch).get().get(2).get();
+      assertThat(sessions(leader).appendInOrder(key, 1, batch).get())
+          .map(result -> SERVICE.result(new Next(0), result.get()))
+          .isEqualTo(numbers(1, 6));
+    }
+  }
+
+  @Test
+  void aClientThatWaitsForAQuorumOpensOneSessionAtAMember() throws Exception {
+    try (var group = Counter.group(false, Seeds.SEED)) {
+      Client<Counter> client = group.client(SERVICE);
+      client.read(new Count()).get();
+      long before = sessions(group.leader()).openSession().get().id();
+      List.of(1, 2, 3).forEach(n -> group.simulation().machine(n).hangDisk(Duration.ofSeconds(8)));
+      client.submit(new Next(1)).get();
+      group.simulation().runFor(Duration.ofSeconds(1));
+      assertThat(sessions(group.leader()).openSession().get().id() - before).isLessThan(10);
+    }
+  }
+
+  @Test
+  void decisionsAreAServiceLikeAnyOther() throws Exception {
+    for (boolean byzantine : List.of(false, true)) {
+      var builder = TestGroup.of(3, Decisions.SERVICE).seed(Seeds.SEED);
+      try (var group = (byzantine ? builder.byzantine() : builder).start()) {
+        Client<DecisionTable> client = group.client(Decisions.SERVICE);
+        var read = new DecisionTable.Read("color");
+        assertThat(client.read(read).get()).isEmpty();
+        Decision red = client.submit(new DecisionTable.Propose("color", Value.of("red"))).get();
+        assertThat(red.value()).isEqualTo(Value.of("red"));
+        assertThat(client.submit(new DecisionTable.Propose("color", Value.of("blue"))).get())
+            .isEqualTo(red);
+        assertThat(group.any().read(read).get()).contains(red);
+        var forgotten = client.submit(new DecisionTable.Forget("color", red.id()));
+        if (byzantine) {
+          assertThat(failure(forgotten)).hasMessageContaining("SecurityException");
+          assertThat(client.read(read).get()).contains(red);
+        } else {
+          assertThat(forgotten.get()).isTrue();
+          assertThat(client.read(read).get()).isEmpty();
+        }
+      }
     }
   }
 

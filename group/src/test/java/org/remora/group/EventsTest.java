@@ -158,6 +158,38 @@ class EventsTest {
     }
   }
 
+  @Test
+  void aRestoreEndsARunningSubscriptionThatIsAheadOfIt(@TempDir Path folder) throws Exception {
+    Path backup = folder.resolve("backup");
+    try (var group = Counter.group(false, Seeds.SEED)) {
+      Client<Counter> client = group.client(SERVICE);
+      Subscription ahead = client.subscribe(Event.class, 0, new Notes());
+      joined(count(client, 1, 4));
+      group.any().backup(backup);
+      joined(count(client, 5, 10));
+      group.await("the events", () -> ahead.position() == 10);
+      group.simulation().runFor(Duration.ofSeconds(1));
+      Group file = group.any().group();
+      List.of(1, 2, 3).forEach(group::kill);
+      List<Replicated<Counter>> restored = new ArrayList<>();
+      for (int number = 1; number <= 3; number++) {
+        var machine = group.simulation().machine(number);
+        var starter = file.member(number).withMemory(true).directory(machine.disk().path("/new"));
+        restored.add(machine.run(() -> starter.restoreFrom(backup).start(SERVICE)));
+      }
+      restored.get(2).awaitReady(Duration.ofMinutes(1));
+      group.kill(3); // Its last report to the client must not count for ever.
+      group.await("its end", ahead.ended()::isDone);
+      assertThatThrownBy(ahead.ended()::get).hasMessageContaining("the group's last event has 4");
+
+      Notes notes = new Notes();
+      client.subscribe(Event.class, 4, notes);
+      restored.get(0).submit(new Next(5)).get();
+      group.await("the new event", () -> notes.heard.contains(5L));
+      List.of(1, 2).forEach(group::kill);
+    }
+  }
+
   @EncodedAs("Next")
   record QuietNext(long number, String padding) implements Command<Counter, Long> {
     @Override

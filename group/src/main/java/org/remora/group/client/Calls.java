@@ -31,7 +31,7 @@ final class Calls {
   /** Has a signed request for the Byzantine log. */
   static final int SIGNED = 3;
 
-  /** Opens a session of the crash log. The answer is its key. */
+  /** Has an id, the same in each repeat. Opens a session of the crash log, and gets its key. */
   static final int OPEN = 4;
 
   /**
@@ -40,7 +40,7 @@ final class Calls {
    */
   static final int APPEND = 5;
 
-  /** Has a query for the crash log. The answer is its outcome. */
+  /** Has an id, the same in each repeat, and a query for the crash log. Gets its outcome. */
   static final int READ = 6;
 
   /** No reply of the Byzantine log begins with these two bytes. */

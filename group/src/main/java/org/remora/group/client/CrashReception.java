@@ -5,8 +5,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClientSessions;
@@ -34,6 +36,11 @@ final class CrashReception {
   private final ClientSessions sessions;
   private final ServiceKeeper keeper;
   private final AtomicLong waitingBytes = new AtomicLong();
+
+  /** The unanswered calls, by their ids. */
+  private final Map<Long, CompletableFuture<Value>> opening = new ConcurrentHashMap<>();
+
+  private final Set<Long> reading = ConcurrentHashMap.newKeySet();
   private volatile boolean leads;
 
   CrashReception(Log log, ServiceKeeper keeper) {
@@ -59,12 +66,9 @@ final class CrashReception {
     }
     try {
       return switch (kind) {
-        case Calls.OPEN ->
-            counted(
-                OVERHEAD_BYTES,
-                keeper.whenReady(() -> sessions.openOrderedSession().thenApply(Value::ofWord)));
+        case Calls.OPEN -> counted(OVERHEAD_BYTES, open(new ValueReader(body).takeLong()));
         case Calls.APPEND -> append(body);
-        case Calls.READ -> counted(OVERHEAD_BYTES + body.length(), read(body));
+        case Calls.READ -> counted(OVERHEAD_BYTES + body.length(), readOnce(body));
         default -> Reception.noAnswer();
       };
     } catch (MalformedValueException | IllegalArgumentException garbage) {
@@ -75,6 +79,30 @@ final class CrashReception {
   private CompletableFuture<Value> counted(long bytes, CompletableFuture<Value> answer) {
     waitingBytes.addAndGet(bytes);
     return answer.whenComplete((result, thrown) -> waitingBytes.addAndGet(-bytes));
+  }
+
+  /**
+   * Repeats share one session, because a session for each would displace those of other clients.
+   * The id is not the session's key: a late repeat could then open an ended session again, and its
+   * commands would be applied twice.
+   */
+  private CompletableFuture<Value> open(long id) {
+    CompletableFuture<Value> key =
+        opening.computeIfAbsent(
+            id,
+            any -> keeper.whenReady(() -> sessions.openOrderedSession().thenApply(Value::ofWord)));
+    return key.whenComplete((result, thrown) -> opening.remove(id, key));
+  }
+
+  /** A repeat gets no answer while the first copy waits, because a result may be long. */
+  private CompletableFuture<Value> readOnce(Value body) {
+    long id = new ValueReader(body).takeLong();
+    if (!reading.add(id)) {
+      return Reception.noAnswer();
+    }
+    return CompletableFuture.completedFuture(body.slice(Long.BYTES, body.length() - Long.BYTES))
+        .thenCompose(this::read)
+        .whenComplete((result, thrown) -> reading.remove(id));
   }
 
   private CompletableFuture<Value> read(Value query) {

@@ -12,6 +12,7 @@ import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.platform.Platform;
 
 /**
  * A client's session in the crash log. One call with commands is under way at a time, and it begins
@@ -24,8 +25,6 @@ final class CrashSession implements Session {
   /** About one entry. The last command may exceed it. */
   private static final int BYTES_MAX = 48 << 10;
 
-  private static final int READS_MAX = 128;
-
   /** The log ends unused sessions, which would fail the next commands. So those get a new one. */
   private static final long IDLE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
@@ -34,12 +33,13 @@ final class CrashSession implements Session {
   private final Node loop;
   private final Replicas replicas;
   private final Retries appends;
-  private final Retries reads;
+  private final ReadWindow reads;
   private final Queue<Pending> pending = new ArrayDeque<>();
   private int bytes;
-  private int reading;
-  private long readingBytes;
   private boolean isCalling;
+
+  /** The id of the next call. It starts at random, so the ids of two clients differ. */
+  private long nextId = Platform.current().random().nextLong();
 
   /** The key of the session; 0 if there is none. */
   private long key;
@@ -53,7 +53,7 @@ final class CrashSession implements Session {
     this.loop = loop;
     replicas = new Replicas(loop, group, null, 0, 0);
     appends = new Retries(loop.clock(), this::replicas);
-    reads = new Retries(loop.clock(), this::replicas);
+    reads = new ReadWindow(new Retries(loop.clock(), this::replicas));
   }
 
   @Override
@@ -63,9 +63,7 @@ final class CrashSession implements Session {
 
   @Override
   public boolean hasRoom(boolean forCommand) {
-    return forCommand
-        ? pending.size() < COMMANDS_MAX && bytes < BYTES_MAX
-        : reading < READS_MAX && readingBytes < Calls.REQUEST_BYTES_MAX;
+    return forCommand ? pending.size() < COMMANDS_MAX && bytes < BYTES_MAX : reads.hasRoom();
   }
 
   @Override
@@ -90,7 +88,7 @@ final class CrashSession implements Session {
 
   private void send() {
     if (key == 0) {
-      appends.call(Calls.OPEN, Value.EMPTY, this::opened);
+      appends.call(Calls.OPEN, Value.ofWord(nextId++), this::opened);
       return;
     }
     ValueWriter out = new ValueWriter().putLong(key).putLong(first);
@@ -131,14 +129,11 @@ final class CrashSession implements Session {
   @Override
   public CompletableFuture<Value> read(Value query) {
     CompletableFuture<Value> result = new CompletableFuture<>();
-    reading++;
-    readingBytes += query.length();
-    reads.call(
-        Calls.READ,
+    reads.read(
+        nextId++,
         query,
+        result,
         answer -> {
-          reading--;
-          readingBytes -= query.length();
           ValueReader in = new ValueReader(answer);
           complete(result, in.takeByte(), in.takeValue());
         });

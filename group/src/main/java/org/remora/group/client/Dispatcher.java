@@ -68,6 +68,9 @@ public final class Dispatcher implements AutoCloseable {
 
     Clock.@Nullable Timer deadline;
 
+    /** The session's future; null until the session has got the request. */
+    @Nullable CompletableFuture<Value> answer;
+
     Request(Value bytes, boolean isCommand) {
       this.bytes = bytes;
       this.isCommand = isCommand;
@@ -150,6 +153,9 @@ public final class Dispatcher implements AutoCloseable {
                     ? "All members are connected: see their health"
                     : "Cannot reach " + String.join("; ", troubles));
     finish(request, null, new Client.DeadlineException(text, wasSent));
+    if (!request.isCommand && request.answer != null) {
+      request.answer.cancel(false);
+    }
     passSoon();
   }
 
@@ -185,6 +191,7 @@ public final class Dispatcher implements AutoCloseable {
         answer = CompletableFuture.failedFuture(pending);
       }
       queue.remove(request);
+      request.answer = answer;
       var unused =
           answer.whenComplete(
               (result, thrown) -> {

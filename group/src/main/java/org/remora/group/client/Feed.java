@@ -32,7 +32,8 @@ public final class Feed<E> implements Subscription {
   /**
    * A client or a member. Its functions are thread-safe.
    *
-   * @param eventAfter as {@link org.remora.group.service.EventWaits#after}
+   * @param eventAfter as {@link org.remora.group.service.EventWaits#after}. It may also give the
+   *     position itself, to have it checked
    * @param read answers an {@link Events#question} linearizably, without a deadline
    * @param loop the event loop, which must not wait for a subscription
    */
@@ -127,7 +128,8 @@ public final class Feed<E> implements Subscription {
       LOG.warn("a subscription repeats its read of events: {}", String.valueOf(e.getCause()));
       return RETRY_NANOS;
     }
-    boolean hasStalled = isChecked && next.events().isEmpty() && next.after() == position;
+    boolean wasAnnounced = Objects.requireNonNull(awaited).join() > position;
+    boolean hasStalled = wasAnnounced && next.events().isEmpty() && next.after() == position;
     isChecked = true;
     deliver(next);
     return hasStalled ? RETRY_NANOS : 0;

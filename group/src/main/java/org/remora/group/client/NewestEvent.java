@@ -22,6 +22,9 @@ final class NewestEvent {
   /** A call counts as lost after this time. */
   private static final long LOST_NANOS = Reception.AWAIT_NANOS + TICK_NANOS;
 
+  /** The report of a replica that has not answered its last call. */
+  private static final long SILENT = -1;
+
   final EventWaits waits = new EventWaits();
 
   private final Node loop;
@@ -32,6 +35,7 @@ final class NewestEvent {
   private long[] reported = {};
 
   private long[] dueAt = {};
+  private boolean[] isCalled = {};
   private boolean isTicking;
 
   NewestEvent(Node loop, Supplier<Replicas> replicas) {
@@ -39,7 +43,7 @@ final class NewestEvent {
     this.replicas = replicas;
   }
 
-  /** As {@link EventWaits#after}, from any thread. */
+  /** As {@link EventWaits#after}, from any thread. Gives the position itself if it is in doubt. */
   CompletableFuture<Long> after(long position) {
     CompletableFuture<Long> found = waits.after(position);
     loop.execute(this::ask);
@@ -55,6 +59,8 @@ final class NewestEvent {
       asked = now;
       reported = new long[now.count];
       dueAt = new long[now.count];
+      isCalled = new boolean[now.count];
+      Arrays.fill(reported, SILENT);
       Arrays.fill(dueAt, Long.MIN_VALUE);
     }
     long known = waits.known();
@@ -62,6 +68,10 @@ final class NewestEvent {
     for (int i = 0; i < now.count; i++) {
       int place = i;
       if (dueAt[place] <= time && reported[place] <= known) {
+        if (isCalled[place]) {
+          reported[place] = SILENT; // Its last report may be from before a restore.
+        }
+        isCalled[place] = true;
         dueAt[place] = time + LOST_NANOS;
         now.ask(
             place + 1, Calls.AWAIT, Value.ofWord(known), at -> received(place, at, known, time));
@@ -83,11 +93,18 @@ final class NewestEvent {
       return;
     }
     reported[place] = answer.word();
+    isCalled[place] = false;
     // A replica that answers at once without news must not make this client spin.
     dueAt[place] = reported[place] > known ? sentAt : sentAt + TICK_NANOS;
     long[] ascending = reported.clone();
     Arrays.sort(ascending);
-    waits.reached(Math.max(waits.known(), ascending[ascending.length - asked.needed]));
+    long newest = ascending[ascending.length - asked.needed];
+    if (newest > SILENT) {
+      waits.reached(newest);
+      // These replicas are behind, or the group was restored from a backup. The next read of a
+      // subscriber that is ahead of them tells which.
+      waits.wakeAbove(newest);
+    }
     ask();
   }
 }

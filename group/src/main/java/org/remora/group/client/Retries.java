@@ -3,6 +3,7 @@ package org.remora.group.client;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,13 +34,25 @@ final class Retries {
 
   /** {@code done} gets the answer, once. */
   void call(int kind, Value body, Consumer<Value> done) {
-    new Call(kind, body, done).send(replicas.get().needed > 1 ? 0 : preferred);
+    call(kind, body, done, () -> true);
   }
 
-  private final class Call {
+  /**
+   * As above. At each timeout {@code repeats} decides whether to repeat the call, or to hold it.
+   */
+  Call call(int kind, Value body, Consumer<Value> done, BooleanSupplier repeats) {
+    Call call = new Call(kind, body, done, repeats);
+    call.send(replicas.get().needed > 1 ? 0 : preferred);
+    return call;
+  }
+
+  /** A call with its repeats. A held one still accepts the answers to its earlier copies. */
+  final class Call {
     private final int kind;
     private final Value body;
     private final Consumer<Value> done;
+    private final BooleanSupplier repeats;
+    private boolean isHeld;
 
     /** By replica, so a liar counts once. */
     private final Map<Integer, Value> answers = new HashMap<>();
@@ -47,22 +60,46 @@ final class Retries {
     private @Nullable Replicas asked;
     private long waitNanos = Math.max(WAIT_NANOS_MIN, 3 * usualNanos);
 
-    /** Null once the call is answered. */
+    /** Null once the call is answered or cancelled. */
     private Clock.@Nullable Timer timer;
 
-    Call(int kind, Value body, Consumer<Value> done) {
+    private Call(int kind, Value body, Consumer<Value> done, BooleanSupplier repeats) {
       this.kind = kind;
       this.body = body;
       this.done = done;
+      this.repeats = repeats;
     }
 
-    void send(int only) {
+    /** Repeats the call if it is held. */
+    void resume() {
+      if (isHeld) {
+        isHeld = false;
+        send(preferred);
+      }
+    }
+
+    void cancel() {
+      if (timer != null) {
+        timer.cancel();
+      }
+      timer = null;
+      isHeld = false;
+    }
+
+    private void timedOut() {
+      isHeld = !repeats.getAsBoolean();
+      if (!isHeld) {
+        send(0);
+      }
+    }
+
+    private void send(int only) {
       Replicas now = replicas.get();
       if (!now.equals(asked)) {
         answers.clear(); // The liars of two logs must not add up.
       }
       asked = now;
-      timer = clock.after(waitNanos, () -> send(0));
+      timer = clock.after(waitNanos, this::timedOut);
       waitNanos = Math.min(2 * waitNanos, Math.max(waitNanos, WAIT_NANOS_MAX));
       long sent = clock.now();
       for (int replica = 1; replica <= now.count; replica++) {
@@ -74,14 +111,12 @@ final class Retries {
     }
 
     private void received(int from, Value answer, int needed, long sent) {
-      Clock.Timer waiting = timer;
-      if (waiting == null) {
+      if (timer == null) {
         return;
       }
       answers.put(from, answer);
       if (answers.values().stream().filter(answer::equals).count() >= needed) {
-        waiting.cancel();
-        timer = null;
+        cancel();
         preferred = from;
         // One outage must not make the client slow to leave a member afterwards.
         long took = Math.min(clock.now() - sent, Math.max(WAIT_NANOS_MIN, 4 * usualNanos));

@@ -16,6 +16,7 @@ interface Session extends AutoCloseable {
 
   CompletableFuture<Value> append(Value command);
 
+  /** Cancelling the future says that the answer is no longer needed. */
   CompletableFuture<Value> read(Value query);
 
   @Override

@@ -131,7 +131,8 @@ final class SignedSession implements Session {
   @Override
   public CompletableFuture<Value> read(Value query) {
     reading++;
-    return call(() -> client.read(query)).whenComplete((result, thrown) -> reading--);
+    // A copy, because a cancelled query keeps its room in the log's client until it is answered.
+    return call(() -> client.read(query)).whenComplete((result, thrown) -> reading--).copy();
   }
 
   private CompletableFuture<Value> call(Supplier<CompletableFuture<Value>> request) {

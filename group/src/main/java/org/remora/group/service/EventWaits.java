@@ -61,6 +61,15 @@ public final class EventWaits {
     due.forEach(wait -> wait.found.complete(last));
   }
 
+  /** Completes each wait whose position is above {@code last} with that position. */
+  public void wakeAbove(long last) {
+    List<Wait> ahead;
+    synchronized (this) {
+      ahead = waiting.stream().filter(wait -> wait.position > last).toList();
+    }
+    ahead.forEach(wait -> wait.found.complete(wait.position));
+  }
+
   /** Fails all waits, and all later ones. */
   public void fail(RuntimeException why) {
     List<Wait> all;

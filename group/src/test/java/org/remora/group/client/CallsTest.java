@@ -118,7 +118,7 @@ class CallsTest {
   void aClientOfTheCrashLogCannotGiveTheCommandOfAMember() throws Exception {
     try (var group = TestGroup.of(3, SERVICE).seed(Seeds.SEED).start()) {
       SocketGuest guest = guest(group, 4);
-      long key = call(group, guest, 1, Calls.OPEN, Value.EMPTY).takeLong();
+      long key = call(group, guest, 1, Calls.OPEN, Value.ofWord(1)).takeLong();
       Value withdrawsVote = Value.of(new byte[] {(byte) 0x83, 2, 2, 0, 0, 0, 1});
       Value body = new ValueWriter().putLong(key).putLong(1).putValue(withdrawsVote).toValue();
       ValueReader outcome = call(group, guest, 1, Calls.APPEND, body);

@@ -167,7 +167,12 @@ public final class LocalSession {
       return;
     }
     forget(sequence);
-    while (openedAs != 0 && answeredBelow < next && pending[at(answeredBelow)] == null) {
+    // The client of an ordered session is remote, and may never get this answer. The replicas must
+    // keep the result until that client's next call confirms it.
+    while (openedAs != 0
+        && !keepsOrder
+        && answeredBelow < next
+        && pending[at(answeredBelow)] == null) {
       answeredBelow++;
     }
     if (session == null) {
