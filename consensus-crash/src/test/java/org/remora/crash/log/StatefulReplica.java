@@ -63,6 +63,9 @@ public class StatefulReplica extends FakeReplica implements ReplicatedState.Owne
   }
 
   @Override
+  public void backlogShrank() {}
+
+  @Override
   public void diskChanged() {}
 
   @Override

@@ -17,9 +17,15 @@ import org.slf4j.LoggerFactory;
 
 /** The running parts of a member. Reports their failures, and closes them once. Thread-safe. */
 public final class Resources {
+  /** The platform of the member's start. */
   public final Platform platform = Platform.current();
+
+  /** The measurements of the replica's store; null without one. */
   public volatile @Nullable DiskMetrics store;
+
+  /** The measurements of the memory's journal; null without one. */
   public volatile @Nullable DiskMetrics journal;
+
   private final int member;
   private final Deque<AutoCloseable> parts = new ConcurrentLinkedDeque<>();
   private final List<Supplier<Optional<String>>> failures = new CopyOnWriteArrayList<>();

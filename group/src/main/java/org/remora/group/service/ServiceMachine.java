@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -454,7 +455,7 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
   boolean isAsAtStart() {
     try {
       Value first = Frame.stateOf(start);
-      return first.equals(snapshots.small(first.length(), first.length()))
+      return Objects.equals(first, snapshots.small(first.length(), first.length()))
           && frame.events.last == Frame.of(start).events.last
           && frame.timers.encode().equals(Frame.of(start).timers.encode());
     } catch (IllegalArgumentException reportedAsTrouble) {

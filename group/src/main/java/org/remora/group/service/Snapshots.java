@@ -147,6 +147,14 @@ final class Snapshots {
 
     @Override
     public Value next() {
+      try {
+        return take();
+      } finally {
+        Reference.reachabilityFence(this); // The cleaner must not free the file meanwhile.
+      }
+    }
+
+    private Value take() {
       if (!isWritten) {
         holder.finishJobs();
       }
@@ -166,7 +174,6 @@ final class Snapshots {
           spool.clear();
         }
       }
-      Reference.reachabilityFence(this);
       return part;
     }
   }
@@ -267,7 +274,7 @@ final class Snapshots {
     try {
       Supplier<InputStream> source = () -> new PartsInput(first, spool.parts(rest));
       Object restored = machine.program.restore(source);
-      bytes += spool.bytes();
+      bytes = first.length() + spool.bytes();
       if (isEarlier) {
         CRC32C stored = new CRC32C();
         first.addTo(stored);

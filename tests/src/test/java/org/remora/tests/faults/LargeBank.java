@@ -22,7 +22,7 @@ import org.remora.memory.metrics.DiskMetrics;
  * takes orders on its standard input, and answers each with one line.
  */
 final class LargeBank {
-  static final int OUTSTANDING = 16;
+  static final int OUTSTANDING = 64;
 
   final Map<String, Account> accounts = new HashMap<>();
   long deposits;
@@ -111,7 +111,7 @@ final class LargeBank {
   }
 
   private static void load(Replicated<LargeBank> member) {
-    Value voucher = Value.of(new byte[8192]);
+    Value voucher = Value.of(new byte[256]);
     for (long choice = member.number(); ; choice += 7919) {
       ROOM.acquireUninterruptibly();
       long sent = System.nanoTime();

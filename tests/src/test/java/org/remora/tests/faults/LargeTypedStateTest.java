@@ -30,6 +30,7 @@ import org.remora.tests.upgrade.GroupDirectory;
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class LargeTypedStateTest {
   private static final int ACCOUNTS = Integer.getInteger("remora.test.accounts", 1_000_000);
+  private static final int CHECKPOINT_ENTRIES = 1024;
   private static final List<String> MEMBERS = List.of("1", "2", "3");
 
   @TempDir Path directory;
@@ -52,7 +53,7 @@ class LargeTypedStateTest {
     // The collector and the compiler are those that a user gets.
     List<String> jvm =
         List.of(
-            "-Xmx" + Math.max(256, 840L * ACCOUNTS >> 20) + "m",
+            "-Xmx" + Math.max(256, 860L * ACCOUNTS / 1_000_000) + "m",
             "-XX:+ExitOnOutOfMemoryError",
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=info",
             "-XX:-UseSerialGC",
@@ -69,26 +70,30 @@ class LargeTypedStateTest {
       orderAll("ready");
       order("1", "open " + ACCOUNTS);
       orderAll("load");
-      Status begun = awaitAt("1", "the first answers", now -> now.answered > 0);
+      // A Byzantine group replaces leaders that seem slow, which all do until the code is compiled.
+      Status begun = awaitAt("1", "the first answers", now -> now.answered > 20_000);
       for (String member : MEMBERS) {
-        long before = order(member, "status").snapshots;
         awaitAt(
             member,
             "two snapshots",
-            now -> now.snapshots >= before + 2 && now.snapshotBytes > 290L * ACCOUNTS);
+            now ->
+                byzantine
+                    ? now.applied > begun.applied + 2 * CHECKPOINT_ENTRIES
+                    : now.snapshots >= begun.snapshots + 2 && now.snapshotBytes > 290L * ACCOUNTS);
       }
 
-      // Member 3 neither leads nor signs. It misses more entries than the others keep.
-      assertThat(begun.leader).isNotEqualTo(3);
-      Status last = order("3", "rest");
-      cluster.kill("3");
-      long stored = order("1", "status").snapshots;
-      awaitAt("1", "a gap", now -> now.snapshots > stored && now.applied > last.applied + 10_000);
-      cluster.restart("3");
-      long goal = order("1", "status").applied;
-      awaitAt("3", "its catching up", now -> now.applied > goal && now.snapshots > 0);
-      order("3", "load");
-      awaitAt("3", "its answers", now -> now.answered > 1000);
+      // This member neither leads nor signs. It misses more entries than the others keep.
+      String absent = MEMBERS.get((int) (begun.leader + 1) % 3);
+      String leader = Long.toString(begun.leader);
+      Status last = order(absent, "rest");
+      cluster.kill(absent);
+      long gap = byzantine ? 6 * CHECKPOINT_ENTRIES : 25_000;
+      awaitAt(leader, "a gap", now -> now.applied > last.applied + gap);
+      cluster.restart(absent);
+      long goal = order(leader, "status").applied;
+      awaitAt(absent, "its catching up", now -> now.applied > goal);
+      order(absent, "load");
+      awaitAt(absent, "its answers", now -> now.answered > 1000);
 
       List<Status> ends = orderAll("rest");
       long deposits = last.answered + ends.stream().mapToLong(Status::answered).sum();
@@ -96,7 +101,7 @@ class LargeTypedStateTest {
       for (String member : MEMBERS) {
         assertThat(ask(member, "audit")).isEqualTo(ACCOUNTS + " " + deposits + " " + deposits);
       }
-      assertThat(byzantine || cluster.log("3").contains("has installed a snapshot")).isTrue();
+      assertThat(byzantine || cluster.log(absent).contains("has installed a snapshot")).isTrue();
       assertThat(ends).extracting(Status::term).as(cluster.logs()).containsOnly(begun.term);
     }
   }

@@ -242,7 +242,7 @@ public final class EpochTimer {
   private long since() {
     long leaders = status.leads() ? covered.since() : Long.MAX_VALUE;
     long beginning = status.hasBegun() ? Long.MAX_VALUE : entered;
-    return timeout.pauses.shorten(Math.min(Math.min(beginning, leaders), missing()));
+    return Math.min(Math.min(beginning, leaders), missing());
   }
 
   /**
@@ -281,10 +281,11 @@ public final class EpochTimer {
       return;
     }
     long waited = clock.now() - since;
-    if (waited >= nanos()) {
+    if (clock.now() - timeout.pauses.shorten(since) >= nanos()) {
       listener.expired();
     }
-    if (waited >= nanos() / 2) {
+    // Only the vote is put off. This process may have missed entries during its pause.
+    if (waited >= nanos() / 2 && !timeout.pauses.isPaused()) {
       timeout.late();
       listener.late();
       if (missing() < Long.MAX_VALUE || !status.hasBegun()) {

@@ -40,6 +40,10 @@ public final class Pauses {
     isPaused = paused;
   }
 
+  boolean isPaused() {
+    return isPaused;
+  }
+
   /** The time from which a wait counts. {@link Long#MAX_VALUE} stays. */
   public long shorten(long since) {
     if (since == Long.MAX_VALUE || (!isPaused && since > until)) {

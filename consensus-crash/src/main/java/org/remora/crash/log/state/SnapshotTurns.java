@@ -43,7 +43,7 @@ final class SnapshotTurns {
   /** Whether the turn has come for the snapshot that is due. */
   boolean hasCome() {
     long free = Math.max(dueSince, heardAt + SILENT_PERIODS * PERIOD_NANOS);
-    long turn = free + 3 * (core.process().self() - 1) * PERIOD_NANOS;
+    long turn = free + 3L * (core.process().self() - 1) * PERIOD_NANOS;
     return core.process().clock().now() >= Math.min(turn, dueSince + WAIT_NANOS_MAX);
   }
 

@@ -51,6 +51,11 @@ class StatePartsTest {
     }
 
     @Override
+    public long pausedBytes() {
+      return 0;
+    }
+
+    @Override
     public Value frame() {
       return Value.EMPTY;
     }

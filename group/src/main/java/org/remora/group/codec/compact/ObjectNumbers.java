@@ -17,7 +17,8 @@ public final class ObjectNumbers {
   @SuppressWarnings("ReferenceEquality") // Identity is the point.
   private int placeOf(Object object) {
     int mask = objects.length - 1;
-    int place = System.identityHashCode(object) * 0x9e3779b9 >>> Integer.numberOfLeadingZeros(mask);
+    int place =
+        (System.identityHashCode(object) * 0x9e3779b9) >>> Integer.numberOfLeadingZeros(mask);
     while (objects[place] != null && objects[place] != object) {
       place = (place + 1) & mask;
     }
