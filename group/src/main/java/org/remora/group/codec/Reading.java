@@ -27,9 +27,9 @@ final class Reading {
   private static final int PASSES_MAX = 8;
 
   /** The objects in the order in which they begin. All passes share this list. */
-  private final List<@Nullable Object> begun;
+  private List<@Nullable Object> begun;
 
-  private final List<@Nullable Object> ended = new ArrayList<>();
+  private List<@Nullable Object> ended = new ArrayList<>();
   private final List<BooleanSupplier> checks = new ArrayList<>();
   private int count;
   private boolean cyclic;
@@ -80,10 +80,13 @@ final class Reading {
       Reading reading = new Reading(begun, false);
       Object state = pass.run(reading);
       Exception failure = reading.failure;
-      if (!reading.cyclic
-          || (passes > 1
-              && failure == null
-              && reading.checks.stream().allMatch(BooleanSupplier::getAsBoolean))) {
+      boolean isComplete =
+          !reading.cyclic
+              || (passes > 1
+                  && failure == null
+                  && reading.checks.stream().allMatch(BooleanSupplier::getAsBoolean));
+      reading.release();
+      if (isComplete) {
         return state;
       }
       if (passes == PASSES_MAX) {
@@ -93,6 +96,13 @@ final class Reading {
             failure);
       }
     }
+  }
+
+  /** Jackson's caches keep the pass in which they were filled. That must not keep a state alive. */
+  private void release() {
+    begun = List.of();
+    ended = List.of();
+    checks.clear();
   }
 
   static Reading of(DeserializationContext context) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.group.codec.Graphs.SEED;
 
 import java.io.ByteArrayInputStream;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -156,6 +157,16 @@ class GraphPropertiesTest {
     test.run();
     teams.get(15_001).players.get(0).zone = null;
     assertThatThrownBy(test::run).hasMessageStartingWith("Squad.teams");
+  }
+
+  @Test
+  void aCodecDoesNotKeepTheFirstStateThatItHasRead() {
+    Codec teams = new Codec.Factory(Map.of()).state(Types.of(Team.class));
+    Value bytes = teams.encode(Value.EMPTY, new Team(List.of(new Player()), 0));
+    WeakReference<Object> read = new WeakReference<>(teams.decode(bytes));
+    System.gc();
+    assertThat(read.get()).isNull();
+    assertThat(teams.decode(bytes)).isNotNull();
   }
 
   record Loop(Set<Loop> first, Set<Loop> second) {}

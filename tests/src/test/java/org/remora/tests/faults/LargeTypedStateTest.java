@@ -83,8 +83,9 @@ class LargeTypedStateTest {
       }
 
       // This member neither leads nor signs. It misses more entries than the others keep.
-      String absent = MEMBERS.get((int) (begun.leader + 1) % 3);
-      String leader = Long.toString(begun.leader);
+      long leading = order("1", "status").leader;
+      String leader = Long.toString(leading);
+      String absent = MEMBERS.get((int) (leading + 1) % 3);
       Status last = order(absent, "rest");
       cluster.kill(absent);
       long gap = byzantine ? 6 * CHECKPOINT_ENTRIES : 25_000;

@@ -39,7 +39,7 @@ class DecisionProgramsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3, --members 3", "4, --byzantine --members 4"})
+  @CsvSource({"3, --members 3", "3, --byzantine", "4, --byzantine --members 4"})
   void allOwnersPrintTheSameAndEndAlsoAfterARestartOfAll(int members, String options)
       throws Exception {
     Path program = save("README.md", "Owner");
