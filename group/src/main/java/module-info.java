@@ -22,14 +22,10 @@ module org.remora.group {
   requires org.snakeyaml.engine.v2;
 
   exports org.remora.group;
-  exports org.remora.group.decisions;
   exports org.remora.group.sparse;
   exports org.remora.group.config to
       org.remora.admin,
       org.remora.apps,
       org.remora.ordering,
       org.remora.store;
-
-  opens org.remora.group.decisions to
-      com.fasterxml.jackson.databind; // for the state of Decisions.SERVICE
 }

@@ -14,7 +14,6 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Transport;
 import org.remora.group.config.Trust;
-import org.remora.group.decisions.Decisions;
 import org.remora.memory.Host;
 import org.remora.socket.Endpoint;
 

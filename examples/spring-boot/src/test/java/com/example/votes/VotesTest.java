@@ -8,6 +8,7 @@ import java.net.http.*;
 import java.nio.file.*;
 import java.time.Duration;
 import java.util.*;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.*;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.admin.Access;
@@ -102,8 +103,10 @@ class VotesTest {
   }
 
   private void await(int n, String probe) throws Exception {
-    for (; ; Thread.sleep(200)) {
-      assertTrue(members.get(n).isAlive(), "member " + n + " has ended: see its log in target");
+    while (true) {
+      assertFalse(
+          members.get(n).waitFor(200, TimeUnit.MILLISECONDS),
+          "member " + n + " has ended: see its log in target");
       try {
         if (send("GET", n, probe).statusCode() == 200) return;
       } catch (ConnectException starting) {

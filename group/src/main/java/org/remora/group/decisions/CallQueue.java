@@ -14,7 +14,7 @@ import org.remora.memory.ProcessContext;
  * Holds any number of calls, and starts as many as the log has room for. Calls with the same name
  * run one after the other, because the log applies concurrent commands in any order. Thread-safe.
  */
-final class CallQueue {
+public final class CallQueue {
   /** Half of the log's limit. The rest is for the member's own commands. */
   private static final int RUNNING_MAX = 512;
 
@@ -29,7 +29,8 @@ final class CallQueue {
   /** Whether a thread is starting calls. Calls that fail at once would otherwise recurse. */
   private boolean isStarting;
 
-  CallQueue(ProcessContext process) {
+  /** An empty queue, whose futures belong to this event loop. */
+  public CallQueue(ProcessContext process) {
     this.process = process;
   }
 
@@ -66,7 +67,7 @@ final class CallQueue {
   }
 
   /** Adds a call. If {@code send} throws, the future fails. */
-  <T> CompletableFuture<T> add(String name, Supplier<CompletableFuture<T>> send) {
+  public <T> CompletableFuture<T> add(String name, Supplier<CompletableFuture<T>> send) {
     Call<T> call = new Call<>(name, send);
     synchronized (this) {
       Call<?> previous = newest.put(name, call);

@@ -21,7 +21,7 @@ import org.remora.memory.Value;
  * reason an acknowledgement repeats a random number of the message. A liar can only be silent, or
  * speak too early about itself.
  */
-final class Farewell {
+public final class Farewell {
   /** Above the channels of the logs and of single decisions. */
   private static final int CHANNEL = Integer.MAX_VALUE - 16;
 
@@ -51,7 +51,7 @@ final class Farewell {
    *
    * @return the members that are not done after {@code nanosMax}. Fails if this member stops
    */
-  static CompletableFuture<ProcessSet> say(Member member, long nanosMax) {
+  public static CompletableFuture<ProcessSet> say(Member member, long nanosMax) {
     Node node = member.node();
     CompletableFuture<ProcessSet> missing = new LoopFuture<>(node);
     node.onEnd(missing::completeExceptionally);

@@ -1,4 +1,4 @@
-/** Single decisions on the log of a group; begin with {@link org.remora.group.Group#decisions}. */
+/** The parts of {@link org.remora.group.Decisions} that are not replicated. */
 @NullMarked
 package org.remora.group.decisions;
 

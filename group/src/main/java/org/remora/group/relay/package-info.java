@@ -1,4 +1,4 @@
-/** The network of a test group, which can be cut. */
+/** The machines of a test group, and their network, which can be cut. */
 @NullMarked
 package org.remora.group.relay;
 

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.remora.group.Decision;
+import org.remora.group.Decisions;
 import org.remora.group.Group;
-import org.remora.group.decisions.Decision;
-import org.remora.group.decisions.Decisions;
 
 /**
  * Runs all members of a group in this JVM, makes and forgets decisions, and prints the live heap

@@ -477,12 +477,9 @@ public final class LeaderTerm {
    * apply them, and all replicas must have the same sessions.
    */
   private boolean isOpenedAnyway(long number) {
-    return queue.opens(number)
-        || owner.sessions().openedAs(number) != null
-        || isOpenedByAdopted(number);
-  }
-
-  private boolean isOpenedByAdopted(long number) {
+    if (queue.opens(number) || owner.sessions().openedAs(number) != null) {
+      return true;
+    }
     for (long index = core.decided() + 1; index <= top; index++) {
       Value batch = index < next ? Entry.batchOf(entry(index)) : adopted.get(index);
       if (batch != null && Command.opens(batch, number)) {

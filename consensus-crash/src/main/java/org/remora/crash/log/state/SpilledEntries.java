@@ -1,6 +1,5 @@
 package org.remora.crash.log.state;
 
-import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -74,7 +73,7 @@ final class SpilledEntries {
     Map.Entry<Long, File> file = Objects.requireNonNull(files.floorEntry(index));
     try {
       return file.getValue().batches.part((int) (index - file.getKey()));
-    } catch (UncheckedIOException e) {
+    } catch (RuntimeException e) { // the disk
       LOG.warn("entry {} cannot be read from its temporary file", index, e);
       trim(0);
       return null;

@@ -1,4 +1,4 @@
-package org.remora.group;
+package org.remora.group.relay;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,16 +9,18 @@ import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.remora.group.relay.Network;
+import org.remora.group.Group;
+import org.remora.group.GroupBuilder;
 
 /** Runs the members of a test group on threads, with Unix-domain sockets and temporary files. */
-final class LocalMachines implements TestMachines {
+public final class LocalMachines implements TestMachines {
   private final int replicas;
   private final int size;
   private final Path temporary = Files.createTempDirectory("remora");
   private final Network network;
 
-  LocalMachines(int replicas, int size) throws IOException {
+  /** So many machines, of which the first ones have a replica. */
+  public LocalMachines(int replicas, int size) throws IOException {
     this.replicas = replicas;
     this.size = size;
     try {

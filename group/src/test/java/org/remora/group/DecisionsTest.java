@@ -1,4 +1,4 @@
-package org.remora.group.decisions;
+package org.remora.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,8 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.ClosedReplicaException;
-import org.remora.group.Replicated;
-import org.remora.group.TestGroup;
+import org.remora.group.decisions.Farewell;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;

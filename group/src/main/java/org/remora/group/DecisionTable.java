@@ -1,12 +1,10 @@
-package org.remora.group.decisions;
+package org.remora.group;
 
 import java.util.BitSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.remora.group.Command;
-import org.remora.group.Query;
 import org.remora.group.service.Electorate;
 import org.remora.log.Origin;
 import org.remora.memory.Value;

@@ -1,4 +1,4 @@
-package org.remora.group.decisions;
+package org.remora.group;
 
 import org.remora.log.Origin;
 import org.remora.memory.Value;

@@ -1,4 +1,4 @@
-package org.remora.group.decisions;
+package org.remora.group;
 
 import java.time.Duration;
 import java.util.Objects;
@@ -8,16 +8,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.Replica;
-import org.remora.group.Group;
-import org.remora.group.Member;
-import org.remora.group.MemberStarter;
-import org.remora.group.Replicated;
-import org.remora.group.Service;
-import org.remora.group.TestGroup;
-import org.remora.group.decisions.DecisionTable.Answered;
-import org.remora.group.decisions.DecisionTable.Forget;
-import org.remora.group.decisions.DecisionTable.Propose;
-import org.remora.group.decisions.DecisionTable.Read;
+import org.remora.group.DecisionTable.Answered;
+import org.remora.group.DecisionTable.Forget;
+import org.remora.group.DecisionTable.Propose;
+import org.remora.group.DecisionTable.Read;
+import org.remora.group.decisions.CallQueue;
+import org.remora.group.decisions.Farewell;
 import org.remora.log.Origin;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.ProcessSet;

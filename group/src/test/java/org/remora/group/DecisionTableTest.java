@@ -1,8 +1,8 @@
-package org.remora.group.decisions;
+package org.remora.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.remora.group.decisions.Decisions.SERVICE;
+import static org.remora.group.Decisions.SERVICE;
 import static org.remora.log.Origin.client;
 import static org.remora.log.Origin.replica;
 
@@ -12,15 +12,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
-import org.remora.group.Command;
-import org.remora.group.Query;
-import org.remora.group.Service;
-import org.remora.group.StateLimit;
-import org.remora.group.TestGroup;
-import org.remora.group.decisions.DecisionTable.Answered;
-import org.remora.group.decisions.DecisionTable.Forget;
-import org.remora.group.decisions.DecisionTable.Propose;
-import org.remora.group.decisions.DecisionTable.Read;
+import org.remora.group.DecisionTable.Answered;
+import org.remora.group.DecisionTable.Forget;
+import org.remora.group.DecisionTable.Propose;
+import org.remora.group.DecisionTable.Read;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;

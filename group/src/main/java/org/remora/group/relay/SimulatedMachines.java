@@ -1,9 +1,12 @@
-package org.remora.group;
+package org.remora.group.relay;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Random;
 import java.util.Set;
+import org.remora.group.Group;
+import org.remora.group.GroupBuilder;
+import org.remora.group.GroupException;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.sim.cluster.SimCluster;
 import org.remora.sim.cluster.SimMachine;
@@ -11,9 +14,12 @@ import org.remora.sim.disk.SimDisk;
 import org.remora.socket.Endpoint;
 
 /** Runs the members of a test group in the simulator, which is an optional dependency. */
-record SimulatedMachines(int replicas, int size, SimCluster cluster, long seed, boolean byzantine)
+public record SimulatedMachines(
+    int replicas, int size, SimCluster cluster, long seed, boolean byzantine)
     implements TestMachines {
-  static TestMachines of(int replicas, int size, long seed, boolean byzantine) throws IOException {
+  /** So many machines, of which the first ones have a replica. */
+  public static TestMachines of(int replicas, int size, long seed, boolean byzantine)
+      throws IOException {
     SimCluster cluster;
     try {
       cluster = new SimCluster(seed);
