@@ -65,7 +65,7 @@ class ClientRunsTest {
         if (random.nextInt(3) == 0) {
           group.simulation().runFor(millis(random, 20));
         } else { // The fault comes when the leader has applied a part of these commands.
-          long part = results.size() - random.nextInt(40);
+          long part = (long) results.size() - random.nextInt(40);
           Subscription progress =
               group.member(leader).subscribe(Counter.Counted.class, 0, (at, event) -> {});
           group.simulation().runUntil(() -> progress.position() >= part, Duration.ofSeconds(1));
