@@ -13,6 +13,9 @@ module org.remora.memory {
       org.remora.ordering,
       org.remora.socket,
       org.remora.verbs;
+  exports org.remora.memory.instances to
+      org.remora.byzantine,
+      org.remora.crash;
   exports org.remora.memory.platform to
       org.remora.admin,
       org.remora.coordination,

@@ -3,7 +3,6 @@ package org.remora.crash;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.remora.crash.internal.JoinedInstances;
 import org.remora.crash.paxos.AlgorithmType;
 import org.remora.crash.paxos.AlignedPaxos;
 import org.remora.crash.paxos.DiskPaxos;
@@ -16,6 +15,7 @@ import org.remora.memory.Machine;
 import org.remora.memory.Names;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
+import org.remora.memory.instances.JoinedInstances;
 
 /**
  * The consensus algorithms for crash faults, with their requirements and the methods that install

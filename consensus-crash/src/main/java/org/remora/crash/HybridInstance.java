@@ -13,7 +13,6 @@ import org.remora.crash.hybrid.PlainWords;
 import org.remora.crash.hybrid.RegisterWords;
 import org.remora.crash.hybrid.SwappedWords;
 import org.remora.crash.internal.Instances;
-import org.remora.crash.internal.JoinedInstances;
 import org.remora.memory.Coin;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Machine;
@@ -23,6 +22,7 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.instances.JoinedInstances;
 
 /**
  * Holds the parameters that all processes of one Hybrid Ben-Or instance share. This class is

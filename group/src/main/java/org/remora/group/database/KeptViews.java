@@ -13,7 +13,6 @@ import java.util.regex.Pattern;
 import org.remora.group.Database;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
-import org.remora.memory.files.DurableFiles;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -90,8 +89,7 @@ final class KeptViews {
 
   private static void delete(Path file) {
     try {
-      Files.deleteIfExists(file);
-      DurableFiles.forceName(file); // The next run may begin after this position.
+      Files.deleteIfExists(file); // If a power cut undoes this, the next run only warns.
       LOG.info("the log has confirmed the data in {}, so that file is deleted", file);
     } catch (IOException e) {
       LOG.warn("cannot delete {}, which is no longer needed: {}", file, e.toString());

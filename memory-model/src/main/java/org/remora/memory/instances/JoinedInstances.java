@@ -1,4 +1,4 @@
-package org.remora.crash.internal;
+package org.remora.memory.instances;
 
 import java.util.HashSet;
 import java.util.Map;
