@@ -456,9 +456,9 @@ public final class ByzantineGroup {
     if (owner.isPresent() && !owner.get().equals(region().name())) {
       throw new IOException(
           ("the store %s belongs to log %s, but the group file describes %s. If 'members', 'run',"
-               + " 'administrator', 'lying-memories', 'limit-servers' or a size was changed, undo"
-               + " that: only a successor can have other ones. To add a client, run 'remora client"
-               + " add-client'. If the store is of another group, move it away")
+                  + " 'administrator', 'lying-memories', 'limit-servers' or a size was changed, undo"
+                  + " that: only a successor can have other ones. To add a client, run 'remora client"
+                  + " add-client'. If the store is of another group, move it away")
               .formatted(store, owner.get(), region().name()));
     }
     return store;
