@@ -89,7 +89,8 @@ class LargeTypedStateTest {
       Status last = order(absent, "rest");
       cluster.kill(absent);
       long gap = byzantine ? 6 * CHECKPOINT_ENTRIES : 25_000;
-      awaitAt(leader, "a gap", now -> now.applied > last.applied + gap);
+      Status before = awaitAt(leader, "a gap", now -> now.applied > last.applied + gap);
+      assertThat(before.term).as(cluster.logs()).isEqualTo(begun.term);
       cluster.restart(absent);
       long goal = order(leader, "status").applied;
       awaitAt(absent, "its catching up", now -> now.applied > goal);
@@ -102,8 +103,11 @@ class LargeTypedStateTest {
       for (String member : MEMBERS) {
         assertThat(ask(member, "audit")).isEqualTo(ACCOUNTS + " " + deposits + " " + deposits);
       }
-      assertThat(byzantine || cluster.log(absent).contains("has installed a snapshot")).isTrue();
-      assertThat(ends).extracting(Status::term).as(cluster.logs()).containsOnly(begun.term);
+      // A restarted Byzantine replica votes to leave its epoch, so one timeout elsewhere ends that.
+      if (!byzantine) {
+        assertThat(cluster.log(absent)).contains("has installed a snapshot");
+        assertThat(ends).extracting(Status::term).as(cluster.logs()).containsOnly(begun.term);
+      }
     }
   }
 
