@@ -103,11 +103,8 @@ class LargeTypedStateTest {
       for (String member : MEMBERS) {
         assertThat(ask(member, "audit")).isEqualTo(ACCOUNTS + " " + deposits + " " + deposits);
       }
-      // A restarted Byzantine replica votes to leave its epoch, so one timeout elsewhere ends that.
-      if (!byzantine) {
-        assertThat(cluster.log(absent)).contains("has installed a snapshot");
-        assertThat(ends).extracting(Status::term).as(cluster.logs()).containsOnly(begun.term);
-      }
+      assertThat(byzantine || cluster.log(absent).contains("has installed a snapshot")).isTrue();
+      assertThat(ends).extracting(Status::term).as(cluster.logs()).containsOnly(begun.term);
     }
   }
 
