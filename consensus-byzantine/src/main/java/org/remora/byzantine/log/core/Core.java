@@ -335,14 +335,14 @@ public final class Core {
 
     @Override
     public void vote() {
-      votes.timedOut();
+      votes.timedOut(timer.nanos());
     }
   }
 
   private final class Timeouts implements EpochTimer.Listener {
     @Override
     public void expired() {
-      votes.timedOut();
+      votes.timedOut(timer.nanos());
       divergence.stall();
       boolean lacksState = executor.lastApplied() == 0 && status.certified() > 0;
       if (lacksState && ++timeoutsWithoutState == TIMEOUTS_BEFORE_WARNING) {

@@ -298,11 +298,13 @@ public final class Lifecycle {
     }
     status.signedUpTo(highest);
     rejoining.found(highest);
-    // This run signs nothing in that epoch, so it need not wait for a timeout.
-    boolean leaves = disk.exists() && highest > 0;
+    // This run signs nothing in that epoch, so an active need not wait for a timeout. The epoch
+    // needs no signature of a passive replica.
+    boolean leaves =
+        disk.exists() && highest > 0 && context.sets().actives(highest).contains(context.self());
     core.votes.want(leaves ? highest + 1 : Math.max(1, highest));
     core.epoch().maySign();
-    if (leaves && context.sets().actives(highest).contains(context.self())) {
+    if (leaves) {
       // The others leave the epoch only if something waits. An idle log must not stay without a
       // signer, and this replica has rejoined only in the next epoch.
       core.requests.append(Value.BOTTOM, new CompletableFuture<>());

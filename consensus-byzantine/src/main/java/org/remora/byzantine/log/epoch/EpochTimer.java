@@ -27,7 +27,8 @@ import org.remora.memory.Clock;
  * silent or ignore some requests, or another process may withhold its signature.
  *
  * <p>After half of the timeout the process tries to catch up by itself and sends its requests to
- * all others. After the whole timeout it votes to leave the epoch.
+ * all others. After the whole timeout it votes to leave the epoch, unless slow memories explain the
+ * wait.
  *
  * <p>The set of signers changes from epoch to epoch, and rotates through all possible sets ({@link
  * ActiveSets}). The timeout doubles after each full rotation without a decision. It is at least the
@@ -143,6 +144,7 @@ public final class EpochTimer {
     void restart(long to) {
       index = 0;
       last = to;
+      since = clock.now(); // A new leader awaits index 0, because its marks cover nothing yet.
       since();
     }
   }
@@ -281,12 +283,14 @@ public final class EpochTimer {
       return;
     }
     long waited = clock.now() - since;
-    if (clock.now() - timeout.pauses.shorten(since) >= nanos()) {
+    if (clock.now() - timeout.pauses.shorten(since)
+        >= Math.max(nanos(), timeout.explainedNanos())) {
       listener.expired();
     }
     // Only the vote is put off. This process may have missed entries during its pause.
     if (waited >= nanos() / 2 && !timeout.pauses.isPaused()) {
       timeout.late();
+      timeout.trips.measure();
       listener.late();
       if (missing() < Long.MAX_VALUE || !status.hasBegun()) {
         listener.behind();

@@ -1,15 +1,11 @@
 package org.remora.byzantine.log.epoch;
 
-import java.util.Arrays;
 import java.util.function.LongSupplier;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.memory.Clock;
-import org.remora.memory.Outcome;
-import org.remora.memory.Region;
 
 /**
  * Votes to replace a leader that stays within the timeout ({@link EpochTimer}), but is much slower
@@ -24,6 +20,8 @@ import org.remora.memory.Region;
  * <p>While requests wait, the follower updates its <em>lead</em> {@value #SAMPLES} times per
  * timeout: it adds the late time, and subtracts the rest, but not below zero. It votes at a lead of
  * {@value #TIMEOUTS_TO_VOTE} timeouts, so a single short pause of the leader does not cause a vote.
+ * If the {@link Timeout} has grown beyond that, the lead must reach it: a slow leader gets as much
+ * time as a silent one.
  *
  * <p>All the time between two updates is late if {@link Pace} has found a starved sender in it.
  *
@@ -35,9 +33,8 @@ import org.remora.memory.Region;
  * <p>Three rules protect correct leaders:
  *
  * <ul>
- *   <li>The allowed delay is at least {@value #ROUND_TRIPS} round trips to a quorum of the
- *       memories. It therefore grows if the network or this process is slow. A correct memory is at
- *       least as slow, so liars cannot raise this measure.
+ *   <li>The allowed delay is at least the delay that the {@link RoundTrips} to the memories
+ *       explain. It therefore grows if the network or this process is slow.
  *   <li>A Byzantine sender may give a request to the followers but not to the leader, so that the
  *       leader seems slow. Normally a follower forwards only overdue requests to the leader. Once
  *       the lead reaches one timeout, well before the vote, it forwards each request without delay.
@@ -58,12 +55,9 @@ public final class LeaderSpeed {
   private static final int SAMPLES = 8;
   private static final int TIMEOUTS_TO_VOTE = 3;
   private static final int LEAD_TO_HALVE = 256 * SAMPLES;
-  private static final int ROUND_TRIPS = 8;
 
   /** After this many doublings the allowed delay is at least the timeout. */
   public static final int DOUBLINGS_MAX = 6;
-
-  private static final long IDLE = Long.MAX_VALUE;
 
   /** Acts when requests are late. */
   public interface Listener {
@@ -81,21 +75,13 @@ public final class LeaderSpeed {
   }
 
   private final Config config;
-  private final Memories memories;
   private final Clock clock;
-  private final Region region;
   private final ActiveSets sets;
   private final Status status;
-  private final int quorum;
   private final LongSupplier oldestRequest;
   private final Timeout timeout;
   private final Pace pace;
   private final Listener listener;
-
-  /** By memory, from 0: the duration of the last round trip, and the start of the current one. */
-  private final long[] took;
-
-  private final long[] started;
 
   private int doublings;
 
@@ -123,6 +109,7 @@ public final class LeaderSpeed {
   private int probation;
 
   private boolean voted;
+  private long votedAt;
   private boolean sampling;
 
   /**
@@ -134,20 +121,14 @@ public final class LeaderSpeed {
   public LeaderSpeed(
       Context context, Timeout timeout, Pace pace, LongSupplier oldestRequest, Listener listener) {
     config = context.config();
-    memories = context.memories();
     clock = context.clock();
-    region = context.region();
     sets = context.sets();
     status = context.status();
-    quorum = context.quorum();
     this.oldestRequest = oldestRequest;
     this.timeout = timeout;
     this.pace = pace;
     this.listener = listener;
     allowed = config.promptNanos();
-    took = new long[context.process().memories()];
-    started = new long[took.length];
-    Arrays.fill(started, IDLE);
   }
 
   /** How often the allowed delay is doubled. */
@@ -206,20 +187,20 @@ public final class LeaderSpeed {
     // The time for which this process itself has stood still does not count against the leader.
     long lateTime = doublings == DOUBLINGS_MAX ? 0 : Math.max(0, late - overdue);
     boolean onlyStarved = 2 * lateTime <= pause;
-    if (pace.sample(roundTrip()) && doublings < DOUBLINGS_MAX) {
+    if (pace.sample(timeout.trips.last()) && doublings < DOUBLINGS_MAX) {
       lateTime = Math.max(lateTime, pause - overdue);
     }
     late = 0;
-    allowed = Math.max(config.promptNanos(), ROUND_TRIPS * roundTrip()) << doublings;
+    allowed = Math.max(config.promptNanos(), timeout.trips.explainedNanos()) << doublings;
     if (lateTime > 0 || age > config.promptNanos() << doublings) {
-      measure();
+      timeout.trips.measure();
     }
     fast = age <= allowed / 4 && lateTime < pause / 2 ? fast + 1 : Math.max(0, fast - 1);
     if (fast == LEAD_TO_HALVE) {
       allow(Math.max(0, doublings - 1));
     }
     long toSpread = config.patienceNanos();
-    long toVote = TIMEOUTS_TO_VOTE * toSpread;
+    long toVote = Math.max(TIMEOUTS_TO_VOTE * toSpread, timeout.nanos());
     long before = lead;
     lead = Math.max(0, Math.min(toVote, lead + 2 * lateTime - pause));
     if (relapses(2 * lateTime > pause) || (lead >= toSpread && lateTime > 0)) {
@@ -229,6 +210,8 @@ public final class LeaderSpeed {
       listener.spread();
     } else if (!voted && lead == toVote) {
       tooSlow(onlyStarved);
+    } else if (lead == toVote && looked - votedAt >= config.patienceNanos()) {
+      vote(); // A held vote lapses, and the message that releases one may get lost.
     }
     watch();
   }
@@ -258,7 +241,12 @@ public final class LeaderSpeed {
     if (firstVote == 0) {
       firstVote = status.epoch();
     }
+    vote();
+  }
+
+  private void vote() {
     voted = true;
+    votedAt = looked;
     listener.vote();
   }
 
@@ -266,41 +254,5 @@ public final class LeaderSpeed {
     doublings = times;
     firstVote = 0;
     fast = 0;
-  }
-
-  /** Starts a round trip to each memory that has none in flight. A wish for 0 changes nothing. */
-  private void measure() {
-    for (int i = 0; i < started.length; i++) {
-      int memory = i;
-      if (started[memory] == IDLE) {
-        started[memory] = clock.now();
-        memories
-            .get(memory + 1)
-            .wish(
-                region,
-                0,
-                (outcome, epoch) -> {
-                  long nanos = clock.now() - started[memory];
-                  took[memory] = outcome == Outcome.ACK ? nanos : config.patienceNanos();
-                  started[memory] = IDLE;
-                  if (outcome == Outcome.ACK && nanos == roundTrip()) {
-                    timeout.answered(nanos);
-                  }
-                });
-      }
-    }
-  }
-
-  /** The duration of a round trip to a quorum of the memories; 0 before the first one. */
-  private long roundTrip() {
-    long now = clock.now();
-    long[] ascending = took.clone();
-    for (int memory = 0; memory < ascending.length; memory++) {
-      if (started[memory] != IDLE) {
-        ascending[memory] = Math.max(took[memory], now - started[memory]);
-      }
-    }
-    Arrays.sort(ascending);
-    return ascending[quorum - 1];
   }
 }

@@ -29,6 +29,8 @@ public final class Timeout {
   /** The waits that do not count. */
   public final Pauses pauses;
 
+  final RoundTrips trips;
+
   private final long configured;
   private final Clock clock;
   private final long cycle;
@@ -53,11 +55,17 @@ public final class Timeout {
     clock = context.clock();
     pauses = new Pauses(clock);
     cycle = context.sets().cycle();
+    trips = new RoundTrips(context, this::answered);
   }
 
   /** The timeout, in nanoseconds. */
   public long nanos() {
     return configured << doublings();
+  }
+
+  /** The wait that slow memories explain. Another leader would need the same memories. */
+  long explainedNanos() {
+    return Math.min(trips.explainedNanos(), configured << DOUBLINGS_MAX);
   }
 
   private int doublings() {

@@ -69,6 +69,9 @@ public final class EpochVotes {
   /** The highest of those answers if too few memories gave it to believe it; else 0. */
   private long doubted;
 
+  /** The time until which this process holds a vote; see {@link #timedOut}. */
+  private long heldUntil = Long.MIN_VALUE;
+
   /** Whether a timer is set to show the signed wishes again. */
   private boolean repeats;
 
@@ -239,6 +242,7 @@ public final class EpochVotes {
    * a lower epoch.
    */
   public void entered(long epoch) {
+    heldUntil = Long.MIN_VALUE;
     if (epoch > told[self]) {
       want(epoch);
     } else {
@@ -263,8 +267,28 @@ public final class EpochVotes {
    * <p>The wishes of all correct processes have arrived by now, if the timeout is long enough. So
    * no correct process wishes past an epoch with only correct actives, and the f others cannot move
    * a memory past it. Each cycle of epoch numbers therefore still has such an epoch that is tried.
+   *
+   * <p>A passive replica holds this vote until another replica has voted. It may only be catching
+   * up, and a vote cannot be withdrawn: it would count for the rest of the epoch. This saves no
+   * faulty leader. With at most f passive replicas, any f + 1 votes include that of an active, and
+   * actives hold none.
+   *
+   * @param validNanos the time after which a held vote lapses, unless this call is repeated
    */
-  public void timedOut() {
+  public void timedOut(long validNanos) {
+    if (status.epoch() > 0
+        && !status.isActive()
+        && config.processes() == 2 * config.faults() + 1
+        && highestOf(1, told) <= status.epoch()) {
+      heldUntil = clock.now() + validNanos;
+      want(told[self]); // The answers show whether the epoch has ended.
+    } else {
+      vote();
+    }
+  }
+
+  private void vote() {
+    heldUntil = Long.MIN_VALUE;
     long current = status.epoch();
     boolean skips = current > 0 && rules.skipsSilentActives();
     want(Math.max(told[self], skips ? sets.next(current, p -> told[p] >= current) : current + 1));
@@ -276,6 +300,9 @@ public final class EpochVotes {
       return;
     }
     told[from] = epoch;
+    if (epoch > status.epoch() && clock.now() < heldUntil) {
+      vote();
+    }
     long joint = joint();
     if (joint > told[self]) {
       // One of these f + 1 processes is correct, and f + 1 wishes must reach every memory.

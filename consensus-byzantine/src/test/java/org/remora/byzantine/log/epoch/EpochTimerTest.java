@@ -62,6 +62,17 @@ class EpochTimerTest implements EpochTimer.Listener {
   }
 
   @Test
+  void aNewLeaderWaitsAWholeTimeoutForItsFirstCertificate() {
+    rig.pass(10 * Rig.TIMEOUT);
+    context.status().enter(3);
+    timer.entered();
+    rig.pass(Rig.TIMEOUT - 1);
+    assertThat(calls).doesNotContain("expired");
+    rig.pass(HALF);
+    assertThat(calls).contains("expired");
+  }
+
+  @Test
   void aDecidedEntryIsNoLongerAwaited() {
     timer.expects(1);
     rig.history.decide(rig.history.extend(rig.history.root(), Value.of("entry")));
