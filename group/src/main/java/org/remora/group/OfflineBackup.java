@@ -13,15 +13,18 @@ import java.util.stream.IntStream;
 import org.remora.byzantine.log.SharedHistory;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
+import org.remora.group.member.LongestStore;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.disk.StoreCheck;
 
 /**
- * A backup of a stopped Byzantine group, made from the stores of its replicas. It needs no memory
- * and no private key, trusts no single store, and changes none.
+ * A backup made from the stores of stopped replicas. It needs no memory and no private key, and
+ * changes no store. On the Byzantine log it trusts no single store. On the crash log one is enough,
+ * and the longest counts; the memories may have had later entries than any store.
  *
- * @param entry the last entry that f + 1 stores share. The backup is the state after it
+ * @param entry the last entry that f + 1 stores share, or on the crash log that any has. The backup
+ *     is the state after it
  * @param hasMore whether a store has entries that the backup lacks, or the log has a successor.
  *     Answered commands may be among them
  * @param unread the number of replicas whose stores were missing, unusable or damaged. They may
@@ -42,23 +45,27 @@ public record OfflineBackup(long entry, boolean hasMore, int unread, List<String
    * @param stores one directory from each replica; empty for those that the group names on this
    *     machine
    * @param out gets the backup, and stays open
-   * @throws GroupException if the group is not Byzantine, or fewer than f + 1 stores can be used
+   * @throws GroupException if too few stores can be used, or they are of different crash logs
    * @throws IOException if writing fails
    */
   public static OfflineBackup write(
       Group group, StateMachine machine, List<Path> stores, OutputStream out) throws IOException {
+    List<Path> named =
+        stores.isEmpty()
+            ? IntStream.rangeClosed(1, group.replicas().size())
+                .mapToObj(group::storeOf)
+                .filter(Objects::nonNull)
+                .toList()
+            : stores;
+    if (!group.toleratesLies()) {
+      return LongestStore.write(group, machine, named, out);
+    }
     ByzantineGroup keys = ByzantineGroup.of(group);
     int replicas = group.replicas().size();
     SharedHistory history = new SharedHistory(keys.log(), keys.verifier());
     List<String> notes = new ArrayList<>();
     List<Read> used = new ArrayList<>();
-    List<Path> named =
-        stores.isEmpty()
-            ? IntStream.rangeClosed(1, replicas)
-                .mapToObj(group::storeOf)
-                .filter(Objects::nonNull)
-                .toList()
-            : stores;
+
     for (Path path : named) {
       try {
         Path store = stores.isEmpty() ? keys.storeAt(path) : path;

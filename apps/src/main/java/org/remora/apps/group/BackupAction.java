@@ -9,17 +9,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient;
 import org.remora.admin.AdminException;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
+import org.remora.coordination.CoordinationState;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.OfflineBackup;
 import org.remora.memory.disk.StateFile;
 import org.remora.store.KeyValueStore;
+import org.remora.store.StoreServer;
 import org.remora.store.backup.StoreBackup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -50,9 +53,16 @@ final class BackupAction implements Callable<Integer> {
       arity = "0..*",
       paramLabel = "DIR",
       description =
-          "For a stopped Byzantine group whose memories are lost: reads one store of each replica,"
-              + " by default those that the group file names. The backup has the entries that f+1 of them share.")
+          "Reads the stores of stopped replicas, by default those that the group file names. One is"
+              + " enough. In a Byzantine group the backup has the entries that f+1 of them share.")
   private @Nullable List<Path> stores;
+
+  @Option(
+      names = "--from-survivor",
+      description =
+          "For a group without a majority: copies the state of the running replica that has most."
+              + " Later changes may be missing.")
+  private boolean fromSurvivor;
 
   /** The report on the stores; null for a backup of a running group. */
   private @Nullable OfflineBackup offline;
@@ -64,6 +74,12 @@ final class BackupAction implements Callable<Integer> {
   @Override
   public Integer call() {
     OrderingLimits.refuseBackup(parent.group());
+    if (fromSurvivor && (stores != null || parent.group().toleratesLies())) {
+      throw new BadInputException(
+          stores != null
+              ? "give either --from-survivor or --from-stores"
+              : "--from-survivor: one Byzantine replica may lie; use --from-stores");
+    }
     Path target = new OutputFile("FILE", file).path();
     refuseToReplace(target);
     Group group = stores == null ? parent.newest() : parent.group();
@@ -76,27 +92,30 @@ final class BackupAction implements Callable<Integer> {
   private void download(Group group, AdminClient client, Path to)
       throws IOException, AdminException, InterruptedException {
     PrintWriter err = spec.commandLine().getErr();
+    LongConsumer progress = bytes -> Terminal.progress(err, "%,d MB", bytes / 1_000_000);
     try {
-      client.backup(to, bytes -> Terminal.progress(err, "%,d MB", bytes / 1_000_000));
+      if (fromSurvivor) {
+        client.backupOfSurvivor(to, progress);
+      } else {
+        client.backup(to, progress);
+      }
     } catch (AdminException e) {
-      throw group.toleratesLies()
-          ? new AdminException(
-              e.getMessage()
-                  + ". If the memories are lost, stop the replicas and add --from-stores")
-          : e;
+      throw new AdminException(
+          e.getMessage()
+              + (group.toleratesLies() || fromSurvivor
+                  ? ". If the memories are lost, stop the replicas and add --from-stores"
+                  : ". If the majority is lost, add --from-survivor or --from-stores"));
     }
     Terminal.clear(err);
   }
 
   private void rebuild(Group group, List<Path> named, Path to) throws IOException {
-    if (!group.toleratesLies()) {
-      throw new BadInputException("--from-stores: this group is not Byzantine; use 'accept-loss'");
-    }
+
     StateMachine machine;
     if (isStore()) {
-      machine = KeyValueStore.forClientsOnly();
+      machine = group.toleratesLies() ? KeyValueStore.forClientsOnly() : StoreServer.machine();
     } else if (group.service().orElse("").equals("coordination")) {
-      machine = LearnerFile.state(group);
+      machine = group.toleratesLies() ? LearnerFile.state(group) : new CoordinationState();
     } else {
       throw new BadInputException(
           "--from-stores needs 'service: store' or 'service: coordination' in the group file."
@@ -158,6 +177,13 @@ final class BackupAction implements Callable<Integer> {
                 keys.map("%,d keys"::formatted).orElse("the whole state"),
                 backup.bytes(),
                 backup.number()));
+    if (fromSurvivor) {
+      lines.add("Later entries may have existed, so answered commands may be missing.");
+    }
+    boolean mayLackLater =
+        fromSurvivor
+            || (report != null
+                && (!parent.group().toleratesLies() || report.hasMore() || report.unread() > 0));
     return parent.print(
         object -> {
           object.writeStringField("file", target.toString());
@@ -167,6 +193,7 @@ final class BackupAction implements Callable<Integer> {
             object.writeNumberField("keys", keys.get());
           }
           object.writeNumberField("bytes", backup.bytes());
+          object.writeBooleanField("mayLackLater", mayLackLater);
           if (report != null) {
             object.writeBooleanField("hasMore", report.hasMore());
             object.writeNumberField("unread", report.unread());

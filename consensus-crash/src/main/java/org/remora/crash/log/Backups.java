@@ -27,4 +27,17 @@ public interface Backups {
     return CompletableFuture.failedFuture(
         new UnsupportedOperationException("this log cannot copy its state at a given entry"));
   }
+
+  /**
+   * A copy of this replica's own state, which needs no other member. The log has had that state,
+   * but later commands may have been answered.
+   *
+   * @return fails with an {@link IllegalStateException} if the replica has no state, or differs
+   *     from another one. On the Byzantine log it fails with an {@link
+   *     UnsupportedOperationException}
+   */
+  default CompletableFuture<CapturedState> captureStale() {
+    return CompletableFuture.failedFuture(
+        new UnsupportedOperationException("this log trusts no single replica's state"));
+  }
 }

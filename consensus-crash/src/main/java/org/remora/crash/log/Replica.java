@@ -210,6 +210,11 @@ public final class Replica
   }
 
   @Override
+  public CompletableFuture<CapturedState> captureStale() {
+    return ask(core.requests.reads()::captureStale);
+  }
+
+  @Override
   public CompletableFuture<Session> openSession() {
     return this.<Long>ask(core.requests.appends()::open).thenApply(Session::new);
   }

@@ -1,5 +1,6 @@
 package org.remora.crash.log;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -8,6 +9,7 @@ import org.remora.crash.Omega;
 import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.format.Entry;
 import org.remora.crash.log.format.Layout;
+import org.remora.crash.log.state.StoredState;
 import org.remora.memory.Archive;
 import org.remora.memory.Machine;
 import org.remora.memory.Node;
@@ -15,6 +17,7 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.disk.StoreCheck;
 
 /**
  * Starts the replicas of a log that tolerates crashes [Mu20]. To survive f_P crashes of processes
@@ -228,5 +231,18 @@ public final class ReplicatedLog {
       process.execute(core::start);
     }
     return new Replica(process, core);
+  }
+
+  /**
+   * Applies the store of a stopped replica to a state machine in its initial state, up to any
+   * damage. The store stays unchanged.
+   *
+   * @param settings those that the log began with
+   * @throws org.remora.memory.MalformedValueException if the store is not of a crash log that this
+   *     release can read
+   */
+  public static void replay(StoreCheck store, StateMachine machine, LogSettings settings)
+      throws IOException {
+    store.read(new StoredState(machine, settings));
   }
 }

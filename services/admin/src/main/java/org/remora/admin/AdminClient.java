@@ -23,6 +23,7 @@ import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -302,6 +303,26 @@ public final class AdminClient {
    */
   public void backup(Path file, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
+    download("/backup", file, progress);
+  }
+
+  /**
+   * As {@link #backup}, for a crash log without a majority: copies the state of the replica that
+   * has applied most. Later commands may have been acknowledged.
+   */
+  public void backupOfSurvivor(Path file, LongConsumer progress)
+      throws IOException, AdminException, InterruptedException {
+    requireTrust();
+    List<Long> applied =
+        statuses().stream()
+            .map(status -> status.map(text -> Json.number(Json.parse(text), "applied")).orElse(0L))
+            .toList();
+    at = 1 + applied.indexOf(Collections.max(applied));
+    download("/backup?stale", file, progress);
+  }
+
+  private void download(String path, Path file, LongConsumer progress)
+      throws IOException, AdminException, InterruptedException {
     try (FileChannel out =
         FileChannel.open(
             file,
@@ -318,7 +339,7 @@ public final class AdminClient {
         Download download = new Download(out, progress);
         int replica = attempts.replica;
         try {
-          HttpRequest request = request(replica, "GET", "/backup", NO_BODY).build();
+          HttpRequest request = request(replica, "GET", path, NO_BODY).build();
           if (attempts.accepts(
               Answer.of(replica, download.run(attempts.connection(), request, patience)))) {
             return;

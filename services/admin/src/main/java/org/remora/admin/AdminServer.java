@@ -38,6 +38,7 @@ import org.remora.memory.Value;
  * POST /log?ring=N             200: sets the size of the log's ring buffer; the
  *                              parameters window and entry-bytes work likewise
  * GET  /backup                 200 and the whole state, as {@link Backup} reads it
+ * GET  /backup?stale           on the crash log: this replica's own state, without a majority
  * GET  /backup?entry=N         on the Byzantine log instead: the state after entry N, or 409
  * GET  /accept-loss            200 and a report on lost data ({@link LossJson})
  * POST /accept-loss?entry=N    200: continues the log, giving up all entries after N

@@ -38,7 +38,7 @@ final class LogRoutes {
   private CompletableFuture<CapturedState> capture(Request request) {
     Backups backups = feature(Backups.class, "make backups");
     if (!log.toleratesLies()) {
-      return backups.capture();
+      return request.parameters().containsKey("stale") ? backups.captureStale() : backups.capture();
     }
     String entry = request.parameters().getOrDefault("entry", Value.EMPTY).asText();
     if (!entry.matches("[0-9]{1,18}")) {

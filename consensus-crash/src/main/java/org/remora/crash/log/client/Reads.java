@@ -146,16 +146,29 @@ public final class Reads {
 
   /** Asks the state machine in its present state. */
   public void readStale(Value question, CompletableFuture<Value> answer) {
+    stale(answer, () -> machine.query(question, answer));
+  }
+
+  /** Copies the present state. An empty one would pass for the backup of an empty service. */
+  public void captureStale(CompletableFuture<CapturedState> answer) {
+    if (core.applied() == 0) {
+      answer.completeExceptionally(new IllegalStateException("this replica has no state"));
+    } else {
+      stale(answer, () -> captureNow(answer));
+    }
+  }
+
+  private void stale(CompletableFuture<?> answer, Runnable answers) {
     if (core.isClosed()) {
       answer.completeExceptionally(owner.closedException());
     } else if (core.isDisputed()) {
       answer.completeExceptionally(new IllegalStateException(core.dispute()));
     } else if (machine.isPaused()) {
-      Read read = new Read(answer, true, () -> machine.query(question, answer));
+      Read read = new Read(answer, true, answers);
       read.from = 1;
       add(read);
     } else {
-      machine.query(question, answer);
+      answers.run();
     }
   }
 

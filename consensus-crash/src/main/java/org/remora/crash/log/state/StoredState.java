@@ -1,0 +1,74 @@
+package org.remora.crash.log.state;
+
+import java.util.Iterator;
+import java.util.Objects;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.StateMachine;
+import org.remora.crash.log.format.Command;
+import org.remora.log.Origin;
+import org.remora.log.internal.Thrown;
+import org.remora.memory.Archive;
+import org.remora.memory.Value;
+
+/**
+ * Applies the contents of a stopped replica's store to a state machine, without a process. A store
+ * holds only decided entries, so the result is a state that the log has had. The sessions decide
+ * which commands count, as in {@link ReplicatedState}.
+ */
+public final class StoredState implements Archive.Recovery {
+  private final StateMachine machine;
+  private final Sessions sessions;
+
+  /** Begins with a machine in its initial state, and the settings that the log began with. */
+  public StoredState(StateMachine machine, LogSettings settings) {
+    this.machine = machine;
+    sessions = new Sessions(settings, IllegalStateException::new);
+  }
+
+  @Override
+  public void snapshot(long number, Iterator<Value> parts) {
+    var unused = SnapshotCodec.decode(parts.next(), sessions);
+    machine.restore(parts);
+  }
+
+  @Override
+  public void record(long number, Value record) {
+    for (Command command : Command.decodeAll(Outcomes.Stored.decode(record).batch())) {
+      if (command.kind() == Command.Kind.OPEN) {
+        sessions.open(command.session(), ended -> {});
+      } else if (command.kind() != Command.Kind.MEMORIES) {
+        inSession(number, command);
+      }
+    }
+  }
+
+  private void inSession(long index, Command command) {
+    Sessions.Session session = sessions.use(command.session());
+    if (session == null || !sessions.accepts(session, command)) {
+      return;
+    }
+    // Safety: the log may hold a command twice, and the replicas have applied it once.
+    if (!session.isDone(command.sequence())) {
+      apply(index, command, session);
+    }
+    while (sessions.holdMoreThan(machine.keptResultBytesMax())) {
+      sessions.endEldest();
+    }
+  }
+
+  private void apply(long index, Command command, Sessions.Session session) {
+    try {
+      // The log's own commands answer with a word. Only its size matters here.
+      Value result =
+          command.kind() == Command.Kind.APPLY
+              ? machine.apply(Origin.TRUSTED, index, command.payload())
+              : Value.ofWord(0);
+      session.done(command.sequence(), Objects.requireNonNull(result), false);
+    } catch (Throwable thrown) { // the command has failed at the replicas too, and its sender knows
+      if (Thrown.isOfThisJvm(thrown)) {
+        throw thrown;
+      }
+      session.done(command.sequence(), Value.EMPTY, true);
+    }
+  }
+}
