@@ -18,7 +18,8 @@ import org.remora.memory.ProcessContext;
  *
  * <p><b>Convergence.</b> Once suspicions and connections are stable, all processes compare the same
  * heartbeats. Only the preferred process makes a claim, and only the others withdraw one. Neither
- * step changes the preferred process.
+ * step changes the preferred process. An operator's {@linkplain Omega#bid bid} is one further
+ * claim.
  *
  * <p>While a running process writes plain heartbeats, as earlier releases do, only the number
  * counts. That process knows no other rule, and two rules would name two leaders for ever.
@@ -49,6 +50,9 @@ final class Election {
   private boolean hasTakenOver;
   private long tookOverAt;
   private int claim;
+
+  /** Whether the next heartbeat makes a claim without a takeover. */
+  private boolean bids;
 
   Election(ProcessContext process, Links links, boolean extended, long startNanos) {
     self = process.self();
@@ -98,6 +102,17 @@ final class Election {
     withdraw();
   }
 
+  void bid() {
+    bids = true;
+  }
+
+  /** Withdraws the claim of a bid that has failed. It would depose a leader at some later time. */
+  void settleBid(boolean isNamed) {
+    if (!isNamed && !hasTakenOver) {
+      claim = 0;
+    }
+  }
+
   void withdraw() {
     claim = 0;
   }
@@ -106,7 +121,7 @@ final class Election {
   long next(long count, boolean yields, long now) {
     long word = count;
     if (extended) {
-      if (claim == 0 && hasTakenOver && !yields && now - tookOverAt >= startNanos) {
+      if (claim == 0 && !yields && (bids || (hasTakenOver && now - tookOverAt >= startNanos))) {
         int highest = IntStream.range(1, words.length).map(this::claimOf).max().orElseThrow();
         claim = Math.min(Heartbeat.CLAIM_MAX, highest + 1);
       }
@@ -117,6 +132,7 @@ final class Election {
         }
       }
     }
+    bids = false;
     words[self] = word;
     return yields ? word | Heartbeat.YIELDS : word;
   }

@@ -438,6 +438,13 @@ public final class HeartbeatOmega implements Omega {
   }
 
   @Override
+  public void bid() {
+    if (alive[process.self()]) {
+      election.bid();
+    }
+  }
+
+  @Override
   public boolean awaits(int memory) {
     return claimant != null && memory <= judgedTo.length && !hasConfirmed(memory);
   }
@@ -504,6 +511,7 @@ public final class HeartbeatOmega implements Omega {
     }
     beatAt = now;
     judge(awake);
+    election.settleBid(leader == process.self());
     repeatClaim();
     long word = election.next(++counter, abdicated || back, awake);
     exchange.send(word, awake);

@@ -48,4 +48,7 @@ public interface Omega {
   default boolean awaits(int memory) {
     return false;
   }
+
+  /** Asks once to be named in place of a leader that works. Implementations may ignore it. */
+  default void bid() {}
 }

@@ -108,9 +108,9 @@ public interface Log {
 
   /**
    * A capability that not every log has. The Byzantine log has {@link SignedRequests}, {@link
-   * FaultStatus} and {@link org.remora.crash.log.Backups}. The crash log has {@link
-   * org.remora.crash.log.Reconfigurable}, {@link org.remora.crash.log.ClientSessions}, {@link
-   * org.remora.crash.log.Backups}, {@link org.remora.crash.log.LossRecovery} and {@link
+   * FaultStatus} and {@link org.remora.crash.log.Backups}. The crash log has {@link LeadTransfer},
+   * {@link org.remora.crash.log.Reconfigurable}, {@link org.remora.crash.log.ClientSessions},
+   * {@link org.remora.crash.log.Backups}, {@link org.remora.crash.log.LossRecovery} and {@link
    * org.remora.crash.log.DetailedStatus}.
    *
    * @param kind the interface of the capability

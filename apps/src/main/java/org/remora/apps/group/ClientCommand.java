@@ -132,7 +132,7 @@ public final class ClientCommand implements Runnable {
     throw new ParameterException(
         spec.commandLine(),
         "an action is missing: put, get, cas, delete, members, resize, backup, restore,"
-            + " accept-loss, status, clients, add-client, remove-client, rekey-client,"
+            + " lead, accept-loss, status, clients, add-client, remove-client, rekey-client,"
             + " replace-replica, add-learner, remove-learner, allow, deny, servers, hand-over or"
             + " token; see --help");
   }
@@ -386,6 +386,20 @@ public final class ClientCommand implements Runnable {
                   + "; known: add-replica, remove-replica, add-memory, remove-memory");
     }
     return ask(client -> told(client.change(change, number)));
+  }
+
+  @Command(
+      name = "lead",
+      description = "Hands the lead over to a replica, once that has caught up.",
+      footer = {"", "Examples:", "  remora client --group demo/group.yaml lead 2"})
+  int lead(@Parameters(paramLabel = "REPLICA") int next) {
+    if (group().toleratesLies()) {
+      throw new BadInputException(
+          "no client can choose the leader of a Byzantine group; an orderly stop of the leader hands over");
+    }
+    Group file = newest();
+    file.number("REPLICA", next, file.replicas().size());
+    return ask(file, client -> told(client.lead(next)));
   }
 
   private int told(boolean changed) {

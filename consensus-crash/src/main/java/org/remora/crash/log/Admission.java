@@ -1,5 +1,6 @@
 package org.remora.crash.log;
 
+import org.remora.crash.log.context.Messenger;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Quorum;
 import org.remora.memory.Run;
@@ -118,5 +119,38 @@ final class Admission {
   /** The memories whose silence keeps the replica from starting; none once it has started. */
   ProcessSet awaited() {
     return started ? ProcessSet.none() : silent;
+  }
+
+  /** The replica while it waits for its admission. */
+  record Starting(LogCore core, Messenger messenger) implements Owner {
+    @Override
+    public void start() {
+      core.start();
+    }
+
+    @Override
+    public void admitted() {
+      if (!core.isClosed()) {
+        core.leadership.stand();
+        core.leadership.advance();
+      }
+    }
+
+    @Override
+    public void waitsFor(ProcessSet silent) {
+      // From now on messages count as lost. They would pile up while the memories are away.
+      messenger.onReceive((from, message) -> {});
+      silent.stream().forEach(core.listener()::memorySilent);
+    }
+
+    @Override
+    public void answers(int memory) {
+      core.listener().memoryAnswers(memory);
+    }
+
+    @Override
+    public void refused(String why) {
+      core.refuse(why, "Correct the settings, and start this replica again");
+    }
   }
 }

@@ -9,6 +9,7 @@ import org.remora.crash.Omega;
 import org.remora.crash.log.catchup.CatchUp;
 import org.remora.crash.log.client.ChangeGuard;
 import org.remora.crash.log.client.HealthCheck;
+import org.remora.crash.log.client.LeadRequests;
 import org.remora.crash.log.client.Requests;
 import org.remora.crash.log.client.Resizing;
 import org.remora.crash.log.context.LogContext;
@@ -86,6 +87,7 @@ final class LogCore
   final QuorumLossRecovery recovery;
   final Resizing resizing;
   final ChangeGuard guard;
+  final LeadRequests leadRequests;
   final StatusProbe statusProbe;
   final LossSurvey lossSurvey;
   final HealthCheck health;
@@ -130,6 +132,7 @@ final class LogCore
             this, founding, state.keeper(), leadership, catchUp, memories, requests.appends());
     resizing = new Resizing(this, requests, region, messenger, memories, requests.appends());
     guard = new ChangeGuard(this, requests, memories);
+    leadRequests = new LeadRequests(this, requests, leadership);
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
     disks = new DiskComparison(this, leadership, state.keeper());
     health = new HealthCheck(this, requests, leadership, state, () -> status().summary());
@@ -163,7 +166,10 @@ final class LogCore
   /** Leaves the call of {@link #start} to an {@link Admission}. May be called on any thread. */
   void hold() {
     Admission waiting =
-        new Admission(new Starting(), process.memories(), configuration().memories());
+        new Admission(
+            new Admission.Starting(this, messenger),
+            process.memories(),
+            configuration().memories());
     admission = waiting;
     process.execute(
         () -> {
@@ -182,40 +188,6 @@ final class LogCore
 
   Admission admission() {
     return Objects.requireNonNull(admission);
-  }
-
-  /** The replica while it waits for its {@link Admission}. */
-  private final class Starting implements Admission.Owner {
-    @Override
-    public void start() {
-      LogCore.this.start();
-    }
-
-    @Override
-    public void admitted() {
-      if (!closed) {
-        leadership.stand();
-        leadership.advance();
-      }
-    }
-
-    @Override
-    public void waitsFor(ProcessSet silent) {
-      // From now on messages count as lost. They would pile up for as long as the memories are
-      // away.
-      messenger.onReceive((from, message) -> {});
-      silent.stream().forEach(listener::memorySilent);
-    }
-
-    @Override
-    public void answers(int memory) {
-      listener.memoryAnswers(memory);
-    }
-
-    @Override
-    public void refused(String why) {
-      leave(why, "Correct the settings, and start this replica again", null);
-    }
   }
 
   // ---- The context of all parts.
@@ -610,6 +582,7 @@ final class LogCore
     requests.fail();
     resizing.fail(closedException());
     guard.fail(closedException());
+    leadRequests.fail(closedException());
     statusProbe.end();
     health.answerAll();
     lossSurvey.fail(closedException());

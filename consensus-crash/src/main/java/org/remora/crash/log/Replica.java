@@ -12,6 +12,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Membership;
+import org.remora.log.LeadTransfer;
 import org.remora.log.LeadershipListener;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
@@ -36,7 +37,13 @@ import org.remora.memory.Value;
  * position in the log.
  */
 public final class Replica
-    implements Log, Reconfigurable, ClientSessions, Backups, LossRecovery, DetailedStatus {
+    implements Log,
+        Reconfigurable,
+        ClientSessions,
+        Backups,
+        LossRecovery,
+        DetailedStatus,
+        LeadTransfer {
   private final ProcessContext process;
   private final LogCore core;
   private volatile @Nullable Runnable identification;
@@ -320,6 +327,11 @@ public final class Replica
   public void watchLeadership(LeadershipListener listener) {
     Objects.requireNonNull(listener);
     process.execute(() -> core.leadership.watch(listener));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> takeLead() {
+    return ask(core.leadRequests::ask);
   }
 
   /** The process that leads, as far as this replica knows; 0 for none. */

@@ -51,18 +51,10 @@ import org.remora.admin.http.Upload;
  * UnsupportedOperationException}.
  */
 public final class AdminClient {
-  private static final long PAUSE_MILLIS = 50;
+  static final long PAUSE_MILLIS = 50;
   private static final int REPORT_BYTES_MAX = 1 << 20;
   private static final int LINE_CHARS_MAX = 500;
   private static final byte[] NO_BODY = {};
-
-  /** The range of entries by which a repeated backup of a Byzantine group aims ahead of the log. */
-  private static final long AHEAD_MIN = 8;
-
-  private static final long AHEAD_MAX = 1 << 15;
-
-  /** The first wait for the other replicas, once one has refused such a backup. */
-  private static final long REFUSED_NANOS = 1_000_000_000;
 
   /**
    * The time-out for one replica. A working replica answers within about 2 seconds, so after this
@@ -238,6 +230,22 @@ public final class AdminClient {
   }
 
   /**
+   * Makes a replica the leader; false if it led already.
+   *
+   * @throws AdminException if it does not answer, or cannot lead
+   */
+  public boolean lead(int replica) throws AdminException, InterruptedException {
+    requireTrust();
+    return ask(replica, "POST", "/lead", patience.plus(ANSWER_MAX))
+        .await()
+        .orElseThrow(
+            () ->
+                new AdminException(
+                    "replica " + replica + " does not answer: " + silences.get(replica)))
+        .equals("changed");
+  }
+
+  /**
    * Changes the settings of the running log.
    *
    * @param settings by their names in the group file: ring, window, entry-bytes
@@ -330,7 +338,7 @@ public final class AdminClient {
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
       if (mayLie) {
-        agreedBackup(out, progress);
+        AgreedDownload.backup(this, replicas.size(), patience, out, progress);
         return;
       }
       Attempts attempts = new Attempts(code -> code == 200);
@@ -360,51 +368,10 @@ public final class AdminClient {
     }
   }
 
-  /**
-   * Asks all replicas for the state after one entry. A correct replica refuses an entry that lacks
-   * an answered command, so the choice of the entry affects only progress. Each attempt aims
-   * further ahead, because a busy log may pass the entry before the requests arrive.
-   */
-  private void agreedBackup(FileChannel out, LongConsumer progress)
-      throws IOException, AdminException, InterruptedException {
-    long end = System.nanoTime() + patience.toNanos();
-    long most = 0;
-    long ahead = 0;
-    long before = -1;
-    for (long refusedNanos = REFUSED_NANOS; ; refusedNanos *= 2) {
-      String why = "too few replicas answer: all of them could be Byzantine";
-      Optional<Confirmed> confirmed = Confirmed.by(statuses());
-      if (confirmed.isPresent()) {
-        long applied = confirmed.get().applied();
-        if (before >= 0) {
-          ahead = Math.min(Math.max(2 * ahead + AHEAD_MIN, 2 * (applied - before)), AHEAD_MAX);
-        }
-        before = applied;
-        List<CompletableFuture<HttpResponse<InputStream>>> answers = new ArrayList<>();
-        for (int replica = 1; replica <= replicas.size(); replica++) {
-          HttpRequest request =
-              request(replica, "GET", "/backup?entry=" + (applied + ahead), NO_BODY).build();
-          answers.add(http.get(replica - 1).sendAsync(request, BodyHandlers.ofInputStream()));
-        }
-        AgreedDownload download = new AgreedDownload(answers);
-        refusedNanos = Math.min(refusedNanos, patience.toNanos());
-        if (download.writeTo(out.truncate(0), progress, patience.toNanos(), refusedNanos)) {
-          return;
-        }
-        why = download.why();
-        if (out.size() > most) {
-          most = out.size();
-          end = System.nanoTime() + patience.toNanos();
-        }
-      } else {
-        refusedNanos = REFUSED_NANOS;
-      }
-      if (System.nanoTime() - end > 0) {
-        throw new AdminException(
-            "no backup that f + 1 replicas agree on in " + patience.toSeconds() + " s; " + why);
-      }
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-    }
+  CompletableFuture<HttpResponse<InputStream>> stream(int replica, String path)
+      throws UnknownHostException {
+    return http.get(replica - 1)
+        .sendAsync(request(replica, "GET", path, NO_BODY).build(), BodyHandlers.ofInputStream());
   }
 
   private Answer post(String path) throws AdminException, InterruptedException {
@@ -526,10 +493,14 @@ public final class AdminClient {
   }
 
   private Asked ask(int replica, String method, String path) {
+    return ask(replica, method, path, ANSWER_MAX);
+  }
+
+  private Asked ask(int replica, String method, String path, Duration timeout) {
     try {
       HttpRequest request = request(replica, method, path, NO_BODY).build();
       return new Asked(
-          replica, exchange(http.get(replica - 1), request, REPORT_BYTES_MAX, ANSWER_MAX));
+          replica, exchange(http.get(replica - 1), request, REPORT_BYTES_MAX, timeout));
     } catch (UnknownHostException e) {
       return new Asked(replica, CompletableFuture.failedFuture(e));
     }

@@ -35,6 +35,7 @@ import org.remora.memory.Value;
  * GET  /metrics                200 and figures in the text format of Prometheus
  * POST /members/CHANGE/NUMBER  200; CHANGE is add-replica, remove-replica, add-memory
  *                              or remove-memory
+ * POST /lead                   200 once this replica leads
  * POST /log?ring=N             200: sets the size of the log's ring buffer; the
  *                              parameters window and entry-bytes work likewise
  * GET  /backup                 200 and the whole state, as {@link Backup} reads it

@@ -6,17 +6,20 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.AdminClient.Confirmed;
 
 /**
  * Downloads the same bytes from all 2f + 1 replicas at once, and writes each block to a file when f
@@ -25,6 +28,14 @@ import org.jspecify.annotations.Nullable;
  * replica is in memory at a time.
  */
 final class AgreedDownload {
+  /** The range of entries by which a repeated backup of a Byzantine group aims ahead of the log. */
+  private static final long AHEAD_MIN = 8;
+
+  private static final long AHEAD_MAX = 1 << 15;
+
+  /** The first wait for the other replicas, once one has refused such a backup. */
+  private static final long REFUSED_NANOS = 1_000_000_000;
+
   private static final int BLOCK_BYTES = 64 * 1024;
   private static final int REFUSAL_BYTES_MAX = 512;
 
@@ -170,6 +181,52 @@ final class AgreedDownload {
       if (answer.isDone() && !answer.isCompletedExceptionally()) {
         answer.join().body().close(); // also frees a reader that waits for bytes
       }
+    }
+  }
+
+  /**
+   * Asks all replicas for the state after one entry. A correct replica refuses an entry that lacks
+   * an answered command, so the choice of the entry affects only progress. Each attempt aims
+   * further ahead, because a busy log may pass the entry before the requests arrive.
+   */
+  static void backup(
+      AdminClient client, int replicas, Duration patience, FileChannel out, LongConsumer progress)
+      throws IOException, AdminException, InterruptedException {
+    long end = System.nanoTime() + patience.toNanos();
+    long most = 0;
+    long ahead = 0;
+    long before = -1;
+    for (long refusedNanos = REFUSED_NANOS; ; refusedNanos *= 2) {
+      String why = "too few replicas answer: all of them could be Byzantine";
+      Optional<Confirmed> confirmed = Confirmed.by(client.statuses());
+      if (confirmed.isPresent()) {
+        long applied = confirmed.get().applied();
+        if (before >= 0) {
+          ahead = Math.min(Math.max(2 * ahead + AHEAD_MIN, 2 * (applied - before)), AHEAD_MAX);
+        }
+        before = applied;
+        List<CompletableFuture<HttpResponse<InputStream>>> answers = new ArrayList<>();
+        for (int replica = 1; replica <= replicas; replica++) {
+          answers.add(client.stream(replica, "/backup?entry=" + (applied + ahead)));
+        }
+        AgreedDownload download = new AgreedDownload(answers);
+        refusedNanos = Math.min(refusedNanos, patience.toNanos());
+        if (download.writeTo(out.truncate(0), progress, patience.toNanos(), refusedNanos)) {
+          return;
+        }
+        why = download.why();
+        if (out.size() > most) {
+          most = out.size();
+          end = System.nanoTime() + patience.toNanos();
+        }
+      } else {
+        refusedNanos = REFUSED_NANOS;
+      }
+      if (System.nanoTime() - end > 0) {
+        throw new AdminException(
+            "no backup that f + 1 replicas agree on in " + patience.toSeconds() + " s; " + why);
+      }
+      TimeUnit.MILLISECONDS.sleep(AdminClient.PAUSE_MILLIS);
     }
   }
 }

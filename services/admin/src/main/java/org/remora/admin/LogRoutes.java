@@ -1,5 +1,6 @@
 package org.remora.admin;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +12,7 @@ import org.remora.crash.log.ClientSessions;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LossRecovery;
 import org.remora.crash.log.Reconfigurable;
+import org.remora.log.LeadTransfer;
 import org.remora.log.Log;
 import org.remora.memory.Names;
 import org.remora.memory.Value;
@@ -30,6 +32,7 @@ final class LogRoutes {
     return List.of(
         Route.of("POST", "/sessions", request -> openSession()),
         Route.of("POST", "/members/*", this::change),
+        Route.of("POST", "/lead", request -> lead()).timeout(Duration.ofSeconds(12)),
         Route.of("POST", "/log", this::resize).parameters("setting", SETTINGS),
         Route.of("GET POST", "/accept-loss", this::acceptLoss).parameters("entry"),
         Backup.route(this::capture));
@@ -88,6 +91,12 @@ final class LogRoutes {
           400, "invalid membership change in the request: " + String.join(" ", words));
     }
     return members.change(change).thenApply(LogRoutes::changed).exceptionally(LogRoutes::refused);
+  }
+
+  private CompletableFuture<Response> lead() {
+    LeadTransfer transfer = feature(LeadTransfer.class, "choose its leader");
+
+    return transfer.takeLead().thenApply(LogRoutes::changed).exceptionally(LogRoutes::refused);
   }
 
   private static Response refused(Throwable why) {

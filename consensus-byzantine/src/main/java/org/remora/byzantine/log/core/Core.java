@@ -583,6 +583,8 @@ public final class Core {
         lifecycle.needsState(from, body.takeLong());
       } else if (note == Note.ENDED) {
         lifecycle.ended(from, body.takeLong());
+      } else if (note == Note.RESIGNS) {
+        votes.resigns(from, body.takeLong());
       } else if (from != context.self()) {
         divergence.received(from, note, body);
       }

@@ -346,6 +346,9 @@ public final class Lifecycle {
     }
     closing = why;
     core.divergence.sendOutcomes();
+    if (status.epoch() > 0 && status.isActive()) {
+      core.peers.broadcast(Note.RESIGNS.with(new ValueWriter().putLong(status.epoch())));
+    }
     if (status.applies() && core.executor.checks.exist()) {
       status.beginToStop();
       disk.oweLast();

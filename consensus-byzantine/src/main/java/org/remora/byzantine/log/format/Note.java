@@ -4,8 +4,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.ValueWriter;
 
 /**
- * The messages about replicas that differ. They travel as chunks of the state after entry 0, which
- * nobody fetches. Earlier releases ignore those, but would accuse the sender of an unknown kind.
+ * The messages about replicas that differ or stop. They travel as chunks of the state after entry
+ * 0, which nobody fetches. Earlier releases ignore those, but would accuse the sender of an unknown
+ * kind.
  */
 public enum Note {
   /** The outcomes of entries: an index and a value for each. */
@@ -17,7 +18,9 @@ public enum Note {
   /** The sender waits for a stable checkpoint at an index or after it. */
   NEEDS_STATE(4),
   /** Answers {@link #NEEDS_STATE} with the entry that has ended the log. */
-  ENDED(5);
+  ENDED(5),
+  /** The sender stops in good order, in this epoch. */
+  RESIGNS(6);
 
   private final int code;
 

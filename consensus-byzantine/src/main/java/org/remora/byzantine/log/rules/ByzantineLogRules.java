@@ -580,4 +580,9 @@ public class ByzantineLogRules extends ClientRules {
   public boolean storesUnstableStates() {
     return true;
   }
+
+  /** Whether only an active can end its epoch by resigning. Otherwise one liar ends every epoch. */
+  public boolean letsOnlyActivesResign() {
+    return true;
+  }
 }

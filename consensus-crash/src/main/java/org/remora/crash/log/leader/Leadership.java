@@ -433,6 +433,13 @@ public final class Leadership
     abdicate();
   }
 
+  /** Asks Ω to name this process in place of the present leader. */
+  public void bid() {
+    if (mayLead() && omega.leader() != self) {
+      omega.bid();
+    }
+  }
+
   /** Asks Ω never to name this process again. */
   public void abdicate() {
     omega.abdicate();
