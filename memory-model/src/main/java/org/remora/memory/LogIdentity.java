@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 public final class LogIdentity {
   private static final long GROUP = 0xffffffff00000000L;
 
-  private final int processes;
-  private final int memories;
+  private int processes;
+  private int memories;
   private final ProcessSet firstMemories;
 
   /** The last identity that each memory and each other process has named, by number. */
@@ -110,6 +110,12 @@ public final class LogIdentity {
   /** The {@link #text} of this process's log; empty while it has none. */
   public String name() {
     return isLog(value) ? text(value) : "";
+  }
+
+  /** Counts the processes and memories up to this number, after a machine was added. */
+  public void growTo(int number) {
+    processes = Math.max(processes, number);
+    memories = Math.max(memories, number);
   }
 
   /** Calls a listener after each change of {@link #value}, or of what another member names. */

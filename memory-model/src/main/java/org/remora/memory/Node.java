@@ -1,5 +1,6 @@
 package org.remora.memory;
 
+import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
@@ -38,6 +39,21 @@ public interface Node extends ProcessContext, Machine, AutoCloseable {
   default boolean poll(long nanosMax) {
     return false;
   }
+
+  /**
+   * Connects to the process and the memory of another machine at new addresses, and closes the
+   * connections to the former ones. Call it on the event loop.
+   *
+   * @param machine the number of both. The number after the last adds a machine; every algorithm on
+   *     this node must be prepared for that
+   * @throws UnsupportedOperationException if the transport has no addresses
+   */
+  default void relocate(int machine, InetSocketAddress process, InetSocketAddress memory) {
+    throw new UnsupportedOperationException("this node has no addresses");
+  }
+
+  /** Stops calling a machine until {@link #relocate}, if the transport can. On the event loop. */
+  default void disconnect(int machine) {}
 
   /**
    * Stops the process after the callback that is running. May be called at any time: repeatedly, by

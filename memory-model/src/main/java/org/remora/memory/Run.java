@@ -72,12 +72,27 @@ public record Run(long epoch, long session) implements Comparable<Run> {
    */
   public static final long EPOCH_MAX = 1L << 62;
 
+  private static final int GENERATION_SHIFT = 48;
+
   private static final Comparator<Run> ORDER =
       Comparator.comparingLong(Run::epoch).thenComparingLong(Run::session);
 
   @Override
   public int compareTo(Run other) {
     return ORDER.compare(this, other);
+  }
+
+  /**
+   * The first epoch of a machine that has so many predecessors under its number. The clock stays
+   * below the next generation, and a run never outbids a later one.
+   */
+  public static long firstEpochOf(int generation) {
+    return (long) generation << GENERATION_SHIFT;
+  }
+
+  /** Whether an epoch belongs to a machine that has replaced the one of this run. */
+  public boolean isOfGenerationBefore(long other) {
+    return epoch >>> GENERATION_SHIFT < other >>> GENERATION_SHIFT;
   }
 
   /** This run, with an epoch above {@code known}. */

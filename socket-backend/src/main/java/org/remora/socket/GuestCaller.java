@@ -31,7 +31,8 @@ final class GuestCaller implements Network.Ticking {
 
   private final SocketProcess process;
   private final int to;
-  private final Destination destination;
+  private Destination destination;
+  private boolean isDisconnected;
   private final Backoff backoff;
   private @Nullable Calling connection;
   private int last;
@@ -55,7 +56,22 @@ final class GuestCaller implements Network.Ticking {
     connect();
   }
 
+  /** Calls the process at another address; with null, no longer at all. */
+  void relocate(@Nullable Endpoint endpoint) {
+    isDisconnected = endpoint == null;
+    if (endpoint != null) {
+      destination = new Destination(endpoint, SILENCE_NANOS);
+    }
+    if (connection != null) {
+      connection.close("the process has left this address", null);
+    }
+    connect();
+  }
+
   private void connect() {
+    if (isDisconnected || connection != null) {
+      return;
+    }
     try {
       Calling made = new Calling();
       connection = made;
@@ -78,7 +94,7 @@ final class GuestCaller implements Network.Ticking {
   /** Why the process cannot be called now; empty if it can. */
   String trouble() {
     Calling now = connection;
-    return now != null && now.open
+    return isDisconnected || (now != null && now.open)
         ? ""
         : "process %d at %s: %s"
             .formatted(to, destination, trouble.isEmpty() ? "not connected yet" : trouble);
@@ -98,7 +114,7 @@ final class GuestCaller implements Network.Ticking {
     if (current != null) {
       current.tick(now);
     }
-    if (current != null && current.open) {
+    if (isDisconnected || (current != null && current.open)) {
       reachedAt = now;
     } else if (!hasWarned && now - reachedAt > SILENCE_NANOS) {
       hasWarned = true;

@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Backoff;
+import org.remora.memory.remote.LinkChannels;
 import org.remora.memory.remote.LinkOutbox;
+import org.remora.memory.remote.LinkOwner;
 import org.remora.socket.wire.ClientHandshake;
 import org.remora.socket.wire.Handshake;
 import org.remora.socket.wire.Wire;
@@ -32,7 +34,8 @@ final class LinkSender implements Network.Ticking {
 
   private final SocketProcess process;
   private final int to;
-  final Destination destination;
+  Destination destination;
+  private boolean isDisconnected;
   private final LinkOutbox outbox;
   private final Backoff backoff;
   private @Nullable LinkConnection connection;
@@ -52,6 +55,22 @@ final class LinkSender implements Network.Ticking {
   void start() {
     process.network().add(this);
     connect();
+  }
+
+  /** Calls the receiver at another address; with null, no longer at all. */
+  void relocate(@Nullable Endpoint endpoint) {
+    isDisconnected = endpoint == null;
+    if (endpoint != null) {
+      destination = new Destination(endpoint, SILENCE_NANOS);
+    }
+    if (connection != null) {
+      connection.close("the receiver has left this address", null);
+    }
+    if (retry == null && process.remotes().hasBegun()) {
+      connect();
+    } else {
+      hurry();
+    }
   }
 
   boolean isConnected() {
@@ -79,7 +98,7 @@ final class LinkSender implements Network.Ticking {
   }
 
   void send(int channel, Value message) {
-    if (outbox.add(channel, message)) {
+    if (!isDisconnected && outbox.add(channel, message)) {
       put();
     }
   }
@@ -113,7 +132,7 @@ final class LinkSender implements Network.Ticking {
 
   private void connect() {
     retry = null;
-    if (connection != null) {
+    if (connection != null || isDisconnected) {
       return;
     }
     try {
@@ -270,6 +289,32 @@ final class LinkSender implements Network.Ticking {
             to,
             Handshake.reason(code));
       }
+    }
+  }
+
+  /** The channels of a process, which its senders carry. */
+  static final class Channels extends LinkChannels {
+    private final SocketProcess process;
+
+    Channels(SocketProcess process) {
+      super(
+          process.self(),
+          process.processes(),
+          LinkOwner.of(process.loop(), process.costs()),
+          process.messageBytesMax(),
+          process.linkBytesMax(),
+          LOG::warn);
+      this.process = process;
+    }
+
+    @Override
+    protected void transmit(int to, int channel, Value message) {
+      process.sender(to).send(channel, message);
+    }
+
+    @Override
+    protected long unreachableNanos(int to) {
+      return process.sender(to).unreachableNanos();
     }
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.socket;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -92,6 +93,25 @@ public final class SocketGuest extends ForwardingProcess implements Node {
   public List<String> troubles() {
     own.loop().check();
     return callers.stream().map(GuestCaller::trouble).filter(why -> !why.isEmpty()).toList();
+  }
+
+  /** A guest uses only the address of the process. */
+  @Override
+  public void relocate(int machine, InetSocketAddress process, InetSocketAddress memory) {
+    own.loop().check();
+    Endpoint endpoint = Endpoint.tcp(process.getHostString(), process.getPort());
+    if (machine == callers.size() + 1) {
+      callers.add(new GuestCaller(own, machine, endpoint));
+      callers.get(machine - 1).start();
+    } else {
+      callers.get(machine - 1).relocate(endpoint);
+    }
+  }
+
+  @Override
+  public void disconnect(int machine) {
+    own.loop().check();
+    callers.get(machine - 1).relocate(null);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package org.remora.socket;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +39,6 @@ import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.CountingSigner;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LinkChannels;
-import org.remora.memory.remote.LinkOwner;
 import org.remora.memory.remote.LinkRefusals;
 import org.remora.memory.remote.LocalCoin;
 import org.remora.memory.remote.LogThrottle;
@@ -70,8 +70,6 @@ public final class SocketProcess implements Node {
   private final Platform platform = Platform.current();
   private final Settings settings;
   private final int self;
-  private final Group group;
-
   private final LogThrottle throttle = new LogThrottle();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final EventLoop loop;
@@ -83,9 +81,9 @@ public final class SocketProcess implements Node {
   final LogCheck logCheck;
 
   /** The sender to each process; null for this process itself. */
-  private final List<@Nullable LinkSender> senders = new ArrayList<>();
+  final List<@Nullable LinkSender> senders = new ArrayList<>();
 
-  private final List<LinkReceiver.Peer> peers = new ArrayList<>();
+  final List<LinkReceiver.Peer> peers = new ArrayList<>();
   private final LinkChannels channels;
   private final LinkRefusals refusals;
   private final Coin coin;
@@ -100,7 +98,7 @@ public final class SocketProcess implements Node {
       throws IOException {
     this.settings = settings;
     self = settings.self;
-    group = settings.group;
+    Group group = settings.group;
     transport = new SocketTransport(this, group);
     logCheck = new LogCheck(this, transport, settings.identity);
     network = new Network(self, settings.looks, transport::awaitsAnswer);
@@ -121,7 +119,7 @@ public final class SocketProcess implements Node {
             settings.used,
             settings.memoryBytesMax,
             Authentication.newRun(settings.epoch));
-    channels = new Channels();
+    channels = new LinkSender.Channels(this);
     refusals = new LinkRefusals(group.processes().size());
     for (int process = 1; process <= group.processes().size(); process++) {
       peers.add(new LinkReceiver.Peer(process));
@@ -173,7 +171,17 @@ public final class SocketProcess implements Node {
 
   @Override
   public int processes() {
-    return group.processes().size();
+    return transport.group.processes().size();
+  }
+
+  @Override
+  public void relocate(int machine, InetSocketAddress process, InetSocketAddress memory) {
+    transport.relocate(machine, process, memory);
+  }
+
+  @Override
+  public void disconnect(int machine) {
+    transport.disconnect(machine);
   }
 
   @Override
@@ -496,28 +504,6 @@ public final class SocketProcess implements Node {
   private void failed(Throwable bug) {
     failure = bug;
     LOG.error("process {} stops as if crashed: its program threw an exception", self, bug);
-  }
-
-  private final class Channels extends LinkChannels {
-    Channels() {
-      super(
-          self,
-          processes(),
-          LinkOwner.of(loop, costs),
-          settings.messageBytesMax,
-          settings.linkBytesMax,
-          LOG::warn);
-    }
-
-    @Override
-    protected void transmit(int to, int channel, Value message) {
-      sender(to).send(channel, message);
-    }
-
-    @Override
-    protected long unreachableNanos(int to) {
-      return sender(to).unreachableNanos();
-    }
   }
 
   /** The settings of a process. Not thread-safe. */

@@ -2,8 +2,10 @@ package org.remora.socket;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Permission;
@@ -25,7 +27,9 @@ final class SocketTransport implements Transport, Network.Ticking {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);
 
   private final SocketProcess process;
-  private final SocketProcess.Group group;
+
+  /** The present addresses. Any thread may read them. */
+  volatile SocketProcess.Group group;
 
   /** The connections to memories, established or in progress. */
   private final List<MemoryConnection> connections = new ArrayList<>();
@@ -39,7 +43,46 @@ final class SocketTransport implements Transport, Network.Ticking {
     hosts =
         group.memories().stream()
             .map(at -> new Destination(at, MemoryConnection.SILENCE_NANOS))
-            .toList();
+            .collect(Collectors.toCollection(ArrayList::new));
+  }
+
+  /** As {@link org.remora.memory.Node#relocate}. */
+  void relocate(int machine, InetSocketAddress ofProcess, InetSocketAddress ofMemory) {
+    process.loop().check();
+    Endpoint peer = Endpoint.tcp(ofProcess.getHostString(), ofProcess.getPort());
+    Endpoint host = Endpoint.tcp(ofMemory.getHostString(), ofMemory.getPort());
+    group =
+        new SocketProcess.Group(
+            put(new ArrayList<>(group.processes()), machine, peer),
+            put(new ArrayList<>(group.memories()), machine, host));
+    put(hosts, machine, new Destination(host, MemoryConnection.SILENCE_NANOS));
+    if (machine <= process.senders.size()) {
+      process.sender(machine).relocate(peer);
+    } else {
+      process.peers.add(new LinkReceiver.Peer(machine));
+      process.senders.add(new LinkSender(process, machine, peer));
+      process.channels().growTo(machine);
+      process.refusals().growTo(machine);
+      if (process.remotes().hasBegun()) {
+        process.sender(machine).start();
+      }
+    }
+    process.remotes().relocate(machine);
+  }
+
+  private static <T> List<T> put(List<T> list, int number, T element) {
+    if (number == list.size() + 1) {
+      list.add(element);
+    } else {
+      list.set(number - 1, element);
+    }
+    return list;
+  }
+
+  void disconnect(int machine) {
+    process.loop().check();
+    process.sender(machine).relocate(null);
+    process.remotes().disconnect(machine);
   }
 
   @Override

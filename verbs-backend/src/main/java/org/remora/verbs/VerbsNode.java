@@ -10,6 +10,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Costs;
 import org.remora.memory.EarlierRuns;
@@ -57,8 +58,12 @@ public final class VerbsNode extends ForwardingProcess implements Node {
   private final VerbsProcess own;
   private final ChannelLinks links;
 
-  private VerbsNode(VerbsProcess own, ChannelLinks links) {
+  /** The present addresses. */
+  private volatile Group members;
+
+  private VerbsNode(VerbsProcess own, ChannelLinks links, Group members) {
     super(own);
+    this.members = members;
     this.own = own;
     this.links = links;
   }
@@ -106,17 +111,45 @@ public final class VerbsNode extends ForwardingProcess implements Node {
       throw e;
     }
     opened.set(links);
-    links.onPeerAddress(
-        (peer, source) ->
-            NamedAddress.memoriesBeside(
-                    peer, group.processes(), group.memories(), InetSocketAddress::getHostString)
-                .forEach(memory -> process.host(memory).learn(source)));
+    VerbsNode node = new VerbsNode(process, links, group);
+    links.onPeerAddress(node::learn);
     process.poll(links);
     if (settings.identity != null) {
       process.logCheck().use(settings.identity);
       links.checkLog(process.logCheck()::log, process.logCheck()::metProcess);
     }
-    return new VerbsNode(process, links);
+    return node;
+  }
+
+  private void learn(int peer, InetAddress source) {
+    Group now = members;
+    NamedAddress.memoriesBeside(
+            peer, now.processes(), now.memories(), InetSocketAddress::getHostString)
+        .forEach(memory -> own.host(memory).learn(source));
+  }
+
+  @Override
+  public void relocate(int machine, InetSocketAddress process, InetSocketAddress memory) {
+    own.relocate(machine, memory);
+    Group before = members;
+    members =
+        new Group(
+            with(before.processes(), machine, process), with(before.memories(), machine, memory));
+    links.relocate(machine, process);
+  }
+
+  private static List<InetSocketAddress> with(
+      List<InetSocketAddress> all, int number, InetSocketAddress address) {
+    return IntStream.rangeClosed(1, Math.max(number, all.size()))
+        .mapToObj(each -> each == number ? address : all.get(each - 1))
+        .toList();
+  }
+
+  @Override
+  public void disconnect(int machine) {
+    own.loop().check();
+    own.remotes().disconnect(machine);
+    links.relocate(machine, null);
   }
 
   /**
@@ -295,7 +328,9 @@ public final class VerbsNode extends ForwardingProcess implements Node {
       // run.
       node.onEnd(why -> node.links.close());
       node.own.start(
-          run -> node.links.start(group.processes(), run, () -> node.execute(node.own::replaced)));
+          run ->
+              node.links.start(
+                  node.members.processes(), run, () -> node.execute(node.own::replaced)));
       return node;
     }
   }

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -76,9 +77,12 @@ final class VerbsProcess implements ProcessContext {
   /** How many bytes of operations on one memory may wait for its connection. */
   private static final long WAITING_BYTES_MAX = 64L << 20;
 
+  /** The completion queue has room for a group that grows to so many machines. */
+  private static final int GROWN_MAX = 16;
+
   final CostCounter costs = new CostCounter();
   private final int self;
-  private final int processes;
+  private volatile int processes;
   private final int hostsAfter;
   private final EarlierRuns earlierRuns;
   private final InetAddress address;
@@ -142,14 +146,15 @@ final class VerbsProcess implements ProcessContext {
     this.address = address;
     this.channels = channels;
     this.authentication = authentication;
-    this.hosts = hosts.stream().map(NamedAddress::of).toList();
+    this.hosts = new CopyOnWriteArrayList<>(hosts.stream().map(NamedAddress::of).toList());
     this.used = used;
     this.tuning = tuning;
     connections.use(tuning.path());
     Card card = connections.cardAt(address);
     atomics = card.hasAtomics();
     domain = ProtectionDomain.of(card);
-    queue = CompletionQueue.of(card, 64 + used.size() * (256 + 2 * Mailbox.SLOTS));
+    queue =
+        CompletionQueue.of(card, 64 + Math.max(used.size(), GROWN_MAX) * (256 + 2 * Mailbox.SLOTS));
     buffers = new OperationBuffers(domain);
     waiter =
         new CardWaiter(
@@ -166,6 +171,21 @@ final class VerbsProcess implements ProcessContext {
   /** Lets the loop poll these links, if they run over RDMA; before {@link #start}. */
   void poll(ChannelLinks links) {
     links.polledByLoop(tuning.path()).ifPresent(waiter::add);
+  }
+
+  /** Gives a machine's memory another address, or adds the machine. */
+  void relocate(int machine, InetSocketAddress memory) {
+    loop.check();
+    if (machine != hosts.size() + 1) {
+      hosts.set(machine - 1, NamedAddress.of(memory));
+    } else if (machine > GROWN_MAX) {
+      throw new IllegalArgumentException("a running group grows to at most " + GROWN_MAX);
+    } else {
+      hosts.add(NamedAddress.of(memory));
+      transport.addMemory();
+    }
+    processes = Math.max(processes, machine);
+    memories.relocate(machine);
   }
 
   // Called by VerbsTransport.

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,7 @@ final class VerbsTransport implements Transport {
   private String trouble = "";
 
   /** For each memory, completes when it is reached for the first time. */
-  private final List<CompletableFuture<Void>> reached = new ArrayList<>();
+  private final List<CompletableFuture<Void>> reached = new CopyOnWriteArrayList<>();
 
   /** The memories whose card has no atomic operations, as far as they have been reached. */
   private final Set<Integer> withoutAtomics = ConcurrentHashMap.newKeySet();
@@ -71,6 +72,10 @@ final class VerbsTransport implements Transport {
     for (int i = 0; i < memories; i++) {
       reached.add(new CompletableFuture<>());
     }
+  }
+
+  void addMemory() {
+    reached.add(new CompletableFuture<>());
   }
 
   // Called by the clients of memories.

@@ -1,6 +1,7 @@
 package org.remora.memory.remote;
 
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
@@ -29,7 +30,7 @@ public abstract class LinkChannels {
   private record Early(int from, Value message) {}
 
   private final int self;
-  private final int processes;
+  private int processes;
   private final LinkOwner owner;
   private final int messageBytesMax;
   private final long earlyBytesMax;
@@ -37,10 +38,10 @@ public abstract class LinkChannels {
   private final Map<Integer, Channel> channels = new ConcurrentHashMap<>();
 
   /** The bytes of the early messages, by sender. */
-  private final long[] earlyBytes;
+  private long[] earlyBytes;
 
   /** Whether early messages of a sender were dropped, which is reported once. */
-  private final boolean[] dropped;
+  private boolean[] dropped;
 
   /**
    * Creates the channels of process {@code self} of {@code processes}.
@@ -78,6 +79,13 @@ public abstract class LinkChannels {
 
   /** Called just before a receiver gets a message. */
   protected void delivering(int from, Value message) {}
+
+  /** Admits the processes up to this number. */
+  public final void growTo(int number) {
+    processes = Math.max(processes, number);
+    earlyBytes = Arrays.copyOf(earlyBytes, processes + 1);
+    dropped = Arrays.copyOf(dropped, processes + 1);
+  }
 
   /** One channel; every call returns the same object. From any thread. */
   public final Links channel(int number) {

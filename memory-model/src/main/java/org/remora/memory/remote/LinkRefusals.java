@@ -10,7 +10,7 @@ import java.util.BitSet;
  * tells the truth, and this instance must end. Not thread-safe.
  */
 public final class LinkRefusals {
-  private final int processes;
+  private int processes;
   private final BitSet refusing = new BitSet();
 
   /** Creates the count for one of {@code processes} processes. */
@@ -27,5 +27,10 @@ public final class LinkRefusals {
   /** Forgets the refusal of a peer that has admitted this run since. */
   public void admittedBy(int peer) {
     refusing.clear(peer);
+  }
+
+  /** Counts the processes up to this number. */
+  public void growTo(int number) {
+    processes = Math.max(processes, number);
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.memory.remote;
 
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,10 +43,13 @@ public final class RemoteMemories {
   private final Transport transport;
   private final long bytesMax;
   final RefusalRules rules;
-  private final int count;
+  private volatile int count;
+
+  /** The memories that are not called at present. */
+  private final BitSet disconnected = new BitSet();
 
   /** The first client of each memory that the process uses, by number. */
-  private final Map<Integer, RemoteMemory> first = new LinkedHashMap<>();
+  private volatile Map<Integer, RemoteMemory> first = new LinkedHashMap<>();
 
   /** Clients of incarnations other than the one that each memory first answered as. */
   private final List<RemoteMemory> reborn = new ArrayList<>();
@@ -137,6 +141,33 @@ public final class RemoteMemories {
     lying = hosts;
     weighRefusals();
     admitted();
+  }
+
+  /** Connects to a memory anew, because its address has changed. It may be a further one. */
+  public void relocate(int number) {
+    if (number > count) {
+      Map<Integer, RemoteMemory> more = new LinkedHashMap<>(first); // other threads read the map
+      more.put(number, new RemoteMemory(this, transport, number, bytesMax, 0));
+      first = more;
+      count = number;
+    }
+    disconnect(number);
+    disconnected.clear(number);
+    clientsOf(number).forEach(RemoteMemory::connect);
+  }
+
+  /** Leaves a memory without connections until {@link #relocate}. Its operations wait. */
+  public void disconnect(int number) {
+    disconnected.set(number);
+    clientsOf(number).forEach(RemoteMemory::greetAgain);
+  }
+
+  boolean isDisconnected(int number) {
+    return disconnected.get(number);
+  }
+
+  private List<RemoteMemory> clientsOf(int number) {
+    return all().filter(client -> client.number() == number).toList();
   }
 
   /** The number of memories. */
@@ -296,7 +327,14 @@ public final class RemoteMemories {
     if (refusals.size() <= lying) {
       return;
     }
-    if (begun) {
+    if (lying == 0 && refusals.values().stream().anyMatch(run::isOfGenerationBefore)) {
+      // Otherwise a replaced machine that returns would stop its successor at each of its starts.
+      transport.error(
+          "another machine has replaced machine "
+              + transport.self()
+              + ". Switch this one off; if it is the new one, copy the group's newest .machines file to it");
+      transport.replaced();
+    } else if (begun) {
       transport.replaced();
     } else {
       // A liar's far epoch would be recorded by the correct hosts, and lock out all later runs.

@@ -666,7 +666,7 @@ public final class RemoteMemory implements Memory {
 
   /** Connects, unless it is connected or crashed. */
   void connect() {
-    if (crashed || connection != null) {
+    if (crashed || connection != null || all.isDisconnected(number)) {
       return;
     }
     RemoteConnection made = transport.connect(this);

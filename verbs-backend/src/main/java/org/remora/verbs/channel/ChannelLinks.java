@@ -6,13 +6,13 @@ import java.net.InetSocketAddress;
 import java.nio.channels.CancelledKeyException;
 import java.nio.channels.ClosedSelectorException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -20,13 +20,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Links;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Threads;
 import org.remora.memory.remote.Authentication;
-import org.remora.memory.remote.Backoff;
 import org.remora.memory.remote.LinkChannels;
 import org.remora.memory.remote.LinkInbox;
 import org.remora.memory.remote.LinkOutbox;
@@ -99,51 +99,11 @@ public final class ChannelLinks implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ChannelLinks.class);
 
-  /**
-   * Messages received from a peer between two ACKs to it. DATA carries an acknowledgement as well.
-   */
-  private static final int ACKNOWLEDGE_EVERY = 32;
-
-  /**
-   * An ACK is due earlier if these messages take more than this part of {@link Settings#bytesMax}.
-   * Otherwise large messages to a live peer that sends nothing itself could reach the limit, and
-   * all further ones would be dropped.
-   */
-  private static final int ACKNOWLEDGED_PART = 8;
-
   /** Most unauthenticated connections, per process of the group. */
   private static final int PENDING_PER_PROCESS = 4;
 
-  private static final int RETRY_DOUBLINGS_MAX = 6;
-
-  /** The state kept for one other process. */
-  private static final class Peer {
-    final LinkOutbox outbox;
-    final LinkInbox inbox;
-    final Backoff backoff;
-    volatile @Nullable LinkConnection connection;
-
-    /** The connection attempt in progress, if this end makes the connection. */
-    @Nullable LinkConnection attempt;
-
-    /** When the last connection ended; before the first, when the links were opened. */
-    volatile long lostAt = System.nanoTime();
-
-    /** The earliest time of the next connection attempt. */
-    long retryAt = lostAt;
-
-    Peer(int self, int number, Settings settings) {
-      outbox = new LinkOutbox(self, number, settings.bytesMax(), LOG::warn);
-      inbox = new LinkInbox(ACKNOWLEDGE_EVERY, settings.bytesMax() / ACKNOWLEDGED_PART + 1);
-      long retryNanos = TimeUnit.MILLISECONDS.toNanos(settings.retryMillis());
-      backoff =
-          new Backoff(
-              retryNanos, retryNanos << RETRY_DOUBLINGS_MAX, new SplittableRandom()::nextLong);
-    }
-  }
-
   private final int self;
-  private final int processes;
+  private volatile int processes;
   private final PeerAuthentication authentication;
   private final Executor process;
   private final Settings settings;
@@ -160,7 +120,7 @@ public final class ChannelLinks implements AutoCloseable {
    */
   private final ReentrantLock lock;
 
-  private final Peer[] peers;
+  private volatile LinkPeer[] peers;
   private final LinkRefusals refusals;
   private final Set<LinkConnection> pending = new LinkedHashSet<>();
   private List<NamedAddress> addresses = List.of();
@@ -195,9 +155,9 @@ public final class ChannelLinks implements AutoCloseable {
     this.settings = settings;
     channels = new Channels();
     refusals = new LinkRefusals(processes);
-    peers = new Peer[processes + 1];
+    peers = new LinkPeer[processes + 1];
     for (int p = 0; p <= processes; p++) {
-      peers[p] = new Peer(self, p, settings);
+      peers[p] = new LinkPeer(self, p, settings);
     }
     selector = transport.openSelector(settings.channels());
     rdma =
@@ -315,7 +275,7 @@ public final class ChannelLinks implements AutoCloseable {
       if (!addresses.isEmpty()) {
         throw new IllegalStateException("the links were already started");
       }
-      addresses = all.stream().map(NamedAddress::of).toList();
+      addresses = new ArrayList<>(all.stream().map(NamedAddress::of).toList());
       this.run = Objects.requireNonNull(run);
       this.replaced = Objects.requireNonNull(replaced);
       long now = System.nanoTime();
@@ -336,12 +296,39 @@ public final class ChannelLinks implements AutoCloseable {
     return channels.channel(channel);
   }
 
+  /**
+   * Calls a peer at another address; with null, no longer at all. The number after the last adds a
+   * peer. Call it on the event loop. A later {@link #start} must get the new address too.
+   */
+  public void relocate(int number, @Nullable InetSocketAddress address) {
+    channels.growTo(number);
+    locked(() -> move(number, address));
+    selector.wakeup();
+  }
+
+  private void move(int number, @Nullable InetSocketAddress address) {
+    if (number == processes + 1) {
+      LinkPeer[] more = Arrays.copyOf(peers, number + 1);
+      more[number] = new LinkPeer(self, number, settings);
+      peers = more;
+      processes = number;
+      refusals.growTo(number);
+    }
+    if (address != null && number <= addresses.size()) {
+      addresses.set(number - 1, NamedAddress.of(address));
+    } else if (address != null && !addresses.isEmpty()) {
+      addresses.add(NamedAddress.of(address));
+    }
+    peers[number].isDisconnected = address == null;
+    peers[number].hasMoved = true;
+  }
+
   /** The number of connected and authenticated peers. */
   public int connectedPeers() {
     lock.lock();
     try {
       int count = 0;
-      for (Peer peer : peers) {
+      for (LinkPeer peer : peers) {
         count += peer.connection == null ? 0 : 1;
       }
       return count;
@@ -461,7 +448,7 @@ public final class ChannelLinks implements AutoCloseable {
    * Writes as much to a peer as the channel accepts; the rest follows when it is writable again.
    */
   void flushTo(int to) {
-    Peer peer = peers[to];
+    LinkPeer peer = peers[to];
     LinkConnection connection = peer.connection;
     if (connection == null || closed) {
       return;
@@ -485,7 +472,7 @@ public final class ChannelLinks implements AutoCloseable {
    * @return false if the peer claims to have received messages that were never sent
    */
   boolean proved(LinkConnection connection, LinkMessage.Proof proof) {
-    Peer peer = peers[connection.peer];
+    LinkPeer peer = peers[connection.peer];
     if (!peer.outbox.resume(proof.received())) {
       return false;
     }
@@ -559,8 +546,12 @@ public final class ChannelLinks implements AutoCloseable {
       millis = pending.isEmpty() ? Long.MAX_VALUE : settings.greetingMillis();
       long now = System.nanoTime();
       for (int to = 1; to <= processes; to++) {
-        Peer peer = peers[to];
-        if (to != self && peer.connection == null && peer.attempt == null) {
+        LinkPeer peer = peers[to];
+        if (peer.hasMoved) {
+          peer.hasMoved = false;
+          Stream.of(peer.connection, peer.attempt).filter(Objects::nonNull).forEach(this::drop);
+        }
+        if (to != self && !peer.isDisconnected && peer.connection == null && peer.attempt == null) {
           long wait = peer.retryAt - now;
           if (wait <= 0) {
             connect(to, peer, now);
@@ -575,7 +566,7 @@ public final class ChannelLinks implements AutoCloseable {
     return Math.max(millis, 1);
   }
 
-  private void connect(int to, Peer peer, long now) throws IOException {
+  private void connect(int to, LinkPeer peer, long now) throws IOException {
     peer.retryAt = now + peer.backoff.next();
     if (to > self) {
       leaveToPeer(peer, now);
@@ -595,7 +586,7 @@ public final class ChannelLinks implements AutoCloseable {
   }
 
   /** Gives a peer with a higher number the time to make the connection itself. */
-  private void leaveToPeer(Peer peer, long now) {
+  private void leaveToPeer(LinkPeer peer, long now) {
     peer.retryAt = deadline(now);
   }
 
@@ -657,7 +648,7 @@ public final class ChannelLinks implements AutoCloseable {
     connection.channel.close();
     pending.remove(connection);
     if (connection.peer != 0) {
-      Peer peer = peers[connection.peer];
+      LinkPeer peer = peers[connection.peer];
       if (peer.connection == connection) {
         peer.lostAt = System.nanoTime(); // first, because unreachableNanos takes no lock
         peer.connection = null;
