@@ -1,5 +1,6 @@
 package org.remora.crash;
 
+import java.util.Arrays;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.remora.memory.Links;
@@ -33,13 +34,13 @@ final class Election {
   private final Links links;
 
   /** By process: its newest heartbeat. */
-  private final long[] words;
+  private long[] words;
 
   /** By process: whether its counter moves, even if it yields. */
-  private final boolean[] runs;
+  private boolean[] runs;
 
   /** By process: when it was last connected, or not running. */
-  private final long[] excusedAt;
+  private long[] excusedAt;
 
   /**
    * The time for which the first leader of a group holds back its claim. Processes that start
@@ -64,6 +65,12 @@ final class Election {
     excusedAt = new long[words.length];
     runs[self] = true;
     words[self] = extended ? Heartbeat.extended(0, 0) : 0;
+  }
+
+  void grow(int size) {
+    words = Arrays.copyOf(words, size);
+    runs = Arrays.copyOf(runs, size);
+    excusedAt = Arrays.copyOf(excusedAt, size);
   }
 
   void saw(int other, long word) {

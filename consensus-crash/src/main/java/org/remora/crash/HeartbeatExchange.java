@@ -33,27 +33,27 @@ final class HeartbeatExchange {
 
   private final int first;
   private final List<Lane> lanes = new ArrayList<>();
-  private final boolean[] lanesBusy;
+  private boolean[] lanesBusy = {};
 
   /**
    * The last counter read, by source and process. Source 0 is the process's messages; then follow
-   * {@link #region} at each memory, and {@link HeartbeatOmega#everybody} at each memory.
+   * {@link #region} and {@link HeartbeatOmega#everybody} at each memory.
    */
-  private final long[][] counters;
+  private long[][] counters = {};
 
   /** By process: the newest counter read from any source. */
-  private final long[] newest;
+  private long[] newest = {};
 
   /** By process: whether its counter has changed at some source. A first value may be very old. */
-  private final boolean[] changed;
+  private boolean[] changed = {};
 
   /**
    * By memory: the start of its newest finished exchange, apart from the first, which shows no
    * change.
    */
-  private final long[] answeredAt;
+  private long[] answeredAt = {};
 
-  private final boolean[] hasAnswered;
+  private boolean[] hasAnswered = {};
 
   /** The send time of the newest answered read: no counter is known to be newer. */
   long readAt;
@@ -65,24 +65,34 @@ final class HeartbeatExchange {
   private long period;
 
   /** By process: up to which period its counter is known to be rising. */
-  private final long[] risesUntil;
+  private long[] risesUntil = {};
 
   HeartbeatExchange(ProcessContext process, int first, Listener listener) {
     this.process = process;
     this.first = first;
     this.listener = listener;
     region = HeartbeatOmega.region(first);
-    for (int memory = 1; memory <= process.memories(); memory++) {
+    grow();
+  }
+
+  /** Makes room for all processes and memories that there are now. */
+  void grow() {
+    int known = lanes.size();
+    for (int memory = known + 1; memory <= process.memories(); memory++) {
       lanes.add(new Lane(process.memory(memory)));
     }
-    lanesBusy = new boolean[lanes.size()];
-    hasAnswered = new boolean[lanes.size()];
-    answeredAt = new long[lanes.size()];
-    Arrays.fill(answeredAt, Long.MIN_VALUE);
-    newest = new long[process.processes() + 1];
-    changed = new boolean[newest.length];
-    risesUntil = new long[newest.length];
+    lanesBusy = Arrays.copyOf(lanesBusy, lanes.size());
+    hasAnswered = Arrays.copyOf(hasAnswered, lanes.size());
+    answeredAt = Arrays.copyOf(answeredAt, lanes.size());
+    Arrays.fill(answeredAt, known, lanes.size(), Long.MIN_VALUE);
+    newest = Arrays.copyOf(newest, process.processes() + 1);
+    changed = Arrays.copyOf(changed, process.processes() + 1);
+    risesUntil = Arrays.copyOf(risesUntil, process.processes() + 1);
+    long[][] before = counters;
     counters = new long[2 * lanes.size() + 1][newest.length];
+    for (int source = 0; source < before.length; source++) {
+      System.arraycopy(before[source], 0, counters[source], 0, before[source].length);
+    }
   }
 
   /** Begins an exchange with each memory that has finished the last one. */
@@ -113,8 +123,8 @@ final class HeartbeatExchange {
       return known;
     }
     lanesBusy[known.number() - 1] = false;
-    Arrays.fill(counters[known.number()], 0);
-    Arrays.fill(counters[lanes.size() + known.number()], 0);
+    Arrays.fill(counters[2 * known.number() - 1], 0);
+    Arrays.fill(counters[2 * known.number()], 0);
     return next;
   }
 
@@ -136,11 +146,9 @@ final class HeartbeatExchange {
     Runnable all =
         first == process.processes()
             ? end
-            : () ->
-                exchange(
-                    lane, HeartbeatOmega.everybody(), lanes.size() + lane.number(), sentAt, end);
+            : () -> exchange(lane, HeartbeatOmega.everybody(), 2 * lane.number(), sentAt, end);
     if (process.self() <= first) {
-      exchange(lane, region, lane.number(), sentAt, all);
+      exchange(lane, region, 2 * lane.number() - 1, sentAt, all);
     } else {
       all.run();
     }

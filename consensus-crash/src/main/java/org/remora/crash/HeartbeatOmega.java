@@ -125,36 +125,36 @@ public final class HeartbeatOmega implements Omega {
   private final Links links;
   private final List<Runnable> listeners = new ArrayList<>();
 
-  private final boolean[] moved;
+  private boolean[] moved;
 
-  private final int[] scores;
-  private final boolean[] alive;
+  private int[] scores;
+  private boolean[] alive;
 
   /**
    * By process: for how many periods its counter has been still. For this process: how many periods
    * have passed since its last beat.
    */
-  private final int[] still;
+  private int[] still;
 
   /** By process: whether its counter has started anew since the last period. */
-  private final boolean[] restarted;
+  private boolean[] restarted;
 
   /**
    * By process: in how many more periods its counter must move until the break of its connection is
    * forgotten.
    */
-  private final int[] broken;
+  private int[] broken;
 
   private final HeartbeatTimeouts timeouts;
 
   /** By process: {@link HeartbeatExchange#readAt} when its counter last moved. */
-  private final long[] movedAt;
+  private long[] movedAt;
 
   /** By process: whether it has lost the lead by its silence, and has not moved since. */
-  private final boolean[] silenced;
+  private boolean[] silenced;
 
   /** By memory, from 0: the time up to which {@link #leader} reflects its heartbeats. */
-  private final long[] judgedTo;
+  private long[] judgedTo;
 
   /** A claim needs the answers to reads that began after this time. */
   private long confirmsAfter = Long.MIN_VALUE;
@@ -435,6 +435,25 @@ public final class HeartbeatOmega implements Omega {
       election.tookOver(now);
     }
     return confirmed;
+  }
+
+  @Override
+  public void grow() {
+    int size = process.processes() + 1;
+    moved = Arrays.copyOf(moved, size);
+    scores = Arrays.copyOf(scores, size);
+    alive = Arrays.copyOf(alive, size);
+    still = Arrays.copyOf(still, size);
+    restarted = Arrays.copyOf(restarted, size);
+    broken = Arrays.copyOf(broken, size);
+    movedAt = Arrays.copyOf(movedAt, size);
+    silenced = Arrays.copyOf(silenced, size);
+    exchange.grow();
+    election.grow(size);
+    timeouts.grow(size);
+    int known = judgedTo.length;
+    judgedTo = Arrays.copyOf(judgedTo, process.memories());
+    Arrays.fill(judgedTo, known, judgedTo.length, Long.MIN_VALUE);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package org.remora.crash;
 
+import java.util.Arrays;
+
 /**
  * The timeout that a {@link HeartbeatOmega} gives each process. That class states the rules by
  * which it adapts. All times are numbers of periods.
@@ -18,16 +20,16 @@ final class HeartbeatTimeouts {
   private final long calmPeriods;
 
   /** By process: its longest silence while alive, in periods, since {@link #given} was set. */
-  private final int[] longest;
+  private int[] longest;
 
   /** By process: its timeout, in periods without a heartbeat. */
-  private final int[] given;
+  private int[] given;
 
   /** By process: the period in which its timeout halves. */
-  private final long[] easesAt;
+  private long[] easesAt;
 
   /** By process: the number of false suspicions, up to {@link #MISTAKES_MAX}. */
-  private final int[] mistakes;
+  private int[] mistakes;
 
   /** The longest silence behind a false suspicion in this minute, in periods. */
   private int longestMistake;
@@ -43,6 +45,17 @@ final class HeartbeatTimeouts {
     easesAt = new long[processes + 1];
     mistakes = new int[processes + 1];
     for (int p = 1; p <= processes; p++) {
+      restarted(p);
+    }
+  }
+
+  void grow(int size) {
+    int known = given.length;
+    longest = Arrays.copyOf(longest, size);
+    given = Arrays.copyOf(given, size);
+    easesAt = Arrays.copyOf(easesAt, size);
+    mistakes = Arrays.copyOf(mistakes, size);
+    for (int p = known; p < size; p++) {
       restarted(p);
     }
   }

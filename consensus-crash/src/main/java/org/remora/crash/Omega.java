@@ -51,4 +51,7 @@ public interface Omega {
 
   /** Asks once to be named in place of a leader that works. Implementations may ignore it. */
   default void bid() {}
+
+  /** Processes and memories were added to the running group. By default they are never named. */
+  default void grow() {}
 }

@@ -44,7 +44,7 @@ final class Admission {
   static final long WAIT_NANOS = Run.SETTLING_NANOS + 1_000_000_000;
 
   private final Owner core;
-  private final int memories;
+  private int memories;
   private final ProcessSet firstMembers;
   private ProcessSet accepted = ProcessSet.none();
   private ProcessSet refused = ProcessSet.none();
@@ -62,6 +62,10 @@ final class Admission {
     this.core = core;
     this.memories = memories;
     this.firstMembers = firstMembers;
+  }
+
+  void growTo(int count) {
+    memories = count;
   }
 
   void accepted(int memory) {

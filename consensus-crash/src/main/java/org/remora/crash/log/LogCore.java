@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Omega;
 import org.remora.crash.log.catchup.CatchUp;
@@ -95,6 +96,9 @@ final class LogCore
 
   /** Null if the settings are not compared with those of the memories. */
   private @Nullable Admission admission;
+
+  /** Applies new addresses, and returns the reason why the replica must stop, if any. */
+  volatile Function<Value, String> relocation = addresses -> "";
 
   private boolean closed;
 
@@ -336,6 +340,20 @@ final class LogCore
       process.execute(leadership::advance);
     }
     listener.resized(settings);
+  }
+
+  @Override
+  public void relocated(Value addresses) {
+    String why = relocation.apply(addresses);
+    leadership.grow();
+    comparison.grow();
+    catchUp.grow();
+    recovery.grow();
+    statusProbe.grow();
+    lossSurvey.grow();
+    if (!why.isEmpty()) {
+      refuse(why, "Its stores are kept");
+    }
   }
 
   @Override

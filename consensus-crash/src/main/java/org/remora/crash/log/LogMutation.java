@@ -261,6 +261,24 @@ public enum LogMutation {
         }
       }),
 
+  /** Of two changes of the same addresses, the second undoes the first. */
+  LAST_ADDRESSES_WIN(
+      new LogRules() {
+        @Override
+        public boolean isNewerAddresses(long version, long present) {
+          return version > 0;
+        }
+      }),
+
+  /** A snapshot lacks the addresses. */
+  SNAPSHOT_WITHOUT_ADDRESSES(
+      new LogRules() {
+        @Override
+        public boolean snapshotsAddresses() {
+          return false;
+        }
+      }),
+
   /** The members change although too few of the remaining ones answer. */
   CHANGE_UNGUARDED(
       new LogRules() {

@@ -10,8 +10,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.format.Addresses;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Membership;
+import org.remora.log.AddressBook;
 import org.remora.log.LeadTransfer;
 import org.remora.log.LeadershipListener;
 import org.remora.log.Log;
@@ -43,9 +45,10 @@ public final class Replica
         Backups,
         LossRecovery,
         DetailedStatus,
-        LeadTransfer {
+        LeadTransfer,
+        AddressBook {
   private final ProcessContext process;
-  private final LogCore core;
+  final LogCore core;
   private volatile @Nullable Runnable identification;
   private final Calls calls;
   private final Meters meters;
@@ -157,6 +160,24 @@ public final class Replica
               core.guard.check(
                   request, result, () -> core.resizing.makeRoomFor(place, result, append));
             })
+        .thenApply(value -> value.word() == 1);
+  }
+
+  @Override
+  public CompletableFuture<Long> catchUp() {
+    return ask(core.requests.reads()::confirm);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> publish(long version, Value addresses, int leaving) {
+    Value command = new Addresses(version, addresses).encode();
+    Arguments.checkCommand(command, commandBytes());
+    return this.<Value>ask(
+            result ->
+                core.guard.checkAbsence(
+                    leaving,
+                    result,
+                    () -> core.requests.appends().append(Command.Kind.ADDRESSES, command, result)))
         .thenApply(value -> value.word() == 1);
   }
 

@@ -13,6 +13,7 @@ import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.format.Entry;
 import org.remora.crash.log.format.Layout;
+import org.remora.log.AddressBook;
 import org.remora.memory.Archive;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
@@ -43,6 +44,7 @@ public final class ReplicaStarter {
   private @Nullable LogIdentity identity;
   private String founded = "";
   private boolean rehearses;
+  private AddressBook.@Nullable Follower follower;
   LogRules rules = LogRules.KEPT;
   private boolean addsSessionLimits;
 
@@ -107,6 +109,12 @@ public final class ReplicaStarter {
     return this;
   }
 
+  /** The follower of the addresses that the log decides; by default they have no effect. */
+  public ReplicaStarter addresses(AddressBook.Follower newFollower) {
+    follower = Objects.requireNonNull(newFollower);
+    return this;
+  }
+
   /**
    * Rehearses takeovers while the replica starts, so that their code is loaded and compiled before
    * the first real one, which is then faster. The rehearsal takes place in this process alone: the
@@ -162,6 +170,9 @@ public final class ReplicaStarter {
     if (identity != null) {
       replica.identify(identity, founded);
     }
+    if (follower != null) {
+      follow(replica, follower, regions);
+    }
     if (rehearses) {
       node.execute(() -> WarmUp.start(node));
     }
@@ -182,6 +193,44 @@ public final class ReplicaStarter {
                   });
     }
     return replica;
+  }
+
+  private void follow(Replica replica, AddressBook.Follower addresses, List<Region> regions) {
+    LogCore core = replica.core;
+    node.execute(() -> addresses.removed().stream().forEach(core.founding::answered));
+    // Removed memories may be the majority. A resize checks the members for its region anyway.
+    replica.definesBy(
+        region -> {
+          CompletableFuture<Void> defined = node.defineAtMajority(region);
+          return addresses.removed().isEmpty() ? defined : CompletableFuture.completedFuture(null);
+        });
+    core.relocation =
+        content -> {
+          int known = node.memories();
+          String why = addresses.follow(content);
+          for (int memory = known + 1; memory <= node.memories(); memory++) {
+            prepareAdded(replica, memory, regions);
+          }
+          return why;
+        };
+  }
+
+  /** Does for an added machine what the start does for all. */
+  private void prepareAdded(Replica replica, int memory, List<Region> regions) {
+    replica.core.state.identity().growTo(memory);
+    replica.core.admission().growTo(memory);
+    node.defineEverywhere(HeartbeatOmega.everybody());
+    node.define(memory, replica.core.layout().region);
+    var unused =
+        defineAt(memory, regions)
+            .whenComplete(
+                (done, refusal) -> {
+                  if (refusal == null) {
+                    replica.acceptedAt(memory);
+                  } else {
+                    replica.refusedAt(memory, describe(refusal));
+                  }
+                });
   }
 
   /**

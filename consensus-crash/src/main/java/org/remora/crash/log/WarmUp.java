@@ -138,11 +138,25 @@ final class WarmUp implements Omega {
   private static final class Stage extends ForwardingProcess {
     private final List<Memory> memories = new ArrayList<>();
 
+    private final int processes;
+
     Stage(ProcessContext process, Region region) {
       super(process);
+      processes = process.processes();
       for (int m = 1; m <= process.memories(); m++) {
         memories.add(new HeapMemory(process, m, region));
       }
+    }
+
+    /** The group may grow meanwhile. */
+    @Override
+    public int processes() {
+      return processes;
+    }
+
+    @Override
+    public int memories() {
+      return memories.size();
     }
 
     @Override

@@ -319,4 +319,10 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
   public boolean hasSource() {
     return transfer.hasSource();
   }
+
+  /** Makes room for the machines that were added. */
+  public void grow() {
+    follower.grow();
+    transfer.grow();
+  }
 }

@@ -1,5 +1,6 @@
 package org.remora.crash.log.catchup;
 
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.LogSettings;
@@ -89,11 +90,11 @@ final class Follower {
   /** How long a memory may take to answer, or to get an entry that is decided. */
   private final AdaptiveTimeout timeout;
 
-  private final long[] askedAt;
-  private final boolean[] asked;
+  private long[] askedAt;
+  private boolean[] asked;
 
   /** The incarnation that was asked. One that replaces it does not owe the answer. */
-  private final long[] askedOf;
+  private long[] askedOf;
 
   /** How many entries the next read asks for; more than {@link #FEW} while they come fast. */
   private int count = FEW;
@@ -435,5 +436,12 @@ final class Follower {
       }
     }
     return there;
+  }
+
+  /** Makes room for the machines that were added. */
+  void grow() {
+    asked = Arrays.copyOf(asked, core.process().memories() + 1);
+    askedAt = Arrays.copyOf(askedAt, asked.length);
+    askedOf = Arrays.copyOf(askedOf, asked.length);
   }
 }

@@ -1,5 +1,6 @@
 package org.remora.crash.log.catchup;
 
+import java.util.Arrays;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
@@ -127,9 +128,9 @@ final class Transfer {
   private ProcessSet failed = ProcessSet.none();
 
   /** By process: the first entry of its unanswered request, or 0, and the number of the request. */
-  private final long[] askedFor;
+  private long[] askedFor;
 
-  private final long[] requests;
+  private long[] requests;
 
   /**
    * For how many {@code silenceNanos} the source has sent nothing new, now and at most. Timers are
@@ -571,5 +572,11 @@ final class Transfer {
                   + " data on disk. If no replica has these entries, the entries are lost:"
                   + " create a new group from a backup ('remora replica --restore')");
     }
+  }
+
+  /** Makes room for the machines that were added. */
+  void grow() {
+    askedFor = Arrays.copyOf(askedFor, core.process().processes() + 1);
+    requests = Arrays.copyOf(requests, core.process().processes() + 1);
   }
 }

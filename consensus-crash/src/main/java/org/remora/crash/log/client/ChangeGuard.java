@@ -50,10 +50,21 @@ public final class ChangeGuard {
    * {@code result} fails, after a refusal with an {@link IllegalArgumentException}.
    */
   public void check(Membership.Request request, CompletableFuture<Value> result, Runnable append) {
+    enqueue(new Check(request, result, append, false));
+  }
+
+  /** As {@link #check}, for a memory that is away for a while, and still counts in the majority. */
+  public void checkAbsence(int memory, CompletableFuture<Value> result, Runnable append) {
+    Change change = new Change(Change.Kind.REMOVE_MEMORY, memory);
+    enqueue(
+        new Check(new Membership.Request(change, Membership.Request.ANY), result, append, true));
+  }
+
+  private void enqueue(Check check) {
+    CompletableFuture<Value> result = check.result;
     if (requests.refuses(result)) {
       return;
     }
-    Check check = new Check(request, result, append);
     checks.add(check);
     var unused = result.whenComplete((value, failure) -> ended(check));
     if (checks.peek() == check) {
@@ -90,6 +101,7 @@ public final class ChangeGuard {
     private final CompletableFuture<Value> result;
     private final Runnable append;
     private final boolean ofReplica;
+    private final boolean isAbsence;
 
     /** The memories, or the replicas, that have answered. */
     private ProcessSet live = ProcessSet.none();
@@ -98,7 +110,12 @@ public final class ChangeGuard {
     private boolean passed;
     private Clock.@Nullable Timer timer;
 
-    Check(Membership.Request request, CompletableFuture<Value> result, Runnable append) {
+    Check(
+        Membership.Request request,
+        CompletableFuture<Value> result,
+        Runnable append,
+        boolean isAbsence) {
+      this.isAbsence = isAbsence;
       this.request = request;
       this.result = result;
       this.append = append;
@@ -182,7 +199,7 @@ public final class ChangeGuard {
       return !request.appliesTo(now)
           || (change.kind() == Change.Kind.ADD_MEMORY
               ? all.contains(change.number())
-              : !all.contains(change.number()) || all.size() == 1);
+              : !all.contains(change.number()) || (all.size() == 1 && !isAbsence));
     }
 
     /** The replicas after the change, or the memories that count then. */
@@ -198,11 +215,20 @@ public final class ChangeGuard {
     }
 
     private int needed() {
+      if (isAbsence) {
+        return core.rules().quorum(core.configuration().deciding().size());
+      }
       return ofReplica || remaining().isEmpty() ? 1 : core.rules().quorum(remaining().size());
     }
 
     private String refusal() {
       List<Integer> silent = remaining().without(live).stream().boxed().toList();
+      if (isAbsence) {
+        return String.format(
+            "cannot do without machine %d: the log needs %d memories, but only %s of the others"
+                + " answer. Start or add another machine first; nothing was changed",
+            change.number(), needed(), answering().stream().boxed().toList());
+      }
       if (ofReplica) {
         return String.format(
             "cannot remove replica %d: none of the remaining replicas %s answers. Start one of"

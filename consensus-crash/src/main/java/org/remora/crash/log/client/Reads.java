@@ -100,7 +100,7 @@ public final class Reads {
    * Completes with the last entry once everything that was answered before this call is decided
    * here.
    */
-  void confirm(CompletableFuture<Long> answer) {
+  public void confirm(CompletableFuture<Long> answer) {
     add(new Read(answer, false, () -> answer.complete(core.decided())));
   }
 

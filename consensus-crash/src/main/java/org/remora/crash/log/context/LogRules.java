@@ -286,6 +286,19 @@ public class LogRules {
   }
 
   /**
+   * Whether addresses replace the present ones. Two changes of the same version know nothing of
+   * each other, so the second would undo the first.
+   */
+  public boolean isNewerAddresses(long version, long present) {
+    return version > present;
+  }
+
+  /** Whether a snapshot has the addresses. Otherwise its receiver calls replaced machines. */
+  public boolean snapshotsAddresses() {
+    return true;
+  }
+
+  /**
    * Whether a process that has found nothing in a majority of the memories reads all of them before
    * it begins the log. This applies where memories can lose their contents: the majority may
    * consist of one that has lost them and others that never had any.

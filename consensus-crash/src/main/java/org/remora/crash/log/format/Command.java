@@ -50,7 +50,12 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
      */
     MEMORIES(4),
     /** Moves the log to another region; alone in its entry. See {@code Resizing}. */
-    RESIZE(5);
+    RESIZE(5),
+    /**
+     * Sets the {@link Addresses}; alone in its entry. Safety: it ends the term, because a memory
+     * that has moved may still answer at its old address, and only one of the copies may vote.
+     */
+    ADDRESSES(6);
 
     private static final int NEWEST = values()[values().length - 1].code;
 
@@ -67,6 +72,7 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
         case 3 -> CONFIGURE;
         case 4 -> MEMORIES;
         case 5 -> RESIZE;
+        case 6 -> ADDRESSES;
         default -> throw Format.unknownKind("a command", code);
       };
     }
@@ -135,7 +141,7 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
    * decided.
    */
   public boolean isAlone() {
-    return kind == Kind.CONFIGURE || kind == Kind.MEMORIES || kind == Kind.RESIZE;
+    return kind != Kind.APPLY && kind != Kind.OPEN;
   }
 
   /**
@@ -143,7 +149,10 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
    * another region.
    */
   public static boolean endsTerm(Value batch) {
-    return isConfigure(batch) || isMemories(batch) || is(batch, Kind.RESIZE);
+    return isConfigure(batch)
+        || isMemories(batch)
+        || is(batch, Kind.RESIZE)
+        || is(batch, Kind.ADDRESSES);
   }
 
   /** Whether a batch is a change of membership that an operator has asked for. */

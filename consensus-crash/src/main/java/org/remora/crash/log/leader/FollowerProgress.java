@@ -1,5 +1,6 @@
 package org.remora.crash.log.leader;
 
+import java.util.Arrays;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
 
@@ -21,10 +22,10 @@ public final class FollowerProgress {
 
   private final LogContext core;
   private final Owner owner;
-  private final long[] reported;
+  private long[] reported;
 
   /** Whether the ring is no longer kept for a replica. */
-  private final boolean[] dropped;
+  private boolean[] dropped;
 
   private long lowest;
   private long toldLast;
@@ -122,5 +123,11 @@ public final class FollowerProgress {
   private void tellKept() {
     toldLast = owner.kept();
     core.broadcast(new LogMessage.Report(toldLast));
+  }
+
+  /** Makes room for the machines that were added. */
+  void grow() {
+    reported = Arrays.copyOf(reported, core.process().processes() + 1);
+    dropped = Arrays.copyOf(dropped, core.process().processes() + 1);
   }
 }

@@ -7,6 +7,7 @@ import org.remora.crash.internal.Proposals;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.Memories;
+import org.remora.crash.log.format.Addresses;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
@@ -139,6 +140,14 @@ public final class Leadership
   /** Acts on Ω's changes from now on. */
   public void start() {
     omega.onChange(this::leaderNamed);
+  }
+
+  /** Makes room for the machines that were added. The entry that adds them ends the term. */
+  public void grow() {
+    omega.grow();
+    replicators.grow();
+    progress.grow();
+    monitor.grow();
   }
 
   // ---- Knowledge of leaders.
@@ -502,6 +511,8 @@ public final class Leadership
           Membership.Request.decode(command.payload());
         } else if (command.kind() == Command.Kind.RESIZE) {
           Shape.decode(command.payload());
+        } else if (command.kind() == Command.Kind.ADDRESSES) {
+          Addresses.decode(command.payload());
         } else if (command.kind() == Command.Kind.MEMORIES) {
           return; // only a leader creates this command, and for itself
         }

@@ -1,6 +1,7 @@
 package org.remora.crash.log.leader;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
@@ -57,7 +58,7 @@ public final class QuorumMonitor {
   private final Replicators replicators;
 
   /** For how many checks in a row each memory was silent. */
-  private final int[] silentLooks;
+  private int[] silentLooks;
 
   /** How long a majority may be silent. On a thin link, one large entry takes that long. */
   private final AdaptiveTimeout timeout;
@@ -182,5 +183,10 @@ public final class QuorumMonitor {
       }
     }
     return silent;
+  }
+
+  /** Makes room for the machines that were added. */
+  void grow() {
+    silentLooks = Arrays.copyOf(silentLooks, core.process().memories() + 1);
   }
 }

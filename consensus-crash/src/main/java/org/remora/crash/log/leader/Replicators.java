@@ -1,6 +1,7 @@
 package org.remora.crash.log.leader;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
@@ -18,7 +19,7 @@ final class Replicators {
   private final LogContext core;
   private final Memories memories;
   private final LogRegion region;
-  private final @Nullable MemoryReplicator[] replicators;
+  private @Nullable MemoryReplicator[] replicators;
 
   /** Replicators to incarnations that are no members now, but may be alive. */
   private final List<MemoryReplicator> former = new ArrayList<>();
@@ -92,5 +93,10 @@ final class Replicators {
       }
     }
     return new MemoryReplicator(core, region, connection);
+  }
+
+  /** Makes room for the machines that were added. */
+  void grow() {
+    replicators = Arrays.copyOf(replicators, core.process().memories() + 1);
   }
 }

@@ -51,7 +51,7 @@ public final class StatusProbe {
   private final AdaptiveTimeout timeout;
 
   /** Whether each process owes an answer in this round. */
-  private final boolean[] asked;
+  private boolean[] asked;
 
   /** Whether a late answer has lengthened the timeout since this round began. */
   private boolean wasLate;
@@ -59,10 +59,10 @@ public final class StatusProbe {
   /** The last entry that was decided when the round began. */
   private long goal;
 
-  private final boolean[] answers;
+  private boolean[] answers;
 
   /** The last entry that each process has reported in this round; −1 if it has not answered. */
-  private final long[] applied;
+  private long[] applied;
 
   /** A probe whose answers {@code report} turns into a status at the end of each round. */
   public StatusProbe(
@@ -221,5 +221,14 @@ public final class StatusProbe {
         && members.memories().stream()
             .allMatch(m -> m < answers.length && answers[m] && current.acknowledgedAt(m) >= goal)
         && members.replicas().stream().allMatch(p -> applied[p] >= goal);
+  }
+
+  /** Makes room for the machines that were added. */
+  public void grow() {
+    asked = Arrays.copyOf(asked, core.process().processes() + 1);
+    int known = applied.length;
+    applied = Arrays.copyOf(applied, core.process().processes() + 1);
+    Arrays.fill(applied, known, applied.length, -1);
+    answers = Arrays.copyOf(answers, core.process().memories() + 1);
   }
 }

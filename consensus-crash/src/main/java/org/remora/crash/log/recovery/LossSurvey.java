@@ -45,12 +45,12 @@ public final class LossSurvey {
   private long askAt;
 
   /** The last entry of each process; −1 if it has not answered in this round. */
-  private final long[] entries;
+  private long[] entries;
 
-  private final boolean[] whole;
+  private boolean[] whole;
 
   /** Whether each memory has answered in this round. */
-  private final boolean[] answers;
+  private boolean[] answers;
 
   /** Asks nobody before the first {@link #ask}. */
   public LossSurvey(
@@ -213,5 +213,14 @@ public final class LossSurvey {
 
   private static List<Integer> numbers(ProcessSet set) {
     return set.stream().boxed().toList();
+  }
+
+  /** Makes room for the machines that were added. */
+  public void grow() {
+    int known = entries.length;
+    entries = Arrays.copyOf(entries, core.process().processes() + 1);
+    Arrays.fill(entries, known, entries.length, -1);
+    whole = Arrays.copyOf(whole, core.process().processes() + 1);
+    answers = Arrays.copyOf(answers, core.process().memories() + 1);
   }
 }

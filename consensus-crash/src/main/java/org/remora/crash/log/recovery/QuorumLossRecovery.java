@@ -124,9 +124,9 @@ public final class QuorumLossRecovery {
   private boolean looksForNews;
 
   /** The last entry of each replica that has answered this replica's attempt; −1 for the others. */
-  private final long[] answered;
+  private long[] answered;
 
-  private final boolean[] answeredWhole;
+  private boolean[] answeredWhole;
   private boolean agreed;
   private int rounds;
   private Clock.@Nullable Timer timer;
@@ -456,5 +456,13 @@ public final class QuorumLossRecovery {
       told = false;
       acceptedEntry = NONE;
     }
+  }
+
+  /** Makes room for the machines that were added. */
+  public void grow() {
+    int known = answered.length;
+    answered = Arrays.copyOf(answered, core.process().processes() + 1);
+    Arrays.fill(answered, known, answered.length, -1);
+    answeredWhole = Arrays.copyOf(answeredWhole, core.process().processes() + 1);
   }
 }

@@ -99,7 +99,12 @@ public final class HistoryComparison {
     this.owner = owner;
     this.state = state;
     history = state.history();
-    for (int p = 1; p <= core.process().processes(); p++) {
+    grow();
+  }
+
+  /** Makes room for all processes that there are now. */
+  public void grow() {
+    for (int p = peers.size() + 1; p <= core.process().processes(); p++) {
       peers.add(new Peer(p));
     }
   }

@@ -8,6 +8,7 @@ import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.format.Addresses;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
@@ -47,6 +48,9 @@ public final class ReplicatedState implements StateKeeper.Owner {
 
     /** An entry has changed the members. */
     void reconfigured(Configuration next);
+
+    /** An entry or a snapshot has brought newer addresses. */
+    void relocated(Value addresses);
 
     /** The log has moved to another region. */
     void moved(LogSettings settings);
@@ -96,6 +100,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
   private Configuration configuration;
 
   private Sessions sessions;
+  private Addresses addresses = Addresses.NONE;
 
   /**
    * The state before the first entry.
@@ -299,9 +304,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
         && !keeper.isRecovering()
         && !keeper.isResolving()
         && commands.stream()
-            .noneMatch(
-                each ->
-                    each.kind() == Command.Kind.CONFIGURE || each.kind() == Command.Kind.RESIZE);
+            .noneMatch(each -> each.isAlone() && each.kind() != Command.Kind.MEMORIES);
   }
 
   /** The store gets the entry now, without its outcomes, because the leader's ring waits for it. */
@@ -382,6 +385,9 @@ public final class ReplicatedState implements StateKeeper.Owner {
             command.sequence(),
             Value.ofWord(region.apply(index, command.payload()) ? 1 : 0),
             false);
+      } else if (command.kind() == Command.Kind.ADDRESSES) {
+        boolean isNewer = adopt(Addresses.decode(command.payload()));
+        session.done(command.sequence(), Value.ofWord(isNewer ? 1 : 0), false);
       } else if (command.kind() != Command.Kind.APPLY) {
         session.done(command.sequence(), configure(index, command.payload()), false);
       } else {
@@ -395,6 +401,15 @@ public final class ReplicatedState implements StateKeeper.Owner {
     while (sessions.holdMoreThan(machine.keptResultBytesMax())) {
       owner.sessionEnded(sessions.endEldest());
     }
+  }
+
+  private boolean adopt(Addresses next) {
+    boolean isNewer = core.rules().isNewerAddresses(next.version(), addresses.version());
+    if (isNewer) {
+      addresses = next;
+      owner.relocated(next.content());
+    }
+    return isNewer;
   }
 
   private Value configure(long index, Value payload) {
@@ -466,7 +481,13 @@ public final class ReplicatedState implements StateKeeper.Owner {
       throw new IllegalStateException("the replica has stopped before it applied all entries");
     }
     return SnapshotCodec.frame(
-        core.rules(), configuration, sessions, divergence.failures, region.shape(), last);
+        core.rules(),
+        configuration,
+        sessions,
+        divergence.failures,
+        region.shape(),
+        addresses,
+        last);
   }
 
   @Override
@@ -562,6 +583,9 @@ public final class ReplicatedState implements StateKeeper.Owner {
     applied = index;
     history.restore(index, ofHistory);
     checkLog();
+    if (!core.isClosed()) {
+      adopt(decoded.addresses()); // first, because the shape may have slots for added machines
+    }
     if (core.isClosed()) {
       return;
     }

@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.context.LogRules;
+import org.remora.crash.log.format.Addresses;
 import org.remora.crash.log.format.Format;
 import org.remora.crash.log.format.Membership;
 import org.remora.crash.log.format.Shape;
@@ -25,9 +26,9 @@ public final class SnapshotCodec {
    * Encodes a snapshot of the log's own replicated state. Its last value has room for the state
    * machine's state. If that follows in parts, the value holds the {@link History} instead, and
    * earlier releases ignore it. The byte after the configuration says which parts come before that:
-   * 1 for sessions, 2 for failures, 4 for the log's shape. Failures are omitted if there are none,
-   * and the shape if it never changed, because a release that does not know them refuses the whole
-   * snapshot.
+   * 1 for sessions, 2 for failures, 4 for the log's shape, 8 for the addresses. Failures are
+   * omitted if there are none, and the last two if they never changed, because a release that does
+   * not know them refuses the whole snapshot.
    */
   static Value frame(
       LogRules rules,
@@ -35,13 +36,15 @@ public final class SnapshotCodec {
       Sessions sessions,
       FailureDigest divergence,
       Shape shape,
+      Addresses addresses,
       Value last) {
+    boolean moved = addresses.version() > 0 && rules.snapshotsAddresses();
     boolean fails = divergence.hasFailures();
     boolean whole = rules.snapshotsSessions();
     boolean resized = shape.generation() > 0;
     ValueWriter writer = new ValueWriter();
     Membership.encodeTo(writer, configuration);
-    writer.putByte((whole ? 1 : 0) + (fails ? 2 : 0) + (resized ? 4 : 0));
+    writer.putByte((whole ? 1 : 0) + (fails ? 2 : 0) + (resized ? 4 : 0) + (moved ? 8 : 0));
     if (whole) {
       sessions.encodeTo(writer);
     }
@@ -50,6 +53,9 @@ public final class SnapshotCodec {
     }
     if (resized) {
       shape.encodeTo(writer);
+    }
+    if (moved) {
+      writer.putValue(addresses.encode());
     }
     return writer.putValue(last).toValue();
   }
@@ -60,7 +66,7 @@ public final class SnapshotCodec {
     ValueReader reader = new ValueReader(snapshot);
     Configuration configuration = Membership.decodeFrom(reader);
     int holds = reader.takeByte();
-    if (holds > 7) {
+    if (holds > 15) {
       throw new MalformedValueException(
           "the snapshot was written by a newer release, and has parts that this one cannot read");
     }
@@ -70,9 +76,10 @@ public final class SnapshotCodec {
     NavigableMap<Long, Long> failures =
         (holds & 2) != 0 ? FailureDigest.decodeFrom(reader) : FailureDigest.none();
     Shape shape = (holds & 4) != 0 ? Shape.decodeFrom(reader) : null;
+    Addresses addresses = (holds & 8) != 0 ? Addresses.decode(reader.takeValue()) : Addresses.NONE;
     Value state = reader.takeValue();
     reader.end();
-    return new Decoded(configuration, sessions, failures, shape, state);
+    return new Decoded(configuration, sessions, failures, shape, addresses, state);
   }
 
   /**
@@ -82,6 +89,7 @@ public final class SnapshotCodec {
    * @param sessions the client sessions
    * @param failures as in {@link FailureDigest}
    * @param shape the log's shape; null if it never changed
+   * @param addresses those of the members
    * @param state the state machine's bytes; the {@link History} if those follow in parts
    */
   public record Decoded(
@@ -89,6 +97,7 @@ public final class SnapshotCodec {
       Sessions sessions,
       NavigableMap<Long, Long> failures,
       @Nullable Shape shape,
+      Addresses addresses,
       Value state) {}
 
   /** The end of a message about a snapshot that is too large, with the cure. */
