@@ -11,10 +11,12 @@ import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogSettings;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.Roster;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Transport;
 import org.remora.group.config.Trust;
 import org.remora.memory.Host;
+import org.remora.memory.ProcessSet;
 import org.remora.socket.Endpoint;
 
 /**
@@ -52,6 +54,26 @@ public interface Group {
   /** Begins a group that is described in code. */
   static GroupBuilder builder() {
     return new GroupBuilder();
+  }
+
+  /**
+   * This group after changes of its machines, unless it knows later ones. {@link #read} does the
+   * same with the file {@code group.machines} beside {@code group.yaml}.
+   *
+   * @param text from {@link org.remora.group.machines.Machines#text}
+   * @throws GroupException if the text is damaged, or of another group
+   */
+  default Group withMachines(String text) {
+    try {
+      return GroupFile.of(this).with(Roster.parse(text));
+    } catch (IllegalArgumentException e) {
+      throw new GroupException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** The numbers of the machines that were removed. The lists keep their last addresses. */
+  default ProcessSet removed() {
+    return GroupFile.of(this).roster().removed();
   }
 
   /** Prepares the start of the member that has this replica. */

@@ -15,6 +15,7 @@ import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.ReplicaMetrics;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.machines.Machines;
 import org.remora.group.member.LeaderThread;
 import org.remora.group.member.Resources;
 import org.remora.group.service.ServiceKeeper;
@@ -103,7 +104,22 @@ public class Member implements AutoCloseable {
     return Optional.ofNullable(stateLimit);
   }
 
-  /** The group. */
+  /**
+   * Adds, replaces and removes the machines of the group.
+   *
+   * @throws UnsupportedOperationException on the Byzantine log, where that needs the
+   *     administrator's signature
+   */
+  public final Machines machines() {
+    Machines machines = resources.machines;
+    if (machines == null) {
+      throw new UnsupportedOperationException(
+          "only the administrator changes a Byzantine group: use 'remora client machine'");
+    }
+    return machines;
+  }
+
+  /** The group, as it was at this member's start. */
   public final Group group() {
     return group;
   }

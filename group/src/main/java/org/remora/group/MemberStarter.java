@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.LoggingListener;
@@ -22,11 +23,15 @@ import org.remora.group.client.Reception;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Ownership;
+import org.remora.group.config.Roster;
+import org.remora.group.config.RosterFiles;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Trust;
 import org.remora.group.database.DatabaseMachine;
 import org.remora.group.member.FaultLogger;
+import org.remora.group.member.MachineChanges;
 import org.remora.group.member.Resources;
+import org.remora.group.member.RosterKeeper;
 import org.remora.group.service.ServiceMachine;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
@@ -34,6 +39,7 @@ import org.remora.memory.Archive;
 import org.remora.memory.Host;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.socket.Endpoint;
@@ -289,6 +295,7 @@ public final class MemberStarter {
 
   private Member startCrash(StateMachine machine, @Nullable ServiceMachine restored, Resources held)
       throws IOException {
+    loadRoster();
     LogIdentity identity = Ownership.ofReplica(group, self, held::offload);
     // The store comes first. Its lock refuses a second start of this member, before that one's
     // connections make the memories refuse the first.
@@ -316,19 +323,42 @@ public final class MemberStarter {
     if (forTests && archive instanceof FileArchive) {
       settings = settings.withTransfer(0, settings.chunkBytes());
     }
+    RosterKeeper roster = new RosterKeeper(group, node, held::offload);
     ReplicaStarter starter =
         ReplicatedLog.starter(node, machine, settings)
             .heartbeats(group.heartbeats(heartbeatNanos))
             .members(group.members())
+            .addresses(roster)
             .archive(archive)
             .identity(identity, restores ? "" : Ownership.foundedBefore(group))
             .listener(listener == null ? listeners : listeners.and(listener));
     Replica replica =
         (forTests || held.platform.isSimulated() ? starter : starter.rehearseTakeovers()).start();
+    held.machines = new MachineChanges(roster, replica);
     if (metrics != null) {
       metrics.observe(replica, ReplicaMetrics.PERIOD_NANOS);
     }
     return serve(new Member(group, node, replica, metrics, held, machine, restored), null);
+  }
+
+  private void loadRoster() {
+    GroupFile stored = RosterFiles.follow(group, RosterFiles.inStore(group, self));
+    // A store from before a restore must not bring back the old log's id. It is refused below.
+    if (group.roster().restored() == null
+        || group.roster().restored().equals(stored.roster().restored())) {
+      group = stored;
+    }
+    if (group.removed().contains(self)) {
+      throw new GroupException("machine " + self + " was removed from " + group);
+    }
+    ProcessSet present = ProcessSet.all(group.memories().size()).without(group.removed());
+    if (restores
+        && (group.settings().processes() > 0 || !present.equals(group.members().memories()))) {
+      LOG.warn(
+          "replica {}: a new log needs the group's first members. If they have changed, name the"
+              + " present ones first: remora client restore FILE --on N,N,N",
+          self);
+    }
   }
 
   private Member startByzantine(
@@ -375,10 +405,14 @@ public final class MemberStarter {
    */
   private Member serve(Member member, @Nullable Function<Value, CompletableFuture<Value>> signed)
       throws IOException {
+    MachineChanges machines = member.resources.machines;
+    Supplier<Roster> roster = machines == null ? group::roster : machines::roster;
     Function<Value, CompletableFuture<Value>> answers =
         member.keeper == null
             ? signed
-            : new Reception(group, member.node(), member.log(), member.keeper, signed)::answer;
+            : new Reception(group, member.node(), member.log(), member.keeper, signed)
+                    .following(roster)
+                ::answer;
     SocketGuest.Port port =
         answers == null
             ? null

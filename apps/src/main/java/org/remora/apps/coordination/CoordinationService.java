@@ -1,6 +1,7 @@
 package org.remora.apps.coordination;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -191,12 +192,26 @@ public final class CoordinationService implements HostedService {
     // The replica answers once it has restored its state. Until then clients must not wait here:
     // they should connect to another server.
     member.log().summary().join();
-    return CoordinationServer.listen(
-        member.node(),
-        member.log(),
-        state,
-        file.boundClients(self).orElse(file.clients().get(self - 1)),
-        all);
+    CoordinationServer listening =
+        CoordinationServer.listen(
+            member.node(),
+            member.log(),
+            state,
+            file.boundClients(self).orElse(file.clients().get(self - 1)),
+            all);
+    if (!file.toleratesLies()) {
+      member
+          .machines()
+          .watch(
+              newest -> {
+                try {
+                  listening.setServers(servers(newest));
+                } catch (IOException e) {
+                  throw new UncheckedIOException(e);
+                }
+              });
+    }
+    return listening;
   }
 
   /**

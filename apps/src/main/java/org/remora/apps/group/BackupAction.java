@@ -214,7 +214,10 @@ final class BackupAction implements Callable<Integer> {
   }
 
   private boolean isStore() {
-    Group group = parent.group();
+    return isStore(parent.group());
+  }
+
+  static boolean isStore(Group group) {
     // Without 'service', only the store has its admin port at the address for clients.
     return group.service().map("store"::equals).orElse(group.admin(1).equals(group.clients(1)));
   }

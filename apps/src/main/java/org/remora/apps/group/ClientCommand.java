@@ -15,12 +15,14 @@ import org.remora.admin.Access;
 import org.remora.admin.AdminClient;
 import org.remora.admin.AdminException;
 import org.remora.admin.LossJson;
+import org.remora.admin.MachineClient;
 import org.remora.admin.SignedClient;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.crash.log.LossReport;
 import org.remora.group.Group;
+import org.remora.group.GroupException;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
@@ -46,6 +48,7 @@ import picocli.CommandLine.Spec;
     synopsisSubcommandLabel = "ACTION",
     subcommands = {
       BackupAction.class,
+      MachineAction.class,
       ClientKeys.Add.class,
       ClientKeys.Remove.class,
       ClientKeys.Rekey.class,
@@ -132,7 +135,7 @@ public final class ClientCommand implements Runnable {
     throw new ParameterException(
         spec.commandLine(),
         "an action is missing: put, get, cas, delete, members, resize, backup, restore,"
-            + " lead, accept-loss, status, clients, add-client, remove-client, rekey-client,"
+            + " machine, lead, accept-loss, status, clients, add-client, remove-client, rekey-client,"
             + " replace-replica, add-learner, remove-learner, allow, deny, servers, hand-over or"
             + " token; see --help");
   }
@@ -170,9 +173,8 @@ public final class ClientCommand implements Runnable {
               + "'");
     }
     if (!file.toleratesLies()) {
-      StoreClient client =
-          new StoreClient(file.clients(), first(file) - 1, timeout(), security(file));
-      return answered(() -> action.act(client));
+      AdminClient client = AdminClient.of(file, file.clients(), first(file), timeout());
+      return following(file, client, () -> action.act(new StoreClient(client)));
     }
     try (ByzantineStoreClient client = ByzantineStoreClient.of(file, number, timeout())) {
       return answered(() -> action.act(client));
@@ -205,10 +207,40 @@ public final class ClientCommand implements Runnable {
   }
 
   int ask(Group file, Action action) {
-    AdminClient client =
-        new AdminClient(
-            file.admins(), first(file), timeout(), Access.ofClient(file), file.toleratesLies());
-    return answered(() -> action.act(client));
+    AdminClient client = admin(file);
+    return following(file, client, () -> action.act(client));
+  }
+
+  AdminClient admin(Group file) {
+    return AdminClient.of(file, file.admins(), first(file), timeout());
+  }
+
+  /** Notes changed machines for the next command. A failure of that leaves the exit code alone. */
+  private int following(Group file, AdminClient client, Question question) {
+    int code = answered(question);
+    var unused =
+        answered(
+            () -> {
+              try {
+                Group newest = new MachineClient(file, client).group();
+                if (!newest.equals(file)) {
+                  MachineFiles.save(newest);
+                }
+              } catch (BadInputException | GroupException e) {
+                err().println("warning: " + e.getMessage());
+              }
+              return code;
+            });
+    return code;
+  }
+
+  PrintWriter err() {
+    return spec.commandLine().getErr();
+  }
+
+  /** The place for lines that come before the result. */
+  PrintWriter notes() {
+    return json ? err() : out();
   }
 
   /** The replica to ask first. */
@@ -397,9 +429,12 @@ public final class ClientCommand implements Runnable {
       throw new BadInputException(
           "no client can choose the leader of a Byzantine group; an orderly stop of the leader hands over");
     }
-    Group file = newest();
-    file.number("REPLICA", next, file.replicas().size());
-    return ask(file, client -> told(client.lead(next)));
+    return ask(
+        client -> {
+          Group file = new MachineClient(group(), client).refresh();
+          file.number("REPLICA", next, file.replicas().size());
+          return told(admin(file).lead(next));
+        });
   }
 
   private int told(boolean changed) {
@@ -455,12 +490,25 @@ public final class ClientCommand implements Runnable {
 
   @Command(
       name = "restore",
-      description = "Fills the store of a new Byzantine group from a backup. It is safe to repeat.",
+      description =
+          "Fills the store of a new Byzantine group from a backup. It is safe to repeat."
+              + " With --on, prepares the restore of a stopped crash group.",
       footer = {"", "Examples:", "  remora client --group new/group.yaml restore monday.backup"})
-  int restore(@Parameters(paramLabel = "FILE") Path backup) {
+  int restore(
+      @Parameters(paramLabel = "FILE") Path backup,
+      @Option(
+              names = "--on",
+              split = ",",
+              paramLabel = "N",
+              description = "The machines on which the new log is founded.")
+          @Nullable List<Integer> founders) {
     OrderingLimits.refuseBackup(group());
+    if (founders != null) {
+      return answered(() -> Refounding.prepare(this, backup, founders));
+    }
     if (!group().toleratesLies()) {
-      throw new BadInputException("this group is not Byzantine: use 'remora replica --restore'");
+      throw new BadInputException(
+          "this group is not Byzantine: use 'remora replica --restore', or name its machines with --on");
     }
     return askForKey(
         client -> {

@@ -9,8 +9,10 @@ import org.remora.admin.AdminClient;
 import org.remora.admin.AdminClient.Confirmed;
 import org.remora.admin.AdminException;
 import org.remora.admin.LossJson;
+import org.remora.admin.MachineClient;
 import org.remora.admin.text.JsonText;
 import org.remora.group.Group;
+import org.remora.memory.ProcessSet;
 
 /**
  * The result of {@code remora client status}.
@@ -32,9 +34,12 @@ record GroupStatus(
     boolean mayLie = group.toleratesLies();
     List<Optional<String>> statuses = client.statuses();
     List<String> all = new ArrayList<>();
-    for (Optional<String> status : statuses) {
-      int replica = all.size() + 1;
-      all.add(status.orElseGet(() -> noAnswer(replica, client.silence(replica).orElse(""))));
+    ProcessSet removed = new MachineClient(group, client).group().removed();
+    for (int replica : ProcessSet.all(statuses.size()).without(removed).stream().toArray()) {
+      all.add(
+          statuses
+              .get(replica - 1)
+              .orElseGet(() -> noAnswer(replica, client.silence(replica).orElse(""))));
     }
     Optional<Confirmed> confirmed = mayLie ? Confirmed.by(statuses) : Optional.empty();
     Optional<String> lack = Optional.empty();

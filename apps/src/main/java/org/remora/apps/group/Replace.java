@@ -16,6 +16,7 @@ import org.remora.admin.AdminException;
 import org.remora.admin.SignedClient;
 import org.remora.admin.signed.Follower;
 import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
@@ -35,6 +36,23 @@ abstract class Replace implements Callable<Integer> {
 
   @ParentCommand private ClientCommand parent;
   @Mixin private Revocation revocation;
+
+  private boolean isQuiet;
+
+  /**
+   * Runs as a step of another command, which prints the result. If {@code isThere}, it only
+   * completes an unconfirmed run.
+   */
+  final int runFor(ClientCommand client, Revocation options, Group newest, boolean isThere) {
+    parent = client;
+    revocation = options;
+    isQuiet = true;
+    boolean isPending =
+        Successions.predecessor(newest)
+            .filter(old -> Files.exists(marker(ByzantineGroup.of(old))))
+            .isPresent();
+    return isThere && !isPending ? ExitCode.HOLDS : call();
+  }
 
   /** The name of the member's key and certificate. */
   abstract String member();
@@ -146,6 +164,9 @@ abstract class Replace implements Callable<Integer> {
               + e.getMessage());
     }
     mark(old, false);
+    if (isQuiet) {
+      return ExitCode.HOLDS;
+    }
     if (running.lyingMemories() > 0 && replacement.memory() == null) {
       advice += ". No memory was replaced: if the old machine had one, run 'replace-memory'";
     }

@@ -1,6 +1,7 @@
 package org.remora.apps.group;
 
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +11,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -52,6 +54,11 @@ public final class Revocation {
 
   Revocation() {}
 
+  /** Names the command, which picocli does not do for a mixin of a mixin. */
+  void within(CommandSpec command) {
+    spec = command;
+  }
+
   /** Whether a file exists, and has a certificate that a replacement has revoked. */
   public static boolean isRevoked(Group group, Path certificate) {
     Set<String> hashes = Successions.revoked(group);
@@ -80,9 +87,7 @@ public final class Revocation {
 
   /** The hashes of all keys to revoke. */
   Set<String> hashes(Group group, Replacement replacement) {
-    if (authority != null && Files.notExists(authority.resolve("ca.key"))) {
-      throw new BadInputException("--authority: " + authority.resolve("ca.key") + ": no such file");
-    }
+    check(group);
     List<String> names = names(group, replacement);
     List<String> named = revoked.stream().map(file -> owner(group, file, names)).toList();
     Set<String> hashes = given();
@@ -153,6 +158,48 @@ public final class Revocation {
       needed.add(file + " and its key");
     }
     return needed;
+  }
+
+  /**
+   * Issues the certificate of a crash group's member for its new host, unless it has that already.
+   *
+   * @param keepsKey whether the member takes its key along
+   * @return false if the authority is not here
+   */
+  boolean issueFor(Group group, String name, String host, boolean keepsKey) {
+    if (!canIssue(group)) {
+      return false;
+    }
+    Path file = file(group, name);
+    Path key = file.resolveSibling(name + ".key");
+    try {
+      Collection<List<?>> names =
+          Files.exists(file) ? read(file).getSubjectAlternativeNames() : null;
+      if (names != null
+          && names.stream().anyMatch(each -> each.contains(host))
+          && (keepsKey || Files.exists(key))) {
+        return true;
+      }
+      if (!keepsKey) {
+        Files.deleteIfExists(key);
+        Files.deleteIfExists(file);
+      }
+    } catch (IOException | CertificateException e) {
+      throw new BadInputException("cannot replace " + file + ": " + e);
+    }
+    certify(group, name);
+    return true;
+  }
+
+  /** Refuses options that cannot take effect, before anything is changed. */
+  void check(Group group) {
+    if (authority != null && Files.notExists(authority.resolve("ca.key"))) {
+      throw new BadInputException("--authority: " + authority.resolve("ca.key") + ": no such file");
+    }
+    if (!group.toleratesLies() && !revoked.isEmpty()) {
+      throw new BadInputException(
+          "--revoke needs a Byzantine group; others change their authority");
+    }
   }
 
   private void certify(Group group, String name) {

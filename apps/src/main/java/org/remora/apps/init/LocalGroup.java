@@ -98,10 +98,15 @@ final class LocalGroup implements AutoCloseable {
     checkByzantine();
     addresses.forEach(this::checkFree);
     for (int number = 1; number <= file.memories().size(); number++) {
-      int memory = number;
-      hosts.add(ServiceHost.start(file, memory, newest -> newest.startMemory(memory)));
+      if (!file.removed().contains(number)) {
+        int memory = number;
+        hosts.add(ServiceHost.start(file, memory, newest -> newest.startMemory(memory)));
+      }
     }
     for (int number = 1; number <= file.replicas().size(); number++) {
+      if (file.removed().contains(number)) {
+        continue;
+      }
       // All replicas share this JVM, and a learner may join them.
       long heap = Runtime.getRuntime().maxMemory() / (file.replicas().size() + 1);
       MemberStarter starter = file.member(number).withMemory(false).heapBytes(heap);

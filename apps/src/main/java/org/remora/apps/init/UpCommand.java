@@ -106,7 +106,8 @@ public final class UpCommand implements Callable<Integer> {
         long serving = all.stream().filter(status -> status.health().serves()).count();
         boolean late = System.nanoTime() - since > ALL_NANOS_MAX;
         ready =
-            (serving == file.replicas().size() || (late && serving > 0)) && !group.isPreparing();
+            (serving == file.replicas().size() - file.removed().size() || (late && serving > 0))
+                && !group.isPreparing();
         if (ready && LocalLearners.serve(file)) {
           group.learners.start(err);
           say(spec.commandLine().getOut(), announcement(file, group.learners.clients()));

@@ -46,7 +46,11 @@ final class Calls {
   /** No reply of the Byzantine log begins with these two bytes. */
   static final int ANSWER = 0x30;
 
-  /** The log of the call has a successor. The body is the signed note. */
+  /**
+   * The log of the call has a successor. The body is the signed note. On the crash log a call has
+   * the complement of its roster's version in place of the log's number, and the body is a newer
+   * roster.
+   */
   static final int MOVED = 0x31;
 
   /** An outcome has one of these kinds, and a value: the result, or else a text. */

@@ -55,7 +55,7 @@ final class NewestEvent {
       return;
     }
     Replicas now = replicas.get();
-    if (!now.equals(asked)) {
+    if (!now.equals(asked) || reported.length < now.count) {
       asked = now;
       reported = new long[now.count];
       dueAt = new long[now.count];

@@ -5,10 +5,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.ByzantineClient;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.Roster;
 import org.remora.group.config.Successions;
 import org.remora.group.service.EventWaits;
 import org.remora.group.service.ServiceKeeper;
@@ -38,6 +40,7 @@ public final class Reception {
   private final @Nullable Function<Value, CompletableFuture<Value>> signed;
 
   private final int log;
+  private Supplier<Roster> roster;
 
   /** By the number of an earlier log, the proof that a replacement has ended it. */
   private final Map<Integer, Value> notes = new HashMap<>();
@@ -54,6 +57,7 @@ public final class Reception {
       ServiceKeeper keeper,
       @Nullable Function<Value, CompletableFuture<Value>> signed) {
     this.node = node;
+    roster = group::roster;
     this.keeper = keeper;
     this.signed = signed;
     crash = signed == null ? new CrashReception(replica, keeper) : null;
@@ -63,6 +67,12 @@ public final class Reception {
       notes.put(number, Successions.note(ended).orElse(Value.EMPTY));
       ended = Successions.predecessor(ended).orElse(null);
     }
+  }
+
+  /** Tells clients of the changes of the machines. Call it before the first answer. */
+  public Reception following(Supplier<Roster> newest) {
+    roster = newest;
+    return this;
   }
 
   /** The most bytes of a call to a member of this group. */
@@ -85,6 +95,9 @@ public final class Reception {
     Value note = notes.get(number);
     if (note != null) {
       return CompletableFuture.completedFuture(Calls.answer(Calls.MOVED, note));
+    } else if (number < 0 && ~number < roster.get().version()) {
+      return CompletableFuture.completedFuture(
+          Calls.answer(Calls.MOVED, Value.of(roster.get().text())));
     } else if (number > log) {
       return noAnswer();
     }

@@ -1,10 +1,14 @@
 package org.remora.group.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.Roster;
+import org.remora.group.config.Seat;
 import org.remora.group.config.Starts;
 import org.remora.memory.Node;
 import org.remora.memory.Signer;
@@ -16,7 +20,7 @@ import org.remora.socket.SocketGuest;
  * successor needs new ones while the client goes on. Used on the client's event loop.
  */
 final class Replicas implements AutoCloseable {
-  final int count;
+  int count;
 
   /** How many replicas must say the same, so that one of them is correct. */
   final int needed;
@@ -24,6 +28,10 @@ final class Replicas implements AutoCloseable {
   private final Node loop;
   private final SocketGuest guest;
   private final int log;
+
+  /** Null on the Byzantine log. */
+  private @Nullable Roster roster;
+
   private volatile List<String> troubles = List.of();
   private volatile boolean isClosed;
 
@@ -37,7 +45,12 @@ final class Replicas implements AutoCloseable {
     count = group.replicas().size();
     needed = liars + 1;
     guest = Starts.guest(group, signer, false);
-    guest.execute(this::noteTroubles);
+    roster = group.toleratesLies() ? null : group.roster();
+    guest.execute(
+        () -> {
+          group.removed().stream().forEach(guest::disconnect);
+          noteTroubles();
+        });
     guest.onEnd(why -> loop.execute(() -> ended(why)));
   }
 
@@ -59,18 +72,43 @@ final class Replicas implements AutoCloseable {
 
   /** Calls a replica. {@code answer} gets the body later, or never. */
   void ask(int replica, int kind, Value body, Consumer<Value> answer) {
-    Value call = Calls.call(kind, log, body);
+    Value call = Calls.call(kind, roster == null ? log : ~roster.version(), body);
+    Runnable again = () -> ask(replica, kind, body, answer);
     guest.execute(
-        () -> guest.ask(replica, call, bytes -> loop.execute(() -> received(bytes, answer))));
+        () ->
+            guest.ask(replica, call, bytes -> loop.execute(() -> received(bytes, answer, again))));
   }
 
-  private void received(Value bytes, Consumer<Value> answer) {
+  private void received(Value bytes, Consumer<Value> answer, Runnable again) {
     Value body = Calls.body(Calls.ANSWER, bytes);
     Value note = Calls.body(Calls.MOVED, bytes);
     if (body != null && !isClosed) {
       answer.accept(body);
+    } else if (note != null && !isClosed && roster != null) {
+      follow(roster, Roster.parse(new String(note.toBytes(), UTF_8)));
+      again.run();
     } else if (note != null && !isClosed) {
       moved.accept(note);
+    }
+  }
+
+  private void follow(Roster known, Roster next) {
+    if (next.version() <= known.version()) {
+      return;
+    }
+    roster = next;
+    for (Seat seat : next.changed()) {
+      // A client's file may lack some members. It can do without those after the gap.
+      if (!known.changed().contains(seat) && seat.number() <= count + 1) {
+        count = Math.max(count, seat.number());
+        guest.execute(
+            () -> {
+              guest.relocate(seat.number(), seat.at("learners"), seat.at("memory"));
+              if (seat.isRemoved()) {
+                guest.disconnect(seat.number());
+              }
+            });
+      }
     }
   }
 

@@ -315,6 +315,18 @@ public final class ByzantineGroup {
     return keyFile(member + "." + (step == null ? 1 : step.generation() + 1));
   }
 
+  /** The files with the present private keys of a replica and of the memory with its number. */
+  public List<Path> keyFilesOf(int number) {
+    Path own = keyFile(keyName(number));
+    try {
+      return hasMemoryKeys()
+          ? List.of(own, keyFile(keyName("memory-" + number, memoryKeys().get(number - 1))))
+          : List.of(own);
+    } catch (IOException e) {
+      throw settings.mistake("memories", String.valueOf(e.getMessage()));
+    }
+  }
+
   /** Whether this machine has the private key of a replica. */
   public boolean hasKeyOf(int replica) {
     return isKeyOf(members.key(replica), keyName(replica));

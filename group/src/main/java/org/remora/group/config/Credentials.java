@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -113,5 +115,17 @@ public final class Credentials {
             throw new GroupException(String.valueOf(e.getMessage()));
           }
         });
+  }
+
+  /** The files with the shared key and with the password, as far as the group has them. */
+  public List<Path> secretFiles() {
+    List<Path> files = new ArrayList<>();
+    if (top.has("key-file")) {
+      files.add(top.path("key-file"));
+    }
+    if (tls != null && tls.has("password-file")) {
+      files.add(tls.path("password-file"));
+    }
+    return files;
   }
 }

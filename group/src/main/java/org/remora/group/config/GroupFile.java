@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.HeartbeatOmega;
@@ -71,7 +72,7 @@ public final class GroupFile implements Group {
   private final List<YamlMap> memoryEntries;
   private final List<Endpoint> memories = new ArrayList<>();
   private final List<Endpoint> replicas = new ArrayList<>();
-  private final List<YamlMap> replicaEntries = new ArrayList<>();
+  final List<YamlMap> replicaEntries = new ArrayList<>();
   private final Map<Integer, InetSocketAddress> clients = new HashMap<>();
   private final Map<Integer, InetSocketAddress> admins = new HashMap<>();
   private final @Nullable String service;
@@ -83,6 +84,7 @@ public final class GroupFile implements Group {
   private final Stores stores;
   private final Bindings bindings;
   private Successions.@Nullable Step step;
+  private Roster roster;
 
   /** Read once, because checking the public keys is slow. */
   private volatile @Nullable ByzantineGroup byzantine;
@@ -99,6 +101,7 @@ public final class GroupFile implements Group {
             : top.has("transport") ? top.value("transport", Transport::parse) : Transport.SOCKETS;
     service = top.has("service") ? top.value("service", GroupFile::service) : null;
     id = top.has("id") ? top.value("id", Ownership::parseId) : 0;
+    roster = new Roster(id, 0, null, List.of());
     Set<String> ofMemory = new TreeSet<>(MemorySettings.KEYS);
     ofMemory.addAll(List.of("listen", "spare", "bind"));
     List<Integer> firstMemories = new ArrayList<>();
@@ -222,8 +225,9 @@ public final class GroupFile implements Group {
    */
   public static GroupFile read(Path file, @Nullable Transport option) {
     YamlMap top = YamlMap.read(file, KEYS);
-    return Successions.follow(
-        new GroupFile(top, option, new Credentials(top, null, false), Stores.directory(top)));
+    GroupFile written =
+        new GroupFile(top, option, new Credentials(top, null, false), Stores.directory(top));
+    return Successions.follow(RosterFiles.follow(written, RosterFiles.beside(written)));
   }
 
   /**
@@ -247,7 +251,39 @@ public final class GroupFile implements Group {
   private GroupFile copy(YamlMap text, @Nullable Path data, Successions.@Nullable Step from) {
     GroupFile copy = new GroupFile(text, transport, credentials, data);
     copy.step = from;
+    copy.roster = roster;
     return copy;
+  }
+
+  /** The machines that differ from the file. */
+  public Roster roster() {
+    return roster;
+  }
+
+  /**
+   * This group under a roster, if that is newer than its own.
+   *
+   * @throws IllegalArgumentException if the roster does not fit this group
+   */
+  public GroupFile with(Roster next) {
+    if (next.group() != roster.group() || toleratesLies()) {
+      throw new IllegalArgumentException("the list of machines belongs to another group");
+    } else if (next.version() <= roster.version()) {
+      return this;
+    }
+    var unused = next.seats(this); // checks that it fits
+    GroupFile changed = copy(next.applyTo(top, memoryEntries, replicaEntries), directory, step);
+    changed.roster = next;
+    return changed;
+  }
+
+  boolean hasFile() {
+    return top.isFile();
+  }
+
+  /** Whether an added machine would keep nothing, because each memory names its own store. */
+  public boolean lacksDirectory() {
+    return directory == null && memoryEntries.stream().anyMatch(memory -> memory.has("store"));
   }
 
   GroupFile after(Successions.Step next, Successions.Edit edit) {
@@ -602,6 +638,22 @@ public final class GroupFile implements Group {
       }
     }
     return new ByzantineGroup(part, replicas.size(), memories.size(), predecessor, step);
+  }
+
+  /** The files that the section {@code byzantine} names for every member. */
+  public List<Path> byzantineFiles() {
+    YamlMap part = top.map("byzantine", ByzantineGroup.KEYS);
+    List<Path> files = new ArrayList<>();
+    Stream.of("members", "memories", "succeeds")
+        .filter(part::has)
+        .map(part::path)
+        .forEach(files::add);
+    if (part.has("succeeds")) {
+      GroupFile before = read(part.path("succeeds"));
+      files.addAll(before.byzantineFiles());
+    }
+    Successions.notes(this).keySet().forEach(note -> files.add(beside(note)));
+    return files;
   }
 
   /** Whether the file has the section {@code log}, which only the crash log reads. */

@@ -9,7 +9,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.remora.memory.Run;
 import org.remora.memory.files.DurableFiles;
-import org.remora.memory.platform.Platform;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -24,9 +23,9 @@ final class RunFile {
   private RunFile() {}
 
   /** Chooses and records the epoch of a run that starts. The caller holds the store's lock. */
-  static long next(Path store) {
+  static long next(Path store, long least) {
     Path file = store.resolve(".run");
-    long epoch = Platform.current().currentTimeMillis();
+    long epoch = least;
     try {
       if (Files.exists(file)) {
         Matcher last = FORMAT.matcher(Files.readString(file, ISO_8859_1));

@@ -18,12 +18,14 @@ import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.RegionConflictException;
+import org.remora.memory.Run;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
+import org.remora.memory.platform.Platform;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
@@ -179,7 +181,10 @@ public final class Starts {
       @Nullable LogIdentity identity,
       Archive store)
       throws IOException {
-    long epoch = store instanceof FileArchive files ? RunFile.next(files.directory()) : 0;
+    int generation = file.roster().seat(self).map(Seat::generation).orElse(0);
+    long byClock = Run.firstEpochOf(generation) + Platform.current().currentTimeMillis();
+    long epoch =
+        store instanceof FileArchive files ? RunFile.next(files.directory(), byClock) : byClock;
     if (file.transport() == Transport.RDMA) {
       return Rdma.process(file, self, signer, identity, epoch);
     }

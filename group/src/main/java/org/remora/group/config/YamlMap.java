@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -144,6 +145,17 @@ public final class YamlMap implements SettingSource {
   private YamlMap with(String key, Node value) {
     Map<String, Node> all = new LinkedHashMap<>(values);
     all.put(key, value);
+    return of(all);
+  }
+
+  /** This map with some of its keys. */
+  YamlMap only(Predicate<String> keys) {
+    Map<String, Node> all = new LinkedHashMap<>(values);
+    all.keySet().removeIf(keys.negate());
+    return of(all);
+  }
+
+  private YamlMap of(Map<String, Node> all) {
     List<NodeTuple> entries = new ArrayList<>();
     all.forEach(
         (name, each) ->

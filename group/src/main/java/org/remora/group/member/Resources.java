@@ -26,6 +26,9 @@ public final class Resources {
   /** The measurements of the memory's journal; null without one. */
   public volatile @Nullable DiskMetrics journal;
 
+  /** Null on the Byzantine log. */
+  public volatile @Nullable MachineChanges machines;
+
   private final int member;
   private final Deque<AutoCloseable> parts = new ConcurrentLinkedDeque<>();
   private final List<Supplier<Optional<String>>> failures = new CopyOnWriteArrayList<>();

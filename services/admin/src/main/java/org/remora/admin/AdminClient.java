@@ -40,11 +40,16 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.http.BoundedBody;
 import org.remora.admin.http.Upload;
+import org.remora.admin.machines.Ports;
+import org.remora.group.Group;
+import org.remora.group.config.GroupFile;
+import org.remora.memory.ProcessSet;
 
 /**
  * A client of the admin ports of a group, for any service. It sends a request to one replica, and
  * to the next replica if the first does not answer, until the request times out. Replicas are
- * numbered from 1. Thread-safe; there is nothing to close.
+ * numbered from 1. It follows the changes of a crash group's machines. Thread-safe; there is
+ * nothing to close.
  *
  * <p>If replicas may lie, it offers only the statuses, {@link #awaitReady} and {@link #backup}. Its
  * other methods would believe a single replica, so they throw {@link
@@ -63,11 +68,11 @@ public final class AdminClient {
    */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(4);
 
-  private final List<InetSocketAddress> replicas;
+  private volatile Ports ports;
   private final Duration patience;
   private final Access access;
   private final boolean mayLie;
-  private final List<HttpClient> http;
+  private volatile List<HttpClient> http;
 
   /** Connections without a short time-out; null until a request has needed them. */
   private @Nullable List<HttpClient> distant;
@@ -92,12 +97,53 @@ public final class AdminClient {
       Duration patience,
       Access access,
       boolean mayLie) {
-    this.replicas = List.copyOf(replicas);
+    this(new Ports(0, replicas, ProcessSet.none()), first, patience, access, mayLie);
+  }
+
+  /**
+   * A client with a group's credentials, which leaves out its removed machines.
+   *
+   * @param replicas {@link Group#admins}, or for the store {@link Group#clients()}
+   */
+  public static AdminClient of(
+      Group group, List<InetSocketAddress> replicas, int first, Duration patience) {
+    Ports ports = new Ports(GroupFile.of(group).roster().version(), replicas, group.removed());
+    return new AdminClient(
+        ports, ports.after(first - 1), patience, Access.ofClient(group), group.toleratesLies());
+  }
+
+  private AdminClient(Ports ports, int first, Duration patience, Access access, boolean mayLie) {
+    this.ports = ports;
     this.patience = patience;
     this.access = access;
     this.mayLie = mayLie;
     at = first;
-    http = access.connections(replicas.size());
+    http = access.connections(count());
+  }
+
+  Ports ports() {
+    return ports;
+  }
+
+  private int count() {
+    return ports.addresses().size();
+  }
+
+  private Answer received(int replica, HttpResponse<byte[]> answer) {
+    if (!mayLie) {
+      answer.headers().firstValue(Ports.HEADER).ifPresent(header -> follow(replica, header));
+    }
+    return new Answer(
+        replica, answer.statusCode(), new String(answer.body(), StandardCharsets.UTF_8));
+  }
+
+  private synchronized void follow(int replica, String header) {
+    Ports next = ports.following(replica, header);
+    if (next.addresses().size() > count()) {
+      http = access.connections(next.addresses().size());
+      distant = null;
+    }
+    ports = next;
   }
 
   /**
@@ -107,12 +153,7 @@ public final class AdminClient {
    * @param code the HTTP status
    * @param text the body, read as UTF-8
    */
-  public record Answer(int replica, int code, String text) {
-    private static Answer of(int replica, HttpResponse<byte[]> answer) {
-      return new Answer(
-          replica, answer.statusCode(), new String(answer.body(), StandardCharsets.UTF_8));
-    }
-  }
+  public record Answer(int replica, int code, String text) {}
 
   /**
    * What f + 1 of 2f + 1 replicas say about their group, so that at least one of them is correct.
@@ -164,8 +205,9 @@ public final class AdminClient {
    * @throws AdminException if no replica gives a status, and one refuses the request
    */
   public List<Optional<String>> statuses() throws AdminException, InterruptedException {
+    int version = ports.version();
     List<Asked> asked = new ArrayList<>();
-    for (int replica = 1; replica <= replicas.size(); replica++) {
+    for (int replica = 1; replica <= count(); replica++) {
       asked.add(ask(replica, "GET", "/status"));
     }
     List<Optional<String>> statuses = new ArrayList<>();
@@ -181,7 +223,7 @@ public final class AdminClient {
     if (refusal != null && statuses.stream().allMatch(Optional::isEmpty)) {
       throw refusal;
     }
-    return statuses;
+    return ports.version() == version ? statuses : statuses();
   }
 
   /** Why the last request for a status or a report got none from this replica; else empty. */
@@ -283,9 +325,10 @@ public final class AdminClient {
   public List<Integer> acceptLoss(long entry) throws InterruptedException {
     requireTrust();
     List<Integer> silent = new ArrayList<>();
-    for (int replica = 1; replica <= replicas.size(); replica++) {
+    for (int replica = 1; replica <= count(); replica++) {
       try {
-        if (ask(replica, "POST", "/accept-loss?entry=" + entry).await().isEmpty()) {
+        if (!ports.removed().contains(replica)
+            && ask(replica, "POST", "/accept-loss?entry=" + entry).await().isEmpty()) {
           silent.add(replica);
         }
       } catch (AdminException refused) {
@@ -338,7 +381,7 @@ public final class AdminClient {
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
       if (mayLie) {
-        AgreedDownload.backup(this, replicas.size(), patience, out, progress);
+        AgreedDownload.backup(this, count(), patience, out, progress);
         return;
       }
       Attempts attempts = new Attempts(code -> code == 200);
@@ -349,7 +392,7 @@ public final class AdminClient {
         try {
           HttpRequest request = request(replica, "GET", path, NO_BODY).build();
           if (attempts.accepts(
-              Answer.of(replica, download.run(attempts.connection(), request, patience)))) {
+              received(replica, download.run(attempts.connection(), request, patience)))) {
             return;
           }
         } catch (IOException e) {
@@ -374,7 +417,7 @@ public final class AdminClient {
         .sendAsync(request(replica, "GET", path, NO_BODY).build(), BodyHandlers.ofInputStream());
   }
 
-  private Answer post(String path) throws AdminException, InterruptedException {
+  Answer post(String path) throws AdminException, InterruptedException {
     return send("POST", path, NO_BODY, Map.of(), code -> code == 200);
   }
 
@@ -394,7 +437,7 @@ public final class AdminClient {
       try {
         HttpRequest.Builder request = request(replica, method, path, body);
         headers.forEach(request::header);
-        Answer answer = Answer.of(replica, attempts.send(request, body.length));
+        Answer answer = received(replica, attempts.send(request, body.length));
         if (attempts.accepts(answer)) {
           return answer;
         }
@@ -406,7 +449,7 @@ public final class AdminClient {
 
   private synchronized List<HttpClient> distant() {
     if (distant == null) {
-      distant = access.connections(replicas.size(), patience);
+      distant = access.connections(count(), patience);
     }
     return distant;
   }
@@ -422,7 +465,7 @@ public final class AdminClient {
   private final class Attempts {
     private final IntPredicate expected;
     private final BitSet unauthorized = new BitSet();
-    private int replica = at;
+    private int replica = ports.removed().contains(at) ? ports.after(at) : at;
     private long end = System.nanoTime() + patience.toNanos();
     private String why = "";
     private Duration limit = ANSWER_MAX;
@@ -462,7 +505,7 @@ public final class AdminClient {
       failures = 0; // The link is fast enough.
       isAboutCredentials = answer.code == 401;
       unauthorized.set(replica, isAboutCredentials);
-      if (isAboutCredentials ? unauthorized.cardinality() == replicas.size() : answer.code != 503) {
+      if (isAboutCredentials ? unauthorized.cardinality() >= ports.present() : answer.code != 503) {
         throw new AdminException(refusal(answer));
       }
       why = isAboutCredentials ? refusal(answer) : line(answer.text);
@@ -471,7 +514,7 @@ public final class AdminClient {
 
     void failed(IOException failure) {
       hasTimedOut |= failure instanceof HttpTimeoutException;
-      if (++failures >= replicas.size() && hasTimedOut) {
+      if (++failures >= ports.present() && hasTimedOut) {
         limit = limit.multipliedBy(limit.compareTo(patience) < 0 ? 2 : 1);
         failures = 0;
         hasTimedOut = false;
@@ -484,7 +527,7 @@ public final class AdminClient {
     }
 
     void next() throws AdminException, InterruptedException {
-      replica = replica % replicas.size() + 1;
+      replica = ports.after(replica);
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
       if (end - System.nanoTime() <= 0) {
         throw new AdminException("no answer in " + patience.toSeconds() + " s; last error: " + why);
@@ -497,6 +540,9 @@ public final class AdminClient {
   }
 
   private Asked ask(int replica, String method, String path, Duration timeout) {
+    if (ports.removed().contains(replica)) {
+      return new Asked(replica, CompletableFuture.failedFuture(new IOException("it was removed")));
+    }
     try {
       HttpRequest request = request(replica, method, path, NO_BODY).build();
       return new Asked(
@@ -555,7 +601,7 @@ public final class AdminClient {
 
     Optional<String> await() throws AdminException, InterruptedException {
       try {
-        Answer answer = Answer.of(replica, future.get());
+        Answer answer = received(replica, future.get());
         if (answer.code == 200) {
           silences.remove(replica);
           return Optional.of(answer.text);
@@ -587,7 +633,7 @@ public final class AdminClient {
     return "replica "
         + replica
         + " at "
-        + authority(replicas.get(replica - 1))
+        + authority(ports.addresses().get(replica - 1))
         + ": "
         + (reached ? HttpPort.NO_ANSWER_YET : reason(why));
   }
@@ -622,7 +668,8 @@ public final class AdminClient {
 
   private HttpRequest.Builder request(int replica, String method, String path, byte[] body)
       throws UnknownHostException {
-    URI uri = URI.create(access.scheme() + "://" + forUri(replicas.get(replica - 1)) + path);
+    URI uri =
+        URI.create(access.scheme() + "://" + forUri(ports.addresses().get(replica - 1)) + path);
     return access.authorize(
         HttpRequest.newBuilder(uri)
             .method(

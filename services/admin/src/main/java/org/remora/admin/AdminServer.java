@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.machines.Ports;
 import org.remora.admin.metrics.MetricsPage;
 import org.remora.admin.signed.SignedRoutes;
 import org.remora.crash.log.CapturedState;
@@ -35,6 +36,8 @@ import org.remora.memory.Value;
  * GET  /metrics                200 and figures in the text format of Prometheus
  * POST /members/CHANGE/NUMBER  200; CHANGE is add-replica, remove-replica, add-memory
  *                              or remove-memory
+ * GET  /machines               at a {@link Member} of the crash log: its list of machines
+ * POST /machines/CHANGE        likewise: see {@link MachineClient}
  * POST /lead                   200 once this replica leads
  * POST /log?ring=N             200: sets the size of the log's ring buffer; the
  *                              parameters window and entry-bytes work likewise
@@ -77,6 +80,9 @@ public final class AdminServer implements AutoCloseable {
     member.stateLimit().ifPresent(builder::stateLimit);
     if (member.log().toleratesLies()) {
       SignedRoutes.of(member, builder.access).forEach(builder::route);
+    } else {
+      MachineRoutes.of(member).forEach(builder::route);
+      member.machines().watch(group -> builder.machines = Ports.header(group));
     }
     return builder;
   }
@@ -104,6 +110,7 @@ public final class AdminServer implements AutoCloseable {
   public static final class Builder {
     private final Log log;
     private Access access;
+    private volatile String machines = "";
     final List<InetSocketAddress> addresses = new ArrayList<>();
     final MetricsPage page;
     private final List<Route> routes = new ArrayList<>();
@@ -266,7 +273,9 @@ public final class AdminServer implements AutoCloseable {
         }
       }
       all.replaceAll(route -> open.contains(route.pattern()) ? route.open() : route);
-      return new AdminServer(HttpPort.start(name, addresses, access, all));
+      HttpPort port = HttpPort.start(name, addresses, access, all);
+      port.machines = () -> machines;
+      return new AdminServer(port);
     }
 
     private CompletableFuture<Response> health() {

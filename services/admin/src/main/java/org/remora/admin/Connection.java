@@ -42,6 +42,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.machines.Ports;
 import org.remora.memory.Value;
 
 /**
@@ -478,6 +479,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private void describe(Response response, HttpHeaders headers) {
     headers.add(HttpHeaderNames.DATE, port.date());
     headers.add(HttpHeaderNames.CONTENT_TYPE, response.type);
+    String machines = port.machines.get();
+    if (authenticated && !machines.isEmpty()) {
+      headers.add(Ports.HEADER, machines);
+    }
     if (response.location != null) {
       headers.add(HttpHeaderNames.LOCATION, response.location);
     }

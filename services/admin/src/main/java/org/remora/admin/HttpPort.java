@@ -36,6 +36,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -101,6 +102,9 @@ public final class HttpPort implements AutoCloseable {
 
   final Access access;
   final Limits limits;
+
+  /** The header that names the machines to authenticated clients; empty for none. */
+  volatile Supplier<String> machines = () -> "";
 
   /** Whether refusals are sent as JSON, and not as plain text. */
   final boolean refusesInJson;

@@ -99,7 +99,7 @@ final class LogRoutes {
     return transfer.takeLead().thenApply(LogRoutes::changed).exceptionally(LogRoutes::refused);
   }
 
-  private static Response refused(Throwable why) {
+  static Response refused(Throwable why) {
     if (why.getCause() instanceof IllegalArgumentException refused) {
       return Response.text(400, String.valueOf(refused.getMessage()));
     }

@@ -53,6 +53,7 @@ final class StatusJson {
           json.writeNumberField("stored", stored);
           json.writeStringField("log", status.log());
           JsonText.write(service, json);
+          json.writeBooleanField("followsMachines", true);
           json.writeNumberField("sessions", status.sessions());
           json.writeBooleanField("mayRestartNext", status.mayRestartNext());
           LossJson.write(

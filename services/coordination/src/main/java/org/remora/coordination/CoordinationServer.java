@@ -134,6 +134,14 @@ public final class CoordinationServer implements AutoCloseable {
     server.lie(liar::forge);
   }
 
+  /**
+   * Replaces the addresses of {@link CoordinationSettings#withServers}, after machines have
+   * changed.
+   */
+  public void setServers(List<InetSocketAddress> servers) {
+    server.setServers(List.copyOf(servers));
+  }
+
   /** Where clients connect, with the port that the system chose. */
   public InetSocketAddress address() {
     return server.address();

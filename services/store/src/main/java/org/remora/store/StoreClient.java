@@ -58,7 +58,12 @@ public final class StoreClient implements KeyValueClient {
    */
   public StoreClient(
       List<InetSocketAddress> replicas, int first, Duration patience, StoreSecurity security) {
-    admin = new AdminClient(replicas, first + 1, patience, security.access(), false);
+    this(new AdminClient(replicas, first + 1, patience, security.access(), false));
+  }
+
+  /** A client that sends its requests through another, such as one of {@link AdminClient#of}. */
+  public StoreClient(AdminClient admin) {
+    this.admin = admin;
   }
 
   /** One HTTP client per replica. With TLS, it accepts the certificate of this replica only. */

@@ -59,6 +59,12 @@ class PlayedCardTest {
   }
 
   @Test
+  void machinesAreReplacedAndAdded() throws Exception {
+    PlayedCard.Ran ran = tests("", MachinesOverRdmaTest.class);
+    assertThat(ran.code()).as(ran.said()).isZero();
+  }
+
+  @Test
   void theMemoriesConform() throws Exception {
     theMemoriesConformOn("inline=0 depth=4 keys=1 reads=1");
   }

@@ -1,5 +1,6 @@
 package org.remora.coordination.server;
 
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -54,7 +55,7 @@ final class Clients implements StateObserver {
   private final Passwords passwords;
   private final ReplicatedState state;
   private final Batches batches;
-  private final ServerSettings settings;
+  private volatile ServerSettings settings;
   private final Watches watches = new Watches();
   private final Trace trace = new Trace();
   private final Reads reads;
@@ -176,6 +177,11 @@ final class Clients implements StateObserver {
 
   Batches batches() {
     return batches;
+  }
+
+  void setServers(List<InetSocketAddress> servers) {
+    settings = settings.withServers(servers);
+    reconfiguration.use(settings);
   }
 
   ServerSettings settings() {

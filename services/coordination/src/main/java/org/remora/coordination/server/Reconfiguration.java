@@ -72,8 +72,8 @@ final class Reconfiguration {
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,9}");
 
   private final Log log;
-  private final List<InetSocketAddress> servers;
-  private final ServerSettings settings;
+  private List<InetSocketAddress> servers = List.of();
+  private ServerSettings settings;
   private final ReplicatedState state;
   private final Batches batches;
 
@@ -90,6 +90,12 @@ final class Reconfiguration {
     this.settings = settings;
     this.state = state;
     this.batches = batches;
+    use(settings);
+  }
+
+  /** Takes the addresses of the servers from these settings. */
+  void use(ServerSettings newest) {
+    settings = newest;
     servers = log.feature(Reconfigurable.class).isPresent() ? settings.servers() : List.of();
   }
 

@@ -193,4 +193,9 @@ public final class Server {
           state.observe(null);
         });
   }
+
+  /** Replaces the client addresses of all servers. */
+  public void setServers(List<InetSocketAddress> servers) {
+    process.execute(() -> clients.setServers(servers));
+  }
 }

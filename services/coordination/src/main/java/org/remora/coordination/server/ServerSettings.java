@@ -51,6 +51,29 @@ public record ServerSettings(
     return List.of("cons", "dump", "wchc", "wchp").contains(word);
   }
 
+  ServerSettings withServers(List<InetSocketAddress> others) {
+    return new ServerSettings(
+        tickMillis,
+        sessionMillisMin,
+        sessionMillisMax,
+        connectionsPerAddress,
+        superDigest,
+        sweepMillis,
+        enforcesQuotas,
+        saslUsers,
+        kerberos,
+        superUsers,
+        requiredSchemes,
+        requestBytesMax,
+        commands,
+        audits,
+        tls,
+        others,
+        isReconfigurable,
+        replicaStore,
+        memoryStore);
+  }
+
   /** Whether the whitelist names a four-letter command. */
   boolean lists(String word) {
     return commands != null && (commands.contains(word) || commands.contains("*"));

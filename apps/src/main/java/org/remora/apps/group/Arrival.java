@@ -1,0 +1,150 @@
+package org.remora.apps.group;
+
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.remora.admin.AdminClient;
+import org.remora.admin.AdminException;
+import org.remora.admin.MachineClient;
+import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.Terminal;
+import org.remora.group.Group;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.Seat;
+import org.remora.group.machines.Location;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+
+/** The options for a new machine, and the steps after the group has got its address. */
+final class Arrival {
+  private static final long POLL_MILLIS = 250;
+
+  enum Kind {
+    ADDED,
+    REPLACED,
+    MOVED
+  }
+
+  @Option(
+      names = "--card",
+      paramLabel = "ADDRESS",
+      description = "Over RDMA: the machine's card, if that is not HOST.")
+  private @Nullable String card;
+
+  @Option(
+      names = "--first-port",
+      paramLabel = "PORT",
+      description = "Uses five ports from this one, for several members on one host.")
+  private int firstPort;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "SECONDS",
+      description =
+          "Exits with 1 if the machine is not ready by then. By default there is no limit.")
+  private long seconds = Long.MAX_VALUE;
+
+  @Mixin Revocation certificates;
+
+  /** Checks all options, before anything is changed. */
+  Location location(CommandSpec command, Group group, String host) {
+    certificates.within(command);
+    certificates.check(group);
+    Seat first = MachineFiles.seats(group).get(0);
+    if (seconds < 0) {
+      throw new BadInputException("--wait must be at least 0, not " + seconds);
+    } else if (card != null && !group.isOverRdma()) {
+      throw new BadInputException("--card needs a group over RDMA");
+    } else if (card == null
+        && group.isOverRdma()
+        && !first.at().getHostString().equals(first.at("admin", "clients").getHostString())) {
+      throw new BadInputException(
+          "--card is needed, because this group's cards have their own addresses");
+    }
+    try {
+      return new Location(host, card == null ? host : card, firstPort);
+    } catch (IllegalArgumentException e) {
+      throw new BadInputException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Writes the machine's files, says what to do, and waits until it has caught up. */
+  int await(ClientCommand parent, Group group, int number, Kind kind)
+      throws AdminException, InterruptedException {
+    PrintWriter notes = parent.notes();
+    String host = MachineFiles.seats(group).get(number - 1).at().getHostString();
+    if (!group.toleratesLies()) {
+      MachineFiles.save(group);
+    }
+    for (String name : List.of("process-" + number, "memory-" + number)) {
+      Path file = GroupFile.of(group).credentials().certificateFile(name).orElse(null);
+      if (file != null
+          && (group.toleratesLies()
+              ? Files.notExists(file) || Revocation.isRevoked(group, file)
+              : !certificates.issueFor(group, name, host, kind == Kind.MOVED))) {
+        notes.println(
+            "The authority is not here: issue " + file + " yourself, or give --authority.");
+      }
+    }
+    List<String> files = MachineFiles.of(group, number);
+    String command = MachineFiles.command(group, number);
+    notes.println(
+        "Machine "
+            + number
+            + " is now "
+            + host
+            + "."
+            + (kind == Kind.ADDED ? "" : " Switch the old one off."));
+    if (kind == Kind.MOVED) {
+      notes.println(
+          "  move: its keys and its data, such as member-" + number + ", after it has stopped");
+    }
+    notes.println("  copy: " + String.join(" ", files));
+    notes.println("  run:  " + command);
+    notes.flush();
+    Optional<String> lack = watch(parent, group, number, kind == Kind.ADDED);
+    parent.print(
+        object -> {
+          object.writeNumberField("machine", number);
+          object.writeFieldName("files");
+          object.writeArray(files.toArray(String[]::new), 0, files.size());
+          object.writeStringField("command", command);
+          object.writeBooleanField("ready", lack.isEmpty());
+        },
+        "Machine "
+            + number
+            + lack.map(why -> " " + why + ". Run the same command again to go on.")
+                .orElse(" is ready."));
+    return lack.isEmpty() ? ExitCode.HOLDS : ExitCode.FAILS;
+  }
+
+  private Optional<String> watch(ClientCommand parent, Group group, int number, boolean admits)
+      throws AdminException, InterruptedException {
+    AdminClient admin = parent.admin(group);
+    MachineClient client = new MachineClient(group, admin);
+    long start = System.nanoTime();
+    boolean isMember = !admits;
+    while (true) {
+      if (!isMember && admin.status(number).isPresent()) {
+        client.admit(number);
+        isMember = true;
+      }
+      Optional<String> lack =
+          isMember
+              ? client.lack(number)
+              : Optional.of("does not answer: " + admin.silence(number).orElse(""));
+      if (lack.isEmpty() || System.nanoTime() - start >= TimeUnit.SECONDS.toNanos(seconds)) {
+        Terminal.clear(parent.err());
+        return lack;
+      }
+      Terminal.progress(parent.err(), "machine %d %.66s", number, lack.get());
+      Thread.sleep(POLL_MILLIS);
+    }
+  }
+}

@@ -1,0 +1,194 @@
+package org.remora.apps.group;
+
+import java.util.List;
+import java.util.stream.Collectors;
+import org.remora.admin.MachineClient;
+import org.remora.admin.text.JsonText;
+import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.ExitCode;
+import org.remora.group.Group;
+import org.remora.group.config.Seat;
+import org.remora.group.machines.Location;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** The actions of {@code remora client machine}. */
+@Command(
+    name = "machine",
+    description =
+        "Adds, replaces, moves or removes a machine: a replica with its memory. No other member"
+            + " restarts, and no group file changes. If it is interrupted, run it again.",
+    synopsisSubcommandLabel = "CHANGE",
+    footer = {
+      "",
+      "Examples:",
+      "  remora client --group shop/group.yaml machine replace 2 d.example"
+    })
+final class MachineAction implements Runnable {
+  @ParentCommand private ClientCommand parent;
+  @Spec private CommandSpec spec;
+
+  @Override
+  public void run() {
+    throw new BadInputException(
+        "machine needs one of list, add, replace, move or remove; see --help");
+  }
+
+  @Command(
+      name = "list",
+      description = "Prints the machines, and notes them beside the group file.",
+      sortOptions = false,
+      footer = {"", "Examples:", "  remora client --group shop/group.yaml machine list"})
+  int list() {
+    Group known = parent.newest();
+    return parent.ask(
+        known,
+        client -> {
+          Group group = known.toleratesLies() ? known : new MachineClient(known, client).refresh();
+          List<Seat> seats =
+              MachineFiles.seats(group).stream().filter(seat -> !seat.isRemoved()).toList();
+          return parent.print(
+              object -> {
+                object.writeArrayFieldStart("machines");
+                for (Seat seat : seats) {
+                  object.writeStartObject();
+                  object.writeNumberField("machine", seat.number());
+                  JsonText.write(seat.addresses(), object);
+                  object.writeEndObject();
+                }
+                object.writeEndArray();
+              },
+              seats.stream()
+                  .map(seat -> seat.number() + " " + seat.addresses().get("listen"))
+                  .collect(Collectors.joining(System.lineSeparator())));
+        });
+  }
+
+  @Command(
+      name = "add",
+      description = "Adds a machine under the lowest free number.",
+      sortOptions = false,
+      footer = {"", "Examples:", "  remora client --group shop/group.yaml machine add e.example"})
+  int add(@Parameters(paramLabel = "HOST") String host, @Mixin Arrival arrival) {
+    Group group = resizable();
+    Location location = arrival.location(spec, group, host);
+    return parent.answered(
+        () -> {
+          MachineClient client = new MachineClient(group, parent.admin(group));
+          int number = client.add(location);
+          return arrival.await(parent, client.group(), number, Arrival.Kind.ADDED);
+        });
+  }
+
+  @Command(
+      name = "replace",
+      description = "Gives the number of a dead or running machine to an empty one.",
+      sortOptions = false,
+      footer = {
+        "",
+        "Examples:",
+        "  remora client --group shop/group.yaml machine replace 2 d.example"
+      })
+  int replace(
+      @Parameters(paramLabel = "NUMBER") int number,
+      @Parameters(paramLabel = "HOST") String host,
+      @Mixin Arrival arrival) {
+    return relocate(number, host, arrival, Arrival.Kind.REPLACED);
+  }
+
+  @Command(
+      name = "move",
+      description = "Gives a machine another address. It takes its data along.",
+      sortOptions = false,
+      footer = {
+        "",
+        "Examples:",
+        "  remora client --group shop/group.yaml machine move 3 f.example"
+      })
+  int move(
+      @Parameters(paramLabel = "NUMBER") int number,
+      @Parameters(paramLabel = "HOST") String host,
+      @Mixin Arrival arrival) {
+    return relocate(number, host, arrival, Arrival.Kind.MOVED);
+  }
+
+  private int relocate(int number, String host, Arrival arrival, Arrival.Kind kind) {
+    Group group = changeable();
+    Location location = arrival.location(spec, group, host);
+    if (group.toleratesLies()) {
+      return bySuccession(group, number, location, arrival);
+    }
+    return parent.answered(
+        () -> {
+          MachineClient client = new MachineClient(group, parent.admin(group));
+          client.replace(number, location);
+          return arrival.await(parent, client.group(), number, kind);
+        });
+  }
+
+  /** A successor has new stores, so a machine that moves starts empty too. */
+  private int bySuccession(Group group, int number, Location to, Arrival arrival) {
+    List<Seat> seats = MachineFiles.seats(group);
+    Seat old = seats.get(group.number("NUMBER", number, seats.size()) - 1);
+    Seat next = new Seat(number, 0, false, old.addressesOn(to.host(), to.card(), to.firstPort()));
+    for (Seat other : seats) {
+      if (other.number() != number && other.collidesWith(next)) {
+        throw new BadInputException("machine " + other.number() + " has that address");
+      }
+    }
+    boolean isThere = old.at().equals(next.at());
+    if (isThere) {
+      parent
+          .notes()
+          .println(
+              "Machine "
+                  + number
+                  + " has that address already. For new keys, use 'replace-replica'.");
+    }
+    int code =
+        ReplaceReplica.to(number, next.addresses())
+            .runFor(parent, arrival.certificates, group, isThere);
+    return code != ExitCode.HOLDS
+        ? code
+        : parent.answered(
+            () -> arrival.await(parent, parent.group(), number, Arrival.Kind.REPLACED));
+  }
+
+  @Command(
+      name = "remove",
+      description = "Removes a dead or running machine.",
+      sortOptions = false,
+      footer = {"", "Examples:", "  remora client --group shop/group.yaml machine remove 4"})
+  int remove(@Parameters(paramLabel = "NUMBER") int number) {
+    Group group = resizable();
+    return parent.answered(
+        () -> {
+          MachineClient client = new MachineClient(group, parent.admin(group));
+          client.remove(number);
+          MachineFiles.save(client.group());
+          return parent.print(
+              object -> object.writeNumberField("removed", number),
+              "Machine " + number + " is removed. Switch it off.");
+        });
+  }
+
+  private Group changeable() {
+    if (OrderingLimits.appliesTo(parent.group())) {
+      throw new BadInputException(
+          "each channel's configuration names the machines of the ordering service; see ORDERING.md");
+    }
+    var unused = MachineFiles.seats(parent.group()); // refuses other layouts
+    return parent.newest();
+  }
+
+  private Group resizable() {
+    if (parent.group().toleratesLies() && !OrderingLimits.appliesTo(parent.group())) {
+      throw new BadInputException("a Byzantine group grows and shrinks by 'hand-over'");
+    }
+    return changeable();
+  }
+}

@@ -1,0 +1,98 @@
+package org.remora.apps.group;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.remora.admin.AdminException;
+import org.remora.admin.Backup;
+import org.remora.admin.LossJson;
+import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.OutputFile;
+import org.remora.coordination.CoordinationState;
+import org.remora.group.Group;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.Roster;
+import org.remora.group.config.RosterFiles;
+import org.remora.group.config.Seat;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.disk.StateFile;
+import org.remora.store.backup.Restoration;
+
+/**
+ * {@code remora client restore FILE --on N,N}: chooses the first members of a restored crash log.
+ */
+final class Refounding {
+  private Refounding() {}
+
+  static int prepare(ClientCommand parent, Path backup, List<Integer> numbers)
+      throws AdminException, InterruptedException {
+    GroupFile group = GroupFile.of(parent.group());
+    if (group.toleratesLies()) {
+      throw new BadInputException("--on: restore a Byzantine group into one from 'remora init'");
+    }
+    List<Seat> seats = MachineFiles.seats(group);
+    if (numbers.isEmpty() || Set.copyOf(numbers).size() < numbers.size()) {
+      throw new BadInputException("--on must name each machine once");
+    }
+    for (int number : numbers) {
+      if (seats.get(group.number("--on", number, seats.size()) - 1).isRemoved()) {
+        throw new BadInputException("--on: machine " + number + " was removed");
+      }
+    }
+    check(group, backup);
+    // Members that share this folder would refuse their own stores at their next start.
+    if (parent.admin(group).statuses().stream().anyMatch(Optional::isPresent)) {
+      throw new BadInputException("members of " + group + " still run: stop all of them first");
+    }
+    ProcessSet founders = ProcessSet.of(numbers.stream().mapToInt(Integer::intValue).toArray());
+    Roster next =
+        group.roster().foundedOn(group, founders, new SecureRandom().nextInt(1, Integer.MAX_VALUE));
+    Path file = MachineFiles.save(group);
+    Path kept = Path.of(file + "." + group.roster().version());
+    try {
+      RosterFiles.save(group.roster(), kept);
+    } catch (IOException e) {
+      throw OutputFile.notWritable("the former list", kept, OutputFile.reason(e));
+    }
+    MachineFiles.save(group.with(next));
+    List<String> lines =
+        new ArrayList<>(
+            List.of(
+                backup + " is intact. The former list of machines is kept as " + kept + ".",
+                "Copy "
+                    + file
+                    + " to these machines, move their stores away, and start them, one with --restore:"));
+    numbers.forEach(
+        number ->
+            lines.add(
+                "  "
+                    + seats.get(number - 1).at().getHostString()
+                    + ": "
+                    + MachineFiles.command(group, number)));
+    return parent.print(
+        object -> {
+          object.writeBooleanField("restored", false);
+          object.writeStringField("file", file.toString());
+          LossJson.write("machines", numbers, object);
+        },
+        String.join(System.lineSeparator(), lines));
+  }
+
+  private static void check(Group group, Path backup) {
+    try {
+      if (BackupAction.isStore(group)) {
+        new Restoration(backup, group.settings()).check();
+      } else if (group.service().orElse("").equals("coordination")) {
+        Backup.read(backup, new CoordinationState());
+      } else {
+        StateFile.open(backup).check();
+      }
+    } catch (IOException e) {
+      throw new BadInputException(String.valueOf(e.getMessage()));
+    }
+  }
+}

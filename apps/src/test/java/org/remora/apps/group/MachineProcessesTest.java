@@ -1,0 +1,185 @@
+package org.remora.apps.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.remora.apps.group.Shop.manual;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.remora.admin.AdminClient;
+import org.remora.store.KeyValueClient;
+import org.remora.store.StoreClient;
+import org.remora.store.byzantine.ByzantineStoreClient;
+import org.remora.tests.support.Await;
+import org.remora.tests.support.Integration;
+
+/** The manual's commands for machines, with real processes under load. */
+@Integration
+@Timeout(900)
+class MachineProcessesTest {
+  private static final Duration WAIT = Duration.ofSeconds(120);
+
+  @TempDir private Path directory;
+
+  /** One client that counts by compare-and-set, so that a lost write fails the next one. */
+  private static final class Load implements AutoCloseable {
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
+    private final AtomicLong count = new AtomicLong();
+    private final AtomicLong longest = new AtomicLong();
+    private final Future<?> writes;
+
+    Load(KeyValueClient client) throws Exception {
+      client.set("count", "0");
+      writes = thread.scheduleWithFixedDelay(() -> write(client), 0, 30, TimeUnit.MILLISECONDS);
+    }
+
+    private void write(KeyValueClient client) {
+      long start = System.nanoTime();
+      assertThatCode(
+              () ->
+                  assertThat(client.setIf("count", "" + count, "" + (count.get() + 1)).done())
+                      .isTrue())
+          .doesNotThrowAnyException();
+      longest.accumulateAndGet(System.nanoTime() - start, Math::max);
+      count.incrementAndGet();
+    }
+
+    /** Waits for further writes, and returns the count. */
+    long goesOn(String after) throws Exception {
+      long goal = count.get() + 3;
+      Await.await("writes after " + after).until(() -> writes.isDone() || count.get() >= goal);
+      if (writes.isDone()) {
+        writes.get();
+      }
+      System.err.println(
+          "longest write, " + after + ": " + longest.getAndSet(0) / 1_000_000 + " ms");
+      return count.get();
+    }
+
+    @Override
+    public void close() {
+      thread.shutdownNow();
+    }
+  }
+
+  @Test
+  void theStoreOnTheCrashLog() throws Exception {
+    try (Shop shop = new Shop(directory, 3, "")) {
+      long answered;
+      try (Load load =
+          new Load(
+              new StoreClient(AdminClient.of(shop.group(), shop.group().clients(), 1, WAIT)))) {
+        shop.succeed(manual("lead"));
+        load.goesOn("lead");
+        shop.cluster.kill(shop.hosts.get(2));
+        load.goesOn("kill of the leader");
+        for (String change :
+            List.of(
+                manual("machine replace"),
+                "machine replace 1 x.example",
+                "machine replace 3 x.example",
+                manual("machine move"),
+                manual("machine add"),
+                manual("machine add"))) {
+          shop.change(change);
+          load.goesOn(change);
+        }
+        assertThat(shop.succeed("status --wait-ready")).hasLineCount(5);
+        shop.succeed("lead 4");
+        shop.succeed(manual("machine remove"));
+        shop.succeed("machine remove 5");
+        assertThat(shop.succeed("status --wait-ready")).hasLineCount(3);
+        assertThat(shop.succeed(manual("machine list")))
+            .hasLineCount(3)
+            .contains(shop.hosts.get(2));
+        answered = load.goesOn("machine remove");
+        shop.succeed("backup monday.backup");
+      }
+      shop.cluster.kill(shop.hosts.get(2), shop.hosts.get(3));
+      assertThat(shop.succeed(manual("--from-survivor"))).contains("1 keys", "Later entries");
+      shop.cluster.killAll();
+      assertThat(
+              shop.succeed(
+                  manual("--from-stores")
+                      .replace("/var/lib/remora", directory + "/" + shop.hosts.get(1) + "/data")))
+          .contains("1 keys", "Later entries");
+      shop.succeed(manual("restore"));
+      for (String host : shop.hosts.headMap(4).values()) {
+        Files.move(directory.resolve(host + "/data"), directory.resolve(host + "/lost"));
+        shop.copy("group.machines", host);
+        shop.start(host, host.equals(shop.hosts.get(1)) ? " --restore ../monday.backup" : "");
+      }
+      Await.await("the restore")
+          .until(() -> shop.cluster.log(shop.hosts.get(1)).contains("the store was restored"));
+      assertThat(Long.parseLong(shop.succeed("get count").strip()))
+          .isGreaterThanOrEqualTo(answered);
+    }
+  }
+
+  @Test
+  void theStoreOnTheByzantineLog() throws Exception {
+    long answered;
+    try (Shop shop = new Shop(directory, 4, " --byzantine --clients 2");
+        ByzantineStoreClient client = ByzantineStoreClient.of(shop.group(), 2, WAIT);
+        Load load = new Load(client)) {
+      shop.cluster.kill(shop.hosts.get(2));
+      for (String change :
+          List.of(
+              manual("machine replace"),
+              manual("machine move"),
+              "machine replace 1 x.example",
+              "machine replace 4 x.example")) {
+        shop.change(change);
+        load.goesOn(change);
+      }
+      assertThat(shop.client(manual("machine add")).err()).contains("hand-over");
+      answered = load.goesOn("all");
+      shop.succeed("backup monday.backup");
+    }
+    try (Shop next = new Shop(directory.resolve("next"), 4, " --byzantine")) {
+      next.succeed("restore " + directory + "/monday.backup");
+      assertThat(Long.parseLong(next.succeed("get count").strip()))
+          .isGreaterThanOrEqualTo(answered);
+    }
+  }
+
+  @Test
+  void theCoordinationService() throws Exception {
+    try (Shop shop = new Shop(directory, 3, " --service coordination")) {
+      shop.change(manual("machine replace"));
+      shop.change(manual("machine add"));
+      shop.succeed("machine remove 3");
+      assertThat(shop.succeed("status --wait-ready")).hasLineCount(3);
+      Await.await("the new hosts in /zookeeper/config")
+          .until(
+              () -> {
+                shop.succeed("backup monday.backup --force");
+                return Files.readString(
+                    directory.resolve("monday.backup"), StandardCharsets.ISO_8859_1);
+              },
+              tree ->
+                  tree.contains("server.2=" + shop.hosts.get(2))
+                      && tree.contains("server.4=" + shop.hosts.get(4))
+                      && !tree.contains("server.3="));
+      shop.cluster.killAll();
+      shop.succeed(
+          "backup stopped.backup --from-stores "
+              + directory
+              + "/"
+              + shop.hosts.get(4)
+              + "/data/member-4");
+      shop.succeed("restore stopped.backup --on 1,4");
+    }
+  }
+}

@@ -1,0 +1,145 @@
+package org.remora.apps.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.remora.apps.Ran;
+import org.remora.group.Group;
+import org.remora.tests.support.Await;
+import org.remora.tests.support.Cluster;
+import org.remora.tests.support.Ports;
+import org.remora.tests.support.Processes;
+
+/**
+ * The group {@code shop} of the manual, with TLS. Each machine is a process with an address and a
+ * folder of its own, and has only the files that the commands list for it. The addresses are
+ * loopback ones, except under {@code tests/machines/run}.
+ */
+final class Shop implements AutoCloseable {
+  private static final boolean IN_NAMESPACES = System.getenv("REMORA_NAMESPACES") != null;
+  private static final Pattern STEPS =
+      Pattern.compile("  copy: (.*)\\R  run:  remora (.* --number (\\d+) .*)");
+
+  final Path directory;
+  final Cluster cluster;
+
+  /** By number: the host of the machine. */
+  final SortedMap<Integer, String> hosts = new TreeMap<>();
+
+  private final Map<String, String> commands = new HashMap<>();
+  private final String network;
+  private int used;
+
+  Shop(Path directory, int size, String options) throws IOException {
+    this.directory = Files.createDirectories(directory);
+    cluster = new Cluster(directory);
+    int unique = Ports.reserve();
+    network = IN_NAMESPACES ? "10.77.0." : "127." + (unique >> 8) + "." + (unique & 255) + ".";
+    List<String> first = Stream.generate(this::nextHost).limit(size).toList();
+    Ran init =
+        Ran.remora("init --tls --hosts " + String.join(",", first) + options, directory + "/shop");
+    assertThat(init.code()).as(init.err()).isZero();
+    Matcher steps = STEPS.matcher(init.out());
+    for (String host : first) {
+      assertThat(steps.find()).isTrue();
+      install(host, steps);
+    }
+    succeed("status --wait-ready");
+  }
+
+  /** The action of the manual's first line for this group that has these words. */
+  static String manual(String words) throws IOException {
+    String prefix = "remora client --group shop/group.yaml ";
+    return Files.readAllLines(Path.of("../docs/OPERATING.md")).stream()
+        .filter(line -> line.startsWith(prefix) && line.contains(words))
+        .findFirst()
+        .orElseThrow()
+        .substring(prefix.length());
+  }
+
+  String nextHost() {
+    return network + ++used;
+  }
+
+  Group group() {
+    return Group.read(directory.resolve("shop/group.yaml"));
+  }
+
+  Ran client(String action) {
+    return Ran.remora(
+        "client --patience 120 --group "
+            + directory
+            + "/shop/group.yaml "
+            + action.replaceAll(" (\\w+[.]backup)", " " + directory + "/$1"));
+  }
+
+  String succeed(String action) {
+    Ran ran = client(action);
+    assertThat(ran.code()).as(action + ": " + ran.out() + ran.err()).isZero();
+    return ran.out();
+  }
+
+  /** Runs a change with a new host, does what it prints, and runs it again. */
+  void change(String action) throws Exception {
+    String host = nextHost();
+    String line = action.replaceAll("\\w[.]example", host);
+    Ran first = client(line + " --wait 0");
+    Matcher steps = STEPS.matcher(first.out());
+    assertThat(steps.find()).as(first.err()).isTrue();
+    assertThat(first.code()).isEqualTo(1);
+    String old = hosts.get(Integer.valueOf(steps.group(3)));
+    if (old != null) {
+      Await.await("the stop of " + old).until(() -> !cluster.runs(old));
+    }
+    if (first.out().contains("  move: ")) {
+      Files.move(directory.resolve(old), directory.resolve(host));
+    }
+    install(host, steps);
+    assertThat(succeed(line + " --wait 120")).contains(" is ready.");
+  }
+
+  private void install(String host, Matcher steps) throws IOException {
+    for (String file : steps.group(1).split(" ", -1)) {
+      copy(file, host);
+    }
+    hosts.put(Integer.valueOf(steps.group(3)), host);
+    commands.put(host, steps.group(2));
+    start(host, "");
+  }
+
+  void copy(String file, String host) throws IOException {
+    Path target = directory.resolve(host).resolve(file);
+    Files.createDirectories(target.getParent());
+    Files.copy(
+        directory.resolve("shop").resolve(file), target, StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  void start(String host, String options) throws IOException {
+    ProcessBuilder program =
+        Processes.java(
+            List.of("-Xmx256m"),
+            "org.remora.apps.Main",
+            List.of((commands.get(host) + " --until-input-ends" + options).split(" ", -1)));
+    if (IN_NAMESPACES) {
+      program.command().addAll(0, List.of("ip", "netns", "exec", host));
+    }
+    cluster.start(
+        host, program.directory(directory.resolve(host).toFile()).redirectErrorStream(true));
+  }
+
+  @Override
+  public void close() {
+    cluster.close();
+  }
+}

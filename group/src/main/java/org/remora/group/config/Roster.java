@@ -1,0 +1,239 @@
+package org.remora.group.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.ProcessSet;
+
+/**
+ * The machines of a crash group that differ from its group file. The log decides each version, and
+ * files and clients get it as the same text:
+ *
+ * <pre>
+ * remora-machines 1
+ * group 3fa2c1d9 version 7
+ * restored 5d1f0c8e 4 1,3,4
+ * machine 2 1 present listen=tcp:d:7200 memory=tcp:d:7100
+ * checksum 0a1b2c3d
+ * </pre>
+ *
+ * @param group the {@code id} in the group file; 0 for none
+ * @param version 0 if nothing has changed
+ * @param restored null if the log began with the members of the group file
+ * @param changed in the order of their numbers
+ */
+public record Roster(int group, int version, @Nullable Restored restored, List<Seat> changed) {
+  private static final String FORMAT = "remora-machines 1";
+
+  /**
+   * The beginning of a log that a restore has founded on chosen machines.
+   *
+   * @param id replaces that of the group file. Safety: a member that lacks this record counts other
+   *     majorities, so the others must refuse it
+   * @param seats the numbers that had been given out by then
+   */
+  public record Restored(int id, int seats, ProcessSet founders) {}
+
+  /** Sorts the seats. */
+  public Roster {
+    changed = changed.stream().sorted(Comparator.comparingInt(Seat::number)).toList();
+  }
+
+  /** The seat with this number, unless it is as in the group file. */
+  public Optional<Seat> seat(int number) {
+    return changed.stream().filter(seat -> seat.number() == number).findAny();
+  }
+
+  /** The numbers that no machine has at present. */
+  public ProcessSet removed() {
+    return ProcessSet.of(changed.stream().filter(Seat::isRemoved).mapToInt(Seat::number).toArray());
+  }
+
+  /** The next version, with this seat. */
+  public Roster with(Seat seat) {
+    List<Seat> seats = new ArrayList<>(changed);
+    seats.removeIf(old -> old.number() == seat.number());
+    seats.add(seat);
+    return new Roster(group, version + 1, restored, seats);
+  }
+
+  /**
+   * All seats of a group under this roster. It looks up no name.
+   *
+   * @throws IllegalArgumentException if the group does not consist of whole machines
+   */
+  public List<Seat> seats(GroupFile file) {
+    int count = file.replicas().size();
+    if (file.memories().size() != count
+        || !IntStream.rangeClosed(1, count).allMatch(file::hasMemoryBeside)) {
+      throw new IllegalArgumentException(
+          "each replica must have the host of its memory; change this group with "
+              + (file.toleratesLies()
+                  ? "'replace-replica' and 'replace-memory'"
+                  : "'remora client members'"));
+    }
+    List<Seat> seats = new ArrayList<>();
+    for (int number = 1; number <= count; number++) {
+      Map<String, String> addresses = new TreeMap<>();
+      YamlMap replica = file.replicaEntries.get(number - 1);
+      Seat.KEYS.stream()
+          .filter(replica::has)
+          .forEach(key -> addresses.put(key, replica.value(key, text -> text)));
+      addresses.put("memory", file.memories().get(number - 1).toString());
+      seats.add(seat(number).orElse(new Seat(number, 0, false, addresses)));
+    }
+    for (Seat seat : changed) {
+      if (seat.number() > seats.size() + 1) {
+        throw new IllegalArgumentException("the group file lacks machine " + (seats.size() + 1));
+      }
+      if (seat.number() > seats.size()) {
+        seats.add(seat);
+      }
+    }
+    return seats;
+  }
+
+  /** A later version, for a new log with this id on these machines alone. */
+  public Roster foundedOn(GroupFile file, ProcessSet founders, int id) {
+    List<Seat> seats = seats(file);
+    Roster next = new Roster(group, version + 1, new Restored(id, seats.size(), founders), changed);
+    for (Seat seat : seats) {
+      next = founders.contains(seat.number()) ? next : next.with(seat.removed());
+    }
+    return next;
+  }
+
+  /** The settings of a group, as if its file had been edited. */
+  YamlMap applyTo(YamlMap top, List<YamlMap> memoryEntries, List<YamlMap> replicaEntries) {
+    List<YamlMap> memories = new ArrayList<>(memoryEntries);
+    List<YamlMap> replicas = new ArrayList<>(replicaEntries);
+    for (Seat seat : changed) {
+      int at = seat.number() - 1;
+      if (at == replicas.size()) {
+        memories.add(
+            memories
+                .get(0)
+                .only(key -> !Set.of("store", "bind", "metrics").contains(key))
+                .with("spare", "true"));
+        replicas.add(replicas.get(0).only(key -> false).with("added", "true"));
+      }
+      seat.addresses()
+          .forEach(
+              (key, text) -> {
+                if (key.equals("memory")) {
+                  memories.set(at, memories.get(at).with("listen", text));
+                } else {
+                  replicas.set(at, replicas.get(at).with(key, text));
+                }
+              });
+    }
+    if (restored == null) {
+      return top.with("memories", memories).with("replicas", replicas);
+    }
+    if (restored.seats > replicas.size()) {
+      throw new IllegalArgumentException("the group file lacks machine " + restored.seats);
+    }
+    for (int at = 0; at < restored.seats; at++) {
+      String spare = Boolean.toString(!restored.founders.contains(at + 1));
+      memories.set(at, memories.get(at).with("spare", spare));
+      replicas.set(at, replicas.get(at).with("spare", spare).with("added", "false"));
+    }
+    return top.with("memories", memories)
+        .with("replicas", replicas)
+        .with("id", "%08x".formatted(restored.id));
+  }
+
+  /** The text that {@link #parse} reads. */
+  public String text() {
+    List<String> lines =
+        new ArrayList<>(List.of(FORMAT, "group %08x version %s".formatted(group, version)));
+    if (restored != null) {
+      lines.add(
+          "restored %08x %s %s"
+              .formatted(
+                  restored.id,
+                  restored.seats,
+                  restored.founders.stream()
+                      .mapToObj(Integer::toString)
+                      .collect(Collectors.joining(","))));
+    }
+    for (Seat seat : changed) {
+      StringBuilder line = new StringBuilder("machine " + seat.number() + " " + seat.generation());
+      line.append(seat.isRemoved() ? " removed" : " present");
+      seat.addresses().forEach((key, at) -> line.append(' ').append(key).append('=').append(at));
+      lines.add(line.toString());
+    }
+    return String.join("\n", lines) + "\n" + checksum(lines) + "\n";
+  }
+
+  private static String checksum(List<String> lines) {
+    CRC32C sum = new CRC32C();
+    sum.update(String.join("\n", lines).getBytes(UTF_8));
+    return "checksum %08x".formatted(sum.getValue());
+  }
+
+  /**
+   * Reads a text.
+   *
+   * @throws IllegalArgumentException if it is damaged, or of another format
+   */
+  public static Roster parse(String text) {
+    List<String> lines = text.strip().lines().toList();
+    int last = lines.size() - 1;
+    if (last >= 0
+        && lines.get(0).matches("remora-machines [0-9]+")
+        && !lines.get(0).equals(FORMAT)) {
+      throw new IllegalArgumentException("the list of machines has the format of a later release");
+    } else if (last < 2 || !lines.get(last).equals(checksum(lines.subList(0, last)))) {
+      throw new IllegalArgumentException("the list of machines is damaged, or was edited");
+    }
+    List<String> head = words(lines.get(1));
+    Restored restored = null;
+    List<Seat> seats = new ArrayList<>();
+    for (String line : lines.subList(2, last)) {
+      List<String> words = words(line);
+      if (words.get(0).equals("restored")) {
+        int[] founders =
+            Stream.of(words.get(3).split(",", -1)).mapToInt(Integer::parseInt).toArray();
+        restored =
+            new Restored(
+                Ownership.parseId(words.get(1)),
+                Integer.parseInt(words.get(2)),
+                ProcessSet.of(founders));
+      } else {
+        Map<String, String> addresses = new TreeMap<>();
+        words.stream()
+            .skip(4)
+            .map(word -> word.split("=", 2))
+            .forEach(pair -> addresses.put(pair[0], pair[pair.length - 1]));
+        seats.add(
+            new Seat(
+                Integer.parseInt(words.get(1)),
+                Integer.parseInt(words.get(2)),
+                words.get(3).equals("removed"),
+                addresses));
+      }
+    }
+    return new Roster(
+        Integer.parseUnsignedInt(head.get(1), 16), Integer.parseInt(head.get(3)), restored, seats);
+  }
+
+  private static List<String> words(String line) {
+    List<String> words = List.of(line.split(" ", -1));
+    if (words.size() < 4) {
+      throw new IllegalArgumentException("the list of machines has an incomplete line");
+    }
+    return words;
+  }
+}

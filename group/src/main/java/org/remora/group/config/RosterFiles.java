@@ -1,0 +1,63 @@
+package org.remora.group.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.remora.group.GroupException;
+import org.remora.memory.files.DurableFiles;
+import org.remora.memory.platform.Platform;
+
+/**
+ * The copies of a {@link Roster} that a start needs before it reaches the log: one beside the group
+ * file, and one in each replica's store, since that folder may be read-only.
+ */
+public final class RosterFiles {
+  private static final int BYTES_MAX = 1 << 20;
+
+  private RosterFiles() {}
+
+  /** {@code group.machines} for {@code group.yaml}; empty for a group that was built in code. */
+  public static Optional<Path> beside(GroupFile group) {
+    String name = String.valueOf(group.file().getFileName()).replaceFirst("[.]ya?ml$", "");
+    return group.hasFile() ? Optional.of(group.beside(name + ".machines")) : Optional.empty();
+  }
+
+  /** The copy in the store of a replica, if that has one. */
+  public static Optional<Path> inStore(GroupFile group, int replica) {
+    return Optional.ofNullable(group.storeOf(replica)).map(store -> store.resolve(".machines"));
+  }
+
+  /** A group with the roster in a file, if that exists and is newer. */
+  public static GroupFile follow(GroupFile group, Optional<Path> file) {
+    if (group.toleratesLies() || file.isEmpty() || !Files.exists(file.get())) {
+      return group;
+    }
+    String text = InputFile.read(file.get(), BYTES_MAX);
+    try {
+      return group.with(Roster.parse(text));
+    } catch (IllegalArgumentException e) {
+      throw new GroupException(
+          file.get() + ": " + e.getMessage() + ". Replace it by the copy of another machine");
+    }
+  }
+
+  /** Writes a roster, unless the file has a version at least as high. It keeps a damaged file. */
+  public static void save(Roster roster, Path file) throws IOException {
+    try {
+      if (Files.exists(file)
+          && Roster.parse(Files.readString(file)).version() >= roster.version()) {
+        return;
+      }
+    } catch (IllegalArgumentException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+    // Several members and clients may share the folder.
+    Path draft =
+        file.resolveSibling(".machines-%x".formatted(Platform.current().random().nextLong()));
+    DurableFiles.replace(
+        file.toAbsolutePath(), draft, out -> out.write(roster.text().getBytes(UTF_8)));
+  }
+}

@@ -1,0 +1,89 @@
+package org.remora.group.config;
+
+import java.net.InetSocketAddress;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.remora.socket.Endpoint;
+
+/**
+ * The machine that has a number in a group: a replica and its memory.
+ *
+ * @param generation how often the number has got other addresses; 0 for those of the group file
+ * @param addresses as in the group file, by the {@link #KEYS}
+ */
+public record Seat(int number, int generation, boolean isRemoved, Map<String, String> addresses) {
+  /** The address of the memory, and those of the replica; in the order of consecutive ports. */
+  static final List<String> KEYS = List.of("memory", "listen", "clients", "admin", "learners");
+
+  /** The epochs of later generations would not fit into a {@link RunFile}. */
+  private static final int GENERATION_MAX = 3000;
+
+  /** Checks the numbers and the form of the addresses. */
+  public Seat {
+    addresses = Collections.unmodifiableMap(new TreeMap<>(addresses));
+    if (number < 1
+        || generation < 0
+        || generation > GENERATION_MAX
+        || !KEYS.containsAll(addresses.keySet())
+        || !addresses.containsKey("listen")
+        || !addresses.containsKey("memory")) {
+      throw new IllegalArgumentException(
+          "machine " + number + " is incomplete, or has moved too often");
+    }
+    addresses.values().forEach(Seat::parse);
+  }
+
+  private static InetSocketAddress parse(String address) {
+    Endpoint at = Endpoint.parse(address.matches("[0-9]+") ? "tcp:127.0.0.1:" + address : address);
+    if (at.host() == null) {
+      throw new IllegalArgumentException("a group on Unix sockets has only one machine");
+    }
+    return InetSocketAddress.createUnresolved(at.host(), at.port());
+  }
+
+  /** The first of these addresses that the machine has, or else {@code listen}. Not resolved. */
+  public InetSocketAddress at(String... keys) {
+    String key = Stream.of(keys).filter(addresses::containsKey).findFirst().orElse("listen");
+    return parse(Objects.requireNonNull(addresses.get(key)));
+  }
+
+  /** This seat without a machine. */
+  public Seat removed() {
+    return new Seat(number, generation, true, addresses);
+  }
+
+  /** Whether two machines would listen at the same address for members. */
+  public boolean collidesWith(Seat other) {
+    return !Collections.disjoint(
+        List.of(at(), at("memory")), List.of(other.at(), other.at("memory")));
+  }
+
+  /**
+   * The addresses of a machine like this one on another host.
+   *
+   * @param card the host of the replica and the memory; {@code host} is that of the other ports
+   * @param firstPort of consecutive ones; 0 keeps the ports
+   */
+  public Map<String, String> addressesOn(String host, String card, int firstPort) {
+    Map<String, String> moved = new TreeMap<>();
+    addresses.forEach(
+        (key, text) -> {
+          String old = at(key).getHostString();
+          // A port that is meant for the machine itself must not open to the network.
+          boolean stays =
+              text.matches("[0-9]+")
+                  || (old.matches("localhost|127[.].*|0[.]0[.]0[.]0|[0:]+1?")
+                      && !old.equals(at().getHostString()));
+          String name = key.equals("memory") || key.equals("listen") ? card : stays ? old : host;
+          moved.put(
+              key,
+              Endpoint.tcp(name, firstPort == 0 ? at(key).getPort() : firstPort + KEYS.indexOf(key))
+                  .toString());
+        });
+    return moved;
+  }
+}

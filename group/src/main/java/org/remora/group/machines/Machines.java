@@ -1,0 +1,50 @@
+package org.remora.group.machines;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.remora.group.Group;
+
+/**
+ * Changes the machines of a running crash group, through one of its members. A machine is a replica
+ * and the memory with its number. No other member restarts. Thread-safe; programs do not implement
+ * it.
+ *
+ * <pre>{@code
+ * member.machines().replace(2, Location.of("d.example")).join();
+ * String text = member.machines().text();
+ * group.withMachines(text).member(2).start(service); // on d.example
+ * }</pre>
+ *
+ * <p>Each change may be repeated, also at another member. A refusal fails its future with an {@link
+ * IllegalArgumentException}. Upgrade all members before the first change: those of earlier releases
+ * stop at it.
+ */
+public interface Machines {
+  /** The changes that this member knows, for {@link Group#withMachines}. It has no secrets. */
+  String text();
+
+  /** The group with these changes. It may look up names, so do not call it on the event loop. */
+  Group group();
+
+  /** Runs a listener now and after each change, but never on the event loop for a change. */
+  void watch(Consumer<Group> listener);
+
+  /**
+   * Gives a further machine the lowest free number, which is the result. Start it, and then {@link
+   * #admit} it. Until then it does not count.
+   */
+  CompletableFuture<Integer> add(Location location);
+
+  /** Makes an added machine a member; false if it was one. Its memory counts once it is filled. */
+  CompletableFuture<Boolean> admit(int number);
+
+  /**
+   * Gives another member's number to a new machine; false if it has it already. The old machine
+   * stops. Start the new one empty, or with the stores that the old one has after that stop. A
+   * majority must answer without them.
+   */
+  CompletableFuture<Boolean> replace(int number, Location location);
+
+  /** Removes another member; false if it was removed. Most of the remaining ones must answer. */
+  CompletableFuture<Boolean> remove(int number);
+}

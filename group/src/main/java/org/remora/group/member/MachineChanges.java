@@ -1,0 +1,223 @@
+package org.remora.group.member;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.Configuration;
+import org.remora.crash.log.Configuration.Change;
+import org.remora.crash.log.Replica;
+import org.remora.group.Group;
+import org.remora.group.config.Roster;
+import org.remora.group.config.Seat;
+import org.remora.group.machines.Location;
+import org.remora.group.machines.Machines;
+import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
+
+/**
+ * Turns each change of {@link Machines} into entries of the log. Each step follows from the
+ * replicated state alone, so any member can repeat or continue a change.
+ *
+ * <p>A new machine under an old number is, for the log, a member that has restarted without its
+ * data. Incarnations and runs make that safe.
+ */
+public final class MachineChanges implements Machines {
+  /** A process over RDMA reserves room for so many memories. */
+  private static final int MACHINES_MAX = 16;
+
+  /** A change that is older than this gives way to all others. */
+  private static final long FRESH_NANOS = 5_000_000_000L;
+
+  private final RosterKeeper keeper;
+  private final Replica replica;
+  private final Platform platform = Platform.current();
+
+  /** Changes the machines through this replica. */
+  public MachineChanges(RosterKeeper keeper, Replica replica) {
+    this.keeper = keeper;
+    this.replica = replica;
+  }
+
+  /** The newest roster. */
+  public Roster roster() {
+    return keeper.roster();
+  }
+
+  @Override
+  public String text() {
+    return roster().text();
+  }
+
+  @Override
+  public Group group() {
+    return keeper.group.with(roster());
+  }
+
+  @Override
+  public void watch(Consumer<Group> listener) {
+    keeper.watch(Objects.requireNonNull(listener));
+  }
+
+  @Override
+  public CompletableFuture<Integer> add(Location location) {
+    AtomicInteger number = new AtomicInteger();
+    return run((roster, members) -> {
+          List<Seat> seats = roster.seats(keeper.group);
+          // Its store and its services have started as the only ones.
+          require(
+              seats.size() > 1,
+              "a group that began with one machine grows only by a backup and a restore");
+          require(
+              !keeper.group.lacksDirectory(),
+              "the new machine needs 'directory' in the group file");
+          Seat free = seats.stream().filter(Seat::isRemoved).findFirst().orElse(null);
+          Seat added =
+              new Seat(
+                  free == null ? seats.size() + 1 : free.number(),
+                  free == null ? 1 : free.generation() + 1,
+                  false,
+                  addresses(seats.get(0), location));
+          for (Seat seat : seats) {
+            if (!seat.isRemoved() && seat.at().equals(added.at())) {
+              number.set(seat.number());
+              return null;
+            }
+          }
+          require(
+              added.number() <= MACHINES_MAX,
+              "a group grows to at most " + MACHINES_MAX + " machines");
+          return publish(roster, added, 0);
+        })
+        .thenApply(changed -> number.get());
+  }
+
+  @Override
+  public CompletableFuture<Boolean> admit(int number) {
+    return run(
+        (roster, members) -> {
+          present(roster, number);
+          if (!members.replicas().contains(number)) {
+            return change(Change.Kind.ADD_REPLICA, number, members);
+          }
+          return members.memories().contains(number)
+              ? null
+              : change(Change.Kind.ADD_MEMORY, number, members);
+        });
+  }
+
+  @Override
+  public CompletableFuture<Boolean> replace(int number, Location location) {
+    return run(
+        (roster, members) -> {
+          Seat old = present(roster, number);
+          Seat next = new Seat(number, old.generation() + 1, false, addresses(old, location));
+          boolean isThere =
+              old.addresses().keySet().stream().allMatch(key -> old.at(key).equals(next.at(key)));
+          return isThere ? null : without(number, members, publish(roster, next, number));
+        });
+  }
+
+  @Override
+  public CompletableFuture<Boolean> remove(int number) {
+    return run(
+        (roster, members) -> {
+          Seat old = roster.seat(number).orElseGet(() -> present(roster, number));
+          if (members.memories().contains(number)) {
+            require(members.memories().size() > 1, "machine " + number + " has the last memory");
+            return without(number, members, change(Change.Kind.REMOVE_MEMORY, number, members));
+          } else if (members.replicas().contains(number)) {
+            return without(number, members, change(Change.Kind.REMOVE_REPLICA, number, members));
+          }
+          // The address goes last: nobody may stop calling a memory that still counts.
+          return old.isRemoved()
+              ? null
+              : without(number, members, publish(roster, old.removed(), 0));
+        });
+  }
+
+  /** Appends one entry. That has no effect if the state for which it was planned has changed. */
+  private interface Step {
+    CompletableFuture<Boolean> take();
+  }
+
+  private interface Plan {
+    /** Null if the change is complete. */
+    @Nullable Step next(Roster roster, Configuration members);
+  }
+
+  private CompletableFuture<Boolean> run(Plan plan) {
+    return run(plan, roster().version(), platform.nanoTime(), false);
+  }
+
+  private CompletableFuture<Boolean> run(Plan plan, int version, long since, boolean changed) {
+    return replica
+        .catchUp()
+        .thenCompose(entry -> replica.members())
+        .thenCompose(
+            members -> {
+              Step step = plan.next(roster(), members);
+              if (step == null) {
+                return completedFuture(changed);
+              }
+              // Safety: a request may wait for hours at a member that is cut off. Its caller has
+              // long repeated it elsewhere, and it must not undo the changes that came after that.
+              require(
+                  roster().version() == version || platform.nanoTime() - since < FRESH_NANOS,
+                  "the machines have changed while this request waited; repeat it if you still want it");
+              return step.take().thenCompose(done -> run(plan, version, since, changed || done));
+            });
+  }
+
+  private Step publish(Roster before, Seat seat, int leaving) {
+    for (Seat other : before.seats(keeper.group)) {
+      require(
+          other.isRemoved() || other.number() == seat.number() || !other.collidesWith(seat),
+          "machine " + other.number() + " has that address");
+    }
+    Roster next = before.with(seat);
+    return () -> replica.publish(next.version(), Value.of(next.text()), leaving);
+  }
+
+  private Step change(Change.Kind kind, int number, Configuration members) {
+    return () -> replica.change(new Change(kind, number), members);
+  }
+
+  /**
+   * First takes the lead from a machine that is to leave. Safety: this replica is a member that has
+   * caught up and stays, so the last copy of the state cannot leave.
+   */
+  private Step without(int number, Configuration members, Step step) {
+    require(
+        number != replica.process() && members.replicas().contains(replica.process()),
+        "only a member that stays can make this change");
+    return () ->
+        replica
+            .leader()
+            .thenCompose(leader -> leader == number ? replica.takeLead() : completedFuture(false))
+            .thenCompose(led -> step.take());
+  }
+
+  private Seat present(Roster roster, int number) {
+    List<Seat> seats = roster.seats(keeper.group);
+    require(
+        number >= 1 && number <= seats.size() && !seats.get(number - 1).isRemoved(),
+        "the group has no machine " + number);
+    return seats.get(number - 1);
+  }
+
+  private static Map<String, String> addresses(Seat like, Location location) {
+    return like.addressesOn(location.host(), location.card(), location.firstPort());
+  }
+
+  private static void require(boolean condition, String refusal) {
+    if (!condition) {
+      throw new IllegalArgumentException(refusal);
+    }
+  }
+}

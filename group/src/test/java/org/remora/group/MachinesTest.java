@@ -1,0 +1,252 @@
+package org.remora.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.remora.crash.log.Configuration;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.Roster;
+import org.remora.group.machines.Location;
+import org.remora.group.machines.Machines;
+import org.remora.memory.ProcessSet;
+import org.remora.tests.support.Seeds;
+
+/** Machines are added, replaced and removed under load, and no other member restarts. */
+class MachinesTest {
+  @ParameterizedTest
+  @MethodSource("org.remora.group.Site#seeds")
+  void allAreReplacedAndTheGroupGrowsAndShrinks(long seed) throws Exception {
+    Fleet fleet = new Fleet(seed, 3);
+    for (int number = 1; number <= 3; number++) {
+      fleet.replace(number, number % 3 + 1);
+      fleet.awaitWhole();
+    }
+    assertThat(List.of(fleet.add(1), fleet.add(2))).containsExactly(4, 5);
+    fleet.awaitWhole();
+    for (int number = 1; number <= 3; number++) {
+      fleet.remove(number, 5);
+      fleet.awaitWhole();
+    }
+    assertThat(fleet.get(Site.replica(fleet.members.get(4)).resize(log -> log.withRing(32, 4))))
+        .isTrue();
+    assertThat(fleet.add(4)).isEqualTo(1);
+    fleet.awaitWhole();
+    Duration atChanges = fleet.longestWait;
+    fleet.machine(fleet.get(Site.replica(fleet.members.get(4)).leader())).powerCut();
+    fleet.write(3);
+    assertThat(atChanges).isLessThan(fleet.longestWait).isLessThan(Duration.ofMillis(130));
+  }
+
+  @ParameterizedTest
+  @MethodSource("org.remora.group.Site#seeds")
+  void killsAtAnyStepLoseNothing(long seed) throws Exception {
+    Fleet fleet = new Fleet(seed, 3);
+    Random random = new Random(new SplittableRandom(seed).nextLong());
+    for (int round = 0; round < 6; round++) {
+      List<Integer> numbers = new ArrayList<>(fleet.members.keySet());
+      Collections.shuffle(numbers, random);
+      int subject = numbers.get(0);
+      int through = numbers.get(1);
+      int kind = random.nextInt(3);
+      Location location = fleet.next();
+      if (kind == 0 && numbers.size() < 5) {
+        int added = interrupted(fleet, random, through, machines -> machines.add(location));
+        fleet.install(added, fleet.at(through));
+        fleet.start(added);
+        interrupted(fleet, random, through, machines -> machines.admit(added));
+      } else {
+        fleet.members.remove(subject);
+        if (random.nextBoolean()) {
+          fleet.machine(subject).powerCut();
+        }
+        if (kind == 1 && numbers.size() > 3) {
+          interrupted(fleet, random, through, machines -> machines.remove(subject));
+        } else {
+          interrupted(fleet, random, through, machines -> machines.replace(subject, location));
+          fleet.install(subject, fleet.at(through));
+          fleet.start(subject);
+          crashSome(fleet, random);
+        }
+      }
+      fleet.awaitWhole();
+      // Followers then read from other memories, also from added ones.
+      for (int number : fleet.members.keySet()) {
+        fleet.machine(number).hangDisk(Duration.ofMillis(random.nextInt(300)));
+      }
+      fleet.write(random.nextInt(40));
+    }
+  }
+
+  /** Begins a change, crashes machines, and repeats the change as an operator would. */
+  private static <T> T interrupted(
+      Fleet fleet, Random random, int through, Function<Machines, CompletableFuture<T>> change)
+      throws Exception {
+    var unused = change.apply(fleet.at(through));
+    crashSome(fleet, random);
+    return fleet.get(change.apply(fleet.at(through)));
+  }
+
+  private static void crashSome(Fleet fleet, Random random) throws IOException {
+    fleet.site.cluster.runFor(Duration.ofNanos(random.nextLong(2_000_000L << random.nextInt(8))));
+    for (int number : List.copyOf(fleet.members.keySet())) {
+      assertThat(fleet.members.get(number).failure()).isEmpty();
+      int fate = random.nextInt(4);
+      if (fate < 2) {
+        if (fate == 0) {
+          fleet.machine(number).kill();
+        } else {
+          fleet.machine(number).powerCut();
+        }
+        fleet.start(number);
+      }
+    }
+  }
+
+  @Test
+  void aReplacedMachineThatReturnsDoesNotStopItsSuccessor() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 3);
+    fleet.machine(2).powerCut();
+    fleet.replace(2, 1);
+    fleet.awaitWhole();
+    fleet.write(50);
+    Member returned = fleet.startOn(2, 2);
+    fleet.await("its stop", () -> returned.failure().isPresent());
+    fleet.awaitWhole();
+  }
+
+  @Test
+  void aMachineMovesWithItsStores() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 3);
+    List<Long> before = Site.status(fleet.members.get(2)).configuration().incarnations();
+    fleet.machine(1).move(Duration.ZERO);
+    fleet.get(fleet.at(2).replace(1, Location.of(fleet.machine(1).host())));
+    fleet.lists.put(1, fleet.at(2).text());
+    fleet.start(1);
+    fleet.awaitWhole();
+    assertThat(Site.status(fleet.members.get(2)).configuration().incarnations()).isEqualTo(before);
+  }
+
+  @ParameterizedTest
+  @MethodSource("org.remora.group.Site#seeds")
+  void aMemberThatWasDownLearnsTheChanges(long seed) throws Exception {
+    Fleet fleet = new Fleet(seed, 5);
+    fleet.machine(1).powerCut();
+    fleet.write(50);
+    fleet.replace(2, 3);
+    fleet.get(Site.replica(fleet.members.get(fleet.add(3))).takeLead());
+    fleet.write(50);
+    fleet.start(1);
+    fleet.awaitWhole();
+    assertThat(fleet.at(1).text()).isEqualTo(fleet.at(6).text());
+  }
+
+  @Test
+  void aFollowerReadsFromAnAddedMemory() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 3);
+    fleet.add(1);
+    fleet.awaitWhole();
+    fleet.get(
+        Site.replica(fleet.members.get(1))
+            .change(new Configuration.Change(Configuration.Change.Kind.REMOVE_MEMORY, 3)));
+    fleet.write(20);
+    assertThat(fleet.members.get(3).failure()).isEmpty();
+  }
+
+  @Test
+  void twoAdditionsAtOnceGetTwoNumbers() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 3);
+    var one = fleet.at(2).add(fleet.next());
+    var other = fleet.at(3).add(fleet.next());
+    assertThat(List.of(fleet.get(one), fleet.get(other))).containsExactlyInAnyOrder(4, 5);
+    fleet.remove(5, 1);
+    fleet.awaitWhole();
+  }
+
+  @Test
+  void aRequestThatHasWaitedUndoesNoLaterChange() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 5);
+    fleet.machine(5).isolate(true);
+    var late = fleet.at(5).remove(2);
+    fleet.remove(2, 1);
+    assertThat(fleet.add(1)).isEqualTo(2);
+    fleet.site.cluster.runFor(Duration.ofSeconds(6));
+    fleet.machine(5).isolate(false);
+    assertThatThrownBy(() -> fleet.get(late)).hasMessageContaining("while this request waited");
+    fleet.awaitWhole();
+  }
+
+  @Test
+  void mistakesChangeNothing() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 3);
+    Machines machines = fleet.at(1);
+    String text = machines.text();
+    fleet.machine(3).powerCut();
+    Map.of(
+            "cannot do without machine 2",
+            machines.replace(2, fleet.next()),
+            "cannot remove memory 2",
+            machines.remove(2),
+            "a member that stays",
+            machines.remove(1),
+            "no machine 4",
+            machines.admit(4),
+            "machine 2 has that address",
+            machines.replace(3, Location.of(fleet.machine(2).host())))
+        .forEach(
+            (why, change) ->
+                assertThatThrownBy(() -> fleet.get(change))
+                    .hasCauseInstanceOf(IllegalArgumentException.class)
+                    .hasMessageContaining(why));
+    assertThat(machines.text()).isEqualTo(text);
+    fleet.write(1);
+    Group group = machines.group();
+    assertThatThrownBy(() -> group.withMachines(text.replace("version 0", "version 1")))
+        .hasMessageContaining("damaged");
+    assertThatThrownBy(() -> group.withMachines(text.replace("machines 1", "machines 2")))
+        .hasMessageContaining("later release");
+    assertThatThrownBy(() -> fleet.site.group(3).build().withMachines(text))
+        .hasMessageContaining("another group");
+    for (String host : List.of("", "4", "a b", "a:7200", "a..b", "0.0.0.0", "10.0.0.256")) {
+      assertThatThrownBy(() -> Location.of(host)).hasMessageContaining("of a host");
+    }
+  }
+
+  @Test
+  void aRestoreFoundsTheLogOnTheGivenMachines() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 3);
+    fleet.add(1);
+    fleet.awaitWhole();
+    fleet.remove(1, 2);
+    fleet.members.get(2).backup(fleet.site.path(50, "backup"));
+    GroupFile last = GroupFile.of(fleet.at(2).group());
+    Roster founders = last.roster().foundedOn(last, ProcessSet.of(2, 4), 0xb);
+    fleet.site.cluster.machine(100).kill();
+    List<Replicated<Counter>> restored = new ArrayList<>();
+    for (int number : List.of(2, 4)) {
+      fleet.machine(number).kill();
+      fleet.lists.put(number, founders.text());
+      assertThatThrownBy(() -> fleet.start(number)).hasMessageContaining("belongs to log 0000000a");
+      MemberStarter starter =
+          fleet
+              .groupOn(number)
+              .member(number)
+              .directory(fleet.site.path(number, "new"))
+              .restoreFrom(fleet.site.path(50, "backup"));
+      restored.add(fleet.machine(number).run(() -> starter.start(Counter.SERVICE)));
+    }
+    assertThat(Site.get(restored.get(1).read(new Counter.Count()))).isGreaterThan(3);
+  }
+}
