@@ -37,7 +37,9 @@ class MachinesTest {
     assertThat(List.of(fleet.add(1), fleet.add(2))).containsExactly(4, 5);
     fleet.awaitWhole();
     for (int number = 1; number <= 3; number++) {
+      Member leaving = fleet.members.get(number);
       fleet.remove(number, 5);
+      fleet.await("its stop", () -> leaving.failure().isPresent());
       fleet.awaitWhole();
     }
     assertThat(fleet.get(Site.replica(fleet.members.get(4)).resize(log -> log.withRing(32, 4))))
@@ -163,6 +165,21 @@ class MachinesTest {
             .change(new Configuration.Change(Configuration.Change.Kind.REMOVE_MEMORY, 3)));
     fleet.write(20);
     assertThat(fleet.members.get(3).failure()).isEmpty();
+  }
+
+  @Test
+  void aRemovedMachineIsNoLongerCalledAndItsNumberIsUsedAgain() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 3);
+    fleet.machine(3).kill();
+    fleet.remove(3, 1);
+    fleet.write(2);
+    fleet.site.cluster.runFor(Duration.ofSeconds(11));
+    fleet.site.cluster.machine(3).run(() -> fleet.groupOn(3).startMemory(3));
+    long received = fleet.machine(3).bytesReceived();
+    fleet.site.cluster.runFor(Duration.ofSeconds(1));
+    assertThat(fleet.machine(3).bytesReceived()).isEqualTo(received);
+    assertThat(fleet.add(1)).isEqualTo(3);
+    fleet.awaitWhole();
   }
 
   @Test

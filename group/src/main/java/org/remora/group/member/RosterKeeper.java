@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
 public final class RosterKeeper implements AddressBook.Follower {
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
 
+  /** A removed machine can still fetch entries for this time, and so learns that it is to stop. */
+  private static final long FAREWELL_NANOS = 10_000_000_000L;
+
   /** The group at the member's start. */
   final GroupFile group;
 
@@ -86,9 +89,18 @@ public final class RosterKeeper implements AddressBook.Follower {
   }
 
   private void apply(Seat seat) {
-    node.relocate(seat.number(), seat.at(), seat.at("memory"));
+    if (!seat.isRemoved() || seat.number() > node.processes()) {
+      node.relocate(seat.number(), seat.at(), seat.at("memory"));
+    }
     if (seat.isRemoved()) {
-      node.disconnect(seat.number());
+      node.clock()
+          .after(
+              FAREWELL_NANOS,
+              () -> {
+                if (roster.changed().contains(seat)) {
+                  node.disconnect(seat.number());
+                }
+              });
     }
     LOG.info(
         "replica {}: machine {} is {}",

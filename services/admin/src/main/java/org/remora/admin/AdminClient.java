@@ -23,7 +23,6 @@ import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -364,11 +363,7 @@ public final class AdminClient {
   public void backupOfSurvivor(Path file, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
     requireTrust();
-    List<Long> applied =
-        statuses().stream()
-            .map(status -> status.map(text -> Json.number(Json.parse(text), "applied")).orElse(0L))
-            .toList();
-    at = 1 + applied.indexOf(Collections.max(applied));
+    at = Readiness.furthest(statuses());
     download("/backup?stale", file, progress);
   }
 

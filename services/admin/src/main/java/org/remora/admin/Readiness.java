@@ -3,6 +3,7 @@ package org.remora.admin;
 import static org.remora.admin.Json.number;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -116,5 +117,14 @@ final class Readiness {
     }
     long number = number(with, "replica");
     return number >= 1 && number <= all.size() ? all.get((int) number - 1) : 0;
+  }
+
+  /** The replica that has applied most, from 1. */
+  static int furthest(List<Optional<String>> statuses) {
+    List<Long> applied =
+        statuses.stream()
+            .map(status -> status.map(text -> number(Json.parse(text), "applied")).orElse(0L))
+            .toList();
+    return 1 + applied.indexOf(Collections.max(applied));
   }
 }

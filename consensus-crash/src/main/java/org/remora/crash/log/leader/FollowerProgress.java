@@ -129,5 +129,9 @@ public final class FollowerProgress {
   void grow() {
     reported = Arrays.copyOf(reported, core.process().processes() + 1);
     dropped = Arrays.copyOf(dropped, core.process().processes() + 1);
+    // A new machine fetches a snapshot anyway, so appends must not wait for it before it reports.
+    for (int p = 1; p < dropped.length; p++) {
+      dropped[p] |= !core.configuration().replicas().contains(p);
+    }
   }
 }
