@@ -28,7 +28,7 @@ import org.remora.tests.support.Integration;
 @Integration
 @Timeout(900)
 class MachineProcessesTest {
-  private static final Duration WAIT = Duration.ofSeconds(120);
+  private static final Duration WAIT = Duration.ofMinutes(2);
 
   @TempDir private Path directory;
 

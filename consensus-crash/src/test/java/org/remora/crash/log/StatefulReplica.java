@@ -7,6 +7,7 @@ import org.remora.crash.log.state.ReplicatedState;
 import org.remora.crash.log.state.Sessions;
 import org.remora.crash.log.testing.Journal;
 import org.remora.memory.Archive;
+import org.remora.memory.Value;
 
 /** A {@link FakeReplica} with a real replicated state. It records the changes of that state. */
 public class StatefulReplica extends FakeReplica implements ReplicatedState.Owner {
@@ -73,4 +74,7 @@ public class StatefulReplica extends FakeReplica implements ReplicatedState.Owne
 
   @Override
   public void disputeEnded() {}
+
+  @Override
+  public void relocated(Value addresses) {}
 }

@@ -2,7 +2,7 @@ package org.remora.memory.remote;
 
 /**
  * Lets mutation tests disable the safety rules that keep a process from using the wrong memory
- * region.
+ * region, or the number of another machine.
  *
  * <p>A process asks the server of a memory to create each region under a number. The server refuses
  * if it already holds a different region under that number, for example because another process
@@ -28,6 +28,14 @@ class RefusalRules {
    * Whether operations on a region that was refused end as NAK, and the host never executes them.
    */
   boolean respectsRefusals() {
+    return true;
+  }
+
+  /**
+   * Whether a run ends when a host knows a machine that has replaced its own. Otherwise a replaced
+   * machine that returns would stop its successor at each of its starts.
+   */
+  boolean yieldsToLaterGenerations() {
     return true;
   }
 }

@@ -327,8 +327,10 @@ public final class RemoteMemories {
     if (refusals.size() <= lying) {
       return;
     }
-    if (lying == 0 && refusals.values().stream().anyMatch(run::isOfGenerationBefore)) {
-      // Otherwise a replaced machine that returns would stop its successor at each of its starts.
+    if (lying == 0
+        && rules.yieldsToLaterGenerations()
+        && refusals.values().stream().anyMatch(run::isOfGenerationBefore)) {
+
       transport.error(
           "another machine has replaced machine "
               + transport.self()

@@ -463,6 +463,26 @@ final class RemoteMemoryTest {
     assertThat(transport.isReplaced).isFalse();
   }
 
+  @Test
+  void aReplacedMachineDoesNotOutbidItsSuccessor() {
+    long successor = Run.firstEpochOf(1) + 5;
+    RefusalRules mutation =
+        new RefusalRules() {
+          @Override
+          boolean yieldsToLaterGenerations() {
+            return false;
+          }
+        };
+    RemoteMemories broken = new RemoteMemories(new FakeTransport(), 3, BYTES_MAX, RUN, mutation);
+    broken.refused(1, successor);
+    assertThat(broken.run().epoch()).isGreaterThan(successor);
+
+    RemoteMemories memories = memories(3);
+    memories.refused(1, successor);
+    assertThat(transport.isReplaced).isTrue();
+    assertThat(memories.run()).isEqualTo(RUN);
+  }
+
   /** Two runs would write with the same rights. */
   @Test
   void aRunThatHasSentEndsWhenANewerOneIsAdmitted() {
