@@ -334,7 +334,9 @@ public final class MemberStarter {
             .listener(listener == null ? listeners : listeners.and(listener));
     Replica replica =
         (forTests || held.platform.isSimulated() ? starter : starter.rehearseTakeovers()).start();
-    held.machines = new MachineChanges(roster, replica);
+    MachineChanges machines = new MachineChanges(roster, replica);
+    held.machines = machines;
+    machines.shareRoster();
     if (metrics != null) {
       metrics.observe(replica, ReplicaMetrics.PERIOD_NANOS);
     }

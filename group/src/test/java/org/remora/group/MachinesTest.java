@@ -126,6 +126,13 @@ class MachinesTest {
     fleet.write(50);
     Member returned = fleet.startOn(2, 2);
     fleet.await("its stop", () -> returned.failure().isPresent());
+    returned.close();
+    fleet
+        .written
+        .set("replicas.2.bind", fleet.site.cluster.machine(2).host())
+        .set("memories.2.bind", fleet.site.cluster.machine(2).host());
+    fleet.lists.put(2, fleet.at(1).text());
+    assertThatThrownBy(() -> fleet.startOn(2, 2)).hasMessageContaining("was replaced");
     fleet.awaitWhole();
   }
 
@@ -134,7 +141,7 @@ class MachinesTest {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
     List<Long> before = Site.status(fleet.members.get(2)).configuration().incarnations();
     fleet.machine(1).move(Duration.ZERO);
-    fleet.get(fleet.at(2).replace(1, Location.of(fleet.machine(1).host())));
+    fleet.get(fleet.at(2).move(1, Location.of(fleet.machine(1).host())));
     fleet.lists.put(1, fleet.at(2).text());
     fleet.start(1);
     fleet.awaitWhole();
@@ -188,7 +195,11 @@ class MachinesTest {
     var one = fleet.at(2).add(fleet.next());
     var other = fleet.at(3).add(fleet.next());
     assertThat(List.of(fleet.get(one), fleet.get(other))).containsExactlyInAnyOrder(4, 5);
+    assertThatThrownBy(() -> fleet.get(fleet.at(1).replace(5, fleet.next())))
+        .hasMessageContaining("is no member");
+    var admitted = fleet.at(2).admit(5);
     fleet.remove(5, 1);
+    fleet.await("the end of the rival", admitted::isDone);
     fleet.awaitWhole();
   }
 
@@ -206,6 +217,25 @@ class MachinesTest {
   }
 
   @Test
+  void aNewLogGetsTheNewestListOfItsFounders() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 3);
+    fleet.replace(2, 1);
+    fleet.awaitWhole();
+    fleet.site.cluster.machine(100).kill();
+    fleet.members.values().forEach(Member::close);
+    fleet.lists.put(1, fleet.at(1).text());
+    List<Member> next = new ArrayList<>();
+    for (int number = 1; number <= 3; number++) {
+      int host = fleet.hosts.get(number);
+      MemberStarter starter =
+          fleet.groupOn(host).member(number).directory(fleet.site.path(host, "new")).forRestore();
+      next.add(fleet.machine(number).run(() -> starter.start(new Sum())));
+    }
+    fleet.site.await(
+        "the list at member 3", () -> next.get(2).machines().text().equals(fleet.at(1).text()));
+  }
+
+  @Test
   void mistakesChangeNothing() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
     Machines machines = fleet.at(1);
@@ -218,6 +248,8 @@ class MachinesTest {
             machines.remove(2),
             "a member that stays",
             machines.remove(1),
+            "machine 1 has that address",
+            machines.add(Location.of(fleet.machine(1).host())),
             "no machine 4",
             machines.admit(4),
             "machine 2 has that address",

@@ -52,6 +52,9 @@ final class Arrival {
 
   @Mixin Revocation certificates;
 
+  /** Whether the machine had its address before this command. */
+  boolean wasThere;
+
   /** Checks all options, before anything is changed. */
   Location location(CommandSpec command, Group group, String host) {
     certificates.within(command);
@@ -97,10 +100,11 @@ final class Arrival {
     notes.println(
         "Machine "
             + number
-            + " is now "
-            + host
-            + "."
-            + (kind == Kind.ADDED ? "" : " Switch the old one off."));
+            + (wasThere
+                ? " has the address " + host + " already, so the group is unchanged."
+                : " is "
+                    + host
+                    + (kind == Kind.ADDED ? "." : " now. Disable the service on the old one.")));
     if (kind == Kind.MOVED) {
       notes.println(
           "  move: its keys and its data, such as member-" + number + ", after it has stopped");
@@ -130,8 +134,11 @@ final class Arrival {
     MachineClient client = new MachineClient(group, admin);
     long start = System.nanoTime();
     boolean isMember = !admits;
+    if (admits && client.answers(number)) {
+      parent.notes().println("Machine " + number + " runs already; no further one was added.");
+    }
     while (true) {
-      if (!isMember && admin.status(number).isPresent()) {
+      if (!isMember && client.answers(number)) {
         client.admit(number);
         isMember = true;
       }

@@ -1,12 +1,16 @@
 package org.remora.apps.group;
 
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.remora.admin.MachineClient;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.group.Group;
+import org.remora.group.config.GroupFile;
 import org.remora.group.config.Seat;
 import org.remora.group.machines.Location;
 import picocli.CommandLine.Command;
@@ -76,6 +80,7 @@ final class MachineAction implements Runnable {
   int add(@Parameters(paramLabel = "HOST") String host, @Mixin Arrival arrival) {
     Group group = resizable();
     Location location = arrival.location(spec, group, host);
+    refuseOtherName(group, 0, location);
     return parent.answered(
         () -> {
           MachineClient client = new MachineClient(group, parent.admin(group));
@@ -119,13 +124,20 @@ final class MachineAction implements Runnable {
   private int relocate(int number, String host, Arrival arrival, Arrival.Kind kind) {
     Group group = changeable();
     Location location = arrival.location(spec, group, host);
+    refuseOtherName(group, number, location);
     if (group.toleratesLies()) {
       return bySuccession(group, number, location, arrival);
     }
     return parent.answered(
         () -> {
           MachineClient client = new MachineClient(group, parent.admin(group));
-          client.replace(number, location);
+          Optional<Seat> before = GroupFile.of(client.refresh()).roster().seat(number);
+          if (kind == Arrival.Kind.MOVED) {
+            client.move(number, location);
+          } else {
+            client.replace(number, location);
+          }
+          arrival.wasThere = before.equals(GroupFile.of(client.group()).roster().seat(number));
           return arrival.await(parent, client.group(), number, kind);
         });
   }
@@ -134,21 +146,15 @@ final class MachineAction implements Runnable {
   private int bySuccession(Group group, int number, Location to, Arrival arrival) {
     List<Seat> seats = MachineFiles.seats(group);
     Seat old = seats.get(group.number("NUMBER", number, seats.size()) - 1);
-    Seat next = new Seat(number, 0, false, old.addressesOn(to.host(), to.card(), to.firstPort()));
+    Seat next =
+        new Seat(number, 0, 0, false, old.addressesOn(to.host(), to.card(), to.firstPort()));
     for (Seat other : seats) {
       if (other.number() != number && other.collidesWith(next)) {
         throw new BadInputException("machine " + other.number() + " has that address");
       }
     }
     boolean isThere = old.at().equals(next.at());
-    if (isThere) {
-      parent
-          .notes()
-          .println(
-              "Machine "
-                  + number
-                  + " has that address already. For new keys, use 'replace-replica'.");
-    }
+    arrival.wasThere = isThere;
     int code =
         ReplaceReplica.to(number, next.addresses())
             .runFor(parent, arrival.certificates, group, isThere);
@@ -174,6 +180,22 @@ final class MachineAction implements Runnable {
               object -> object.writeNumberField("removed", number),
               "Machine " + number + " is removed. Switch it off.");
         });
+  }
+
+  /** The members compare addresses only as text, because they must not wait for a name server. */
+  private static void refuseOtherName(Group group, int number, Location to) {
+    InetAddress address = new InetSocketAddress(to.card(), 0).getAddress();
+    for (Seat seat : MachineFiles.seats(group)) {
+      String host = seat.at().getHostString();
+      if (address != null
+          && to.firstPort() == 0
+          && !seat.isRemoved()
+          && seat.number() != number
+          && !host.equals(to.card())
+          && address.equals(new InetSocketAddress(host, 0).getAddress())) {
+        throw new BadInputException(to.card() + " is the host of machine " + seat.number());
+      }
+    }
   }
 
   private Group changeable() {

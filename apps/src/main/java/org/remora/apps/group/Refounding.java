@@ -73,6 +73,7 @@ final class Refounding {
                     + seats.get(number - 1).at().getHostString()
                     + ": "
                     + MachineFiles.command(group, number)));
+    lines.add("Copy it to the clients too. Another run of this command writes another list.");
     return parent.print(
         object -> {
           object.writeBooleanField("restored", false);

@@ -24,7 +24,7 @@ import org.remora.memory.ProcessSet;
  * remora-machines 1
  * group 3fa2c1d9 version 7
  * restored 5d1f0c8e 4 1,3,4
- * machine 2 1 present listen=tcp:d:7200 memory=tcp:d:7100
+ * machine 2 1 1 present listen=tcp:d:7200 memory=tcp:d:7100
  * checksum 0a1b2c3d
  * </pre>
  *
@@ -77,6 +77,11 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
     int count = file.replicas().size();
     if (file.memories().size() != count
         || !IntStream.rangeClosed(1, count).allMatch(file::hasMemoryBeside)) {
+      if (version > 0) {
+        throw new IllegalArgumentException(
+            "after a change of machines, each replica must keep a memory on its host: undo the edit of "
+                + file);
+      }
       throw new IllegalArgumentException(
           "each replica must have the host of its memory; change this group with "
               + (file.toleratesLies()
@@ -91,7 +96,7 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
           .filter(replica::has)
           .forEach(key -> addresses.put(key, replica.value(key, text -> text)));
       addresses.put("memory", file.memories().get(number - 1).toString());
-      seats.add(seat(number).orElse(new Seat(number, 0, false, addresses)));
+      seats.add(seat(number).orElse(new Seat(number, 0, 0, false, addresses)));
     }
     for (Seat seat : changed) {
       if (seat.number() > seats.size() + 1) {
@@ -107,7 +112,9 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
   /** A later version, for a new log with this id on these machines alone. */
   public Roster foundedOn(GroupFile file, ProcessSet founders, int id) {
     List<Seat> seats = seats(file);
-    Roster next = new Roster(group, version + 1, new Restored(id, seats.size(), founders), changed);
+    // This copy may be old, and the new one must outrank those at members and clients.
+    Roster next =
+        new Roster(group, version + 1000, new Restored(id, seats.size(), founders), changed);
     for (Seat seat : seats) {
       next = founders.contains(seat.number()) ? next : next.with(seat.removed());
     }
@@ -169,7 +176,9 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
                       .collect(Collectors.joining(","))));
     }
     for (Seat seat : changed) {
-      StringBuilder line = new StringBuilder("machine " + seat.number() + " " + seat.generation());
+      StringBuilder line =
+          new StringBuilder(
+              "machine " + seat.number() + " " + seat.generation() + " " + seat.since());
       line.append(seat.isRemoved() ? " removed" : " present");
       seat.addresses().forEach((key, at) -> line.append(' ').append(key).append('=').append(at));
       lines.add(line.toString());
@@ -214,14 +223,15 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
       } else {
         Map<String, String> addresses = new TreeMap<>();
         words.stream()
-            .skip(4)
+            .skip(5)
             .map(word -> word.split("=", 2))
             .forEach(pair -> addresses.put(pair[0], pair[pair.length - 1]));
         seats.add(
             new Seat(
                 Integer.parseInt(words.get(1)),
                 Integer.parseInt(words.get(2)),
-                words.get(3).equals("removed"),
+                Integer.parseInt(words.get(3)),
+                words.contains("removed"),
                 addresses));
       }
     }

@@ -36,11 +36,13 @@ public final class RosterFiles {
       return group;
     }
     String text = InputFile.read(file.get(), BYTES_MAX);
+    String cure = ". Replace it by the copy of another machine";
     try {
-      return group.with(Roster.parse(text));
+      Roster roster = Roster.parse(text);
+      cure = "";
+      return group.with(roster);
     } catch (IllegalArgumentException e) {
-      throw new GroupException(
-          file.get() + ": " + e.getMessage() + ". Replace it by the copy of another machine");
+      throw new GroupException(file.get() + ": " + e.getMessage() + cure);
     }
   }
 

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.remora.group.GroupException;
 import org.remora.memory.Run;
 import org.remora.memory.files.DurableFiles;
 import org.slf4j.LoggerFactory;
@@ -22,8 +23,12 @@ final class RunFile {
 
   private RunFile() {}
 
-  /** Chooses and records the epoch of a run that starts. The caller holds the store's lock. */
-  static long next(Path store, long least) {
+  /**
+   * Chooses and records the epoch of a run that starts. The caller holds the store's lock. A store
+   * from before the generation {@code since} is refused: with a newer list of machines, a replaced
+   * one would pass for its successor.
+   */
+  static long next(Path store, long least, int since) {
     Path file = store.resolve(".run");
     long epoch = least;
     try {
@@ -31,6 +36,11 @@ final class RunFile {
         Matcher last = FORMAT.matcher(Files.readString(file, ISO_8859_1));
         if (!last.matches()) {
           throw new IOException("it is damaged, or not of version 1; delete it");
+        }
+        if (Long.parseLong(last.group(1)) < Run.firstEpochOf(since)) {
+          throw new GroupException(
+              store
+                  + " is of a machine that was replaced or removed. Switch this one off; if it is the new one, move its stores away");
         }
         epoch = Math.max(epoch, Long.parseLong(last.group(1)) + 1);
       }

@@ -13,9 +13,11 @@ import org.remora.socket.Endpoint;
  * The machine that has a number in a group: a replica and its memory.
  *
  * @param generation how often the number has got other addresses; 0 for those of the group file
+ * @param since the generation in which the present machine has got the number; a move keeps it
  * @param addresses as in the group file, by the {@link #KEYS}
  */
-public record Seat(int number, int generation, boolean isRemoved, Map<String, String> addresses) {
+public record Seat(
+    int number, int generation, int since, boolean isRemoved, Map<String, String> addresses) {
   /** The address of the memory, and those of the replica; in the order of consecutive ports. */
   static final List<String> KEYS = List.of("memory", "listen", "clients", "admin", "learners");
 
@@ -26,7 +28,8 @@ public record Seat(int number, int generation, boolean isRemoved, Map<String, St
   public Seat {
     addresses = Collections.unmodifiableMap(new TreeMap<>(addresses));
     if (number < 1
-        || generation < 0
+        || since < 0
+        || generation < since
         || generation > GENERATION_MAX
         || !KEYS.containsAll(addresses.keySet())
         || !addresses.containsKey("listen")
@@ -53,7 +56,7 @@ public record Seat(int number, int generation, boolean isRemoved, Map<String, St
 
   /** This seat without a machine. */
   public Seat removed() {
-    return new Seat(number, generation, true, addresses);
+    return new Seat(number, generation, since, true, addresses);
   }
 
   /** Whether two machines would listen at the same address for members. */

@@ -182,9 +182,12 @@ public final class Starts {
       Archive store)
       throws IOException {
     int generation = file.roster().seat(self).map(Seat::generation).orElse(0);
+    int since = file.roster().seat(self).map(Seat::since).orElse(0);
     long byClock = Run.firstEpochOf(generation) + Platform.current().currentTimeMillis();
     long epoch =
-        store instanceof FileArchive files ? RunFile.next(files.directory(), byClock) : byClock;
+        store instanceof FileArchive files
+            ? RunFile.next(files.directory(), byClock, since)
+            : byClock;
     if (file.transport() == Transport.RDMA) {
       return Rdma.process(file, self, signer, identity, epoch);
     }

@@ -39,11 +39,16 @@ public interface Machines {
   CompletableFuture<Boolean> admit(int number);
 
   /**
-   * Gives another member's number to a new machine; false if it has it already. The old machine
-   * stops. Start the new one empty, or with the stores that the old one has after that stop. A
-   * majority must answer without them.
+   * Gives another member's number to a new, empty machine; false if the member has that address
+   * already. The old machine stops. A majority must answer without them.
    */
   CompletableFuture<Boolean> replace(int number, Location location);
+
+  /**
+   * As {@link #replace}, but the new machine may have the stores that the old one leaves at that
+   * stop.
+   */
+  CompletableFuture<Boolean> move(int number, Location location);
 
   /** Removes another member; false if it was removed. Most of the remaining ones must answer. */
   CompletableFuture<Boolean> remove(int number);

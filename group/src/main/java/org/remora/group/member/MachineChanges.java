@@ -9,16 +9,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.Configuration.Change;
 import org.remora.crash.log.Replica;
 import org.remora.group.Group;
+import org.remora.group.Member;
 import org.remora.group.config.Roster;
 import org.remora.group.config.Seat;
 import org.remora.group.machines.Location;
 import org.remora.group.machines.Machines;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
+import org.slf4j.LoggerFactory;
 
 /**
  * Turns each change of {@link Machines} into entries of the log. Each step follows from the
@@ -42,6 +45,32 @@ public final class MachineChanges implements Machines {
   public MachineChanges(RosterKeeper keeper, Replica replica) {
     this.keeper = keeper;
     this.replica = replica;
+  }
+
+  /**
+   * Gives the log this member's roster, if that is newer. A restored log begins without one, and a
+   * member with an older copy would otherwise make a second version of the same number.
+   */
+  public void shareRoster() {
+    if (roster().version() == 0) {
+      return;
+    }
+    var unused =
+        replica
+            .catchUp()
+            .thenCompose(
+                entry ->
+                    keeper.isInLog()
+                        ? completedFuture(false)
+                        : replica.publish(roster().version(), Value.of(text()), 0))
+            .whenComplete(
+                (done, why) -> {
+                  if (why != null && !(why.getCause() instanceof ClosedReplicaException)) {
+                    LoggerFactory.getLogger(Member.class)
+                        .warn(
+                            "replica {} cannot share its list of machines", replica.process(), why);
+                  }
+                });
   }
 
   /** The newest roster. */
@@ -77,14 +106,19 @@ public final class MachineChanges implements Machines {
               !keeper.group.lacksDirectory(),
               "the new machine needs 'directory' in the group file");
           Seat free = seats.stream().filter(Seat::isRemoved).findFirst().orElse(null);
+          int generation = free == null ? 1 : free.generation() + 1;
           Seat added =
               new Seat(
                   free == null ? seats.size() + 1 : free.number(),
-                  free == null ? 1 : free.generation() + 1,
+                  generation,
+                  generation,
                   false,
                   addresses(seats.get(0), location));
           for (Seat seat : seats) {
             if (!seat.isRemoved() && seat.at().equals(added.at())) {
+              require(
+                  seat.generation() > 0 || !members.memories().contains(seat.number()),
+                  "machine " + seat.number() + " has that address");
               number.set(seat.number());
               return null;
             }
@@ -101,6 +135,11 @@ public final class MachineChanges implements Machines {
   public CompletableFuture<Boolean> admit(int number) {
     return run(
         (roster, members) -> {
+          // A removal may have overtaken the last step, which is then taken back.
+          Step undo = roster.removed().contains(number) ? removal(number, roster, members) : null;
+          if (undo != null) {
+            return undo;
+          }
           present(roster, number);
           if (!members.replicas().contains(number)) {
             return change(Change.Kind.ADD_REPLICA, number, members);
@@ -113,10 +152,29 @@ public final class MachineChanges implements Machines {
 
   @Override
   public CompletableFuture<Boolean> replace(int number, Location location) {
+    return relocate(number, location, false);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> move(int number, Location location) {
+    return relocate(number, location, true);
+  }
+
+  private CompletableFuture<Boolean> relocate(int number, Location location, boolean keepsStores) {
     return run(
         (roster, members) -> {
           Seat old = present(roster, number);
-          Seat next = new Seat(number, old.generation() + 1, false, addresses(old, location));
+          require(
+              members.replicas().contains(number) && members.memories().contains(number),
+              "machine " + number + " is no member: remove it, and add the new one");
+          int generation = old.generation() + 1;
+          Seat next =
+              new Seat(
+                  number,
+                  generation,
+                  keepsStores ? old.since() : generation,
+                  false,
+                  addresses(old, location));
           boolean isThere =
               old.addresses().keySet().stream().allMatch(key -> old.at(key).equals(next.at(key)));
           return isThere ? null : without(number, members, publish(roster, next, number));
@@ -125,20 +183,20 @@ public final class MachineChanges implements Machines {
 
   @Override
   public CompletableFuture<Boolean> remove(int number) {
-    return run(
-        (roster, members) -> {
-          Seat old = roster.seat(number).orElseGet(() -> present(roster, number));
-          if (members.memories().contains(number)) {
-            require(members.memories().size() > 1, "machine " + number + " has the last memory");
-            return without(number, members, change(Change.Kind.REMOVE_MEMORY, number, members));
-          } else if (members.replicas().contains(number)) {
-            return without(number, members, change(Change.Kind.REMOVE_REPLICA, number, members));
-          }
-          // The address goes last: nobody may stop calling a memory that still counts.
-          return old.isRemoved()
-              ? null
-              : without(number, members, publish(roster, old.removed(), 0));
-        });
+    return run((roster, members) -> removal(number, roster, members));
+  }
+
+  /** Also removes a member that was admitted just before its address went. */
+  private @Nullable Step removal(int number, Roster roster, Configuration members) {
+    Seat old = roster.seat(number).orElseGet(() -> present(roster, number));
+    if (members.memories().contains(number)) {
+      require(members.memories().size() > 1, "machine " + number + " has the last memory");
+      return without(number, members, change(Change.Kind.REMOVE_MEMORY, number, members));
+    } else if (members.replicas().contains(number)) {
+      return without(number, members, change(Change.Kind.REMOVE_REPLICA, number, members));
+    }
+    // The address goes last: nobody may stop calling a memory that still counts.
+    return old.isRemoved() ? null : without(number, members, publish(roster, old.removed(), 0));
   }
 
   /** Appends one entry. That has no effect if the state for which it was planned has changed. */
@@ -181,6 +239,9 @@ public final class MachineChanges implements Machines {
           "machine " + other.number() + " has that address");
     }
     Roster next = before.with(seat);
+    require(
+        next.text().length() + Long.BYTES + Integer.BYTES <= replica.commandBytes(),
+        "the list of machines outgrows an entry: run 'remora client resize --entry-bytes' first");
     return () -> replica.publish(next.version(), Value.of(next.text()), leaving);
   }
 

@@ -36,6 +36,7 @@ public final class RosterKeeper implements AddressBook.Follower {
   private final Executor background;
   private final List<Consumer<Group>> listeners = new ArrayList<>();
   private volatile Roster roster;
+  private volatile int versionInLog;
 
   /** Begins with the roster of the group. {@code background} writes the files. */
   public RosterKeeper(GroupFile group, Node node, Executor background) {
@@ -54,6 +55,10 @@ public final class RosterKeeper implements AddressBook.Follower {
     return roster;
   }
 
+  boolean isInLog() {
+    return versionInLog >= roster.version();
+  }
+
   @Override
   public ProcessSet removed() {
     return roster.removed();
@@ -68,6 +73,7 @@ public final class RosterKeeper implements AddressBook.Follower {
     } catch (IllegalArgumentException e) {
       return "it cannot follow a change of the machines: " + e.getMessage();
     }
+    versionInLog = next.version();
     // A new machine replays the versions from before its time, and must not go back to them.
     if (next.version() < roster.version() || next.equals(roster)) {
       return "";

@@ -56,6 +56,28 @@ public final class MachineClient {
     change("replace/" + number + query(location));
   }
 
+  /** As {@link Machines#move}. */
+  public void move(int number, Location location) throws AdminException, InterruptedException {
+    change("move/" + number + query(location));
+  }
+
+  /**
+   * Whether a machine answers.
+   *
+   * @throws AdminException if another replica answers at its admin port
+   */
+  public boolean answers(int number) throws AdminException, InterruptedException {
+    return isOf(number, admin.status(number).map(Json::parse).orElse(Map.of()));
+  }
+
+  private static boolean isOf(int number, Map<String, Object> status) throws AdminException {
+    if (!status.isEmpty() && Json.number(status, "replica") != number) {
+      throw new AdminException(
+          "replica " + status.get("replica") + " answers at the admin port of machine " + number);
+    }
+    return !status.isEmpty();
+  }
+
   /** As {@link Machines#remove}. */
   public void remove(int number) throws AdminException, InterruptedException {
     change("remove/" + number);
@@ -99,7 +121,7 @@ public final class MachineClient {
     Map<String, Object> leader =
         leads >= 1 && leads <= all.size() ? all.get((int) leads - 1) : Map.of();
     String health = String.valueOf(own.get("health"));
-    if (own.isEmpty()) {
+    if (!isOf(number, own)) {
       return Optional.of("does not answer: " + admin.silence(number).orElse("it is unknown"));
     }
     String progress =

@@ -17,7 +17,8 @@ import org.remora.memory.Value;
  * The routes of {@link Machines}. A change answers with the machine's number, and then the list.
  */
 final class MachineRoutes {
-  private static final Pattern CHANGE = Pattern.compile("add|(admit|replace|remove)/([0-9]{1,9})");
+  private static final Pattern CHANGE =
+      Pattern.compile("add|(admit|replace|move|remove)/([0-9]{1,9})");
 
   private MachineRoutes() {}
 
@@ -36,7 +37,7 @@ final class MachineRoutes {
   private static CompletableFuture<Response> change(Member member, Request request) {
     Matcher words = CHANGE.matcher(request.rest());
     if (!words.matches()) {
-      throw new HttpException(400, "expected add, admit/N, replace/N or remove/N");
+      throw new HttpException(400, "expected add, admit/N, replace/N, move/N or remove/N");
     }
     String verb = Objects.requireNonNullElse(words.group(1), "add");
     int number = verb.equals("add") ? 0 : Integer.parseInt(words.group(2));
@@ -56,6 +57,8 @@ final class MachineRoutes {
                 case "admit" -> machines.admit(number).thenApply(changed -> number);
                 case "replace" ->
                     machines.replace(number, location(request)).thenApply(changed -> number);
+                case "move" ->
+                    machines.move(number, location(request)).thenApply(changed -> number);
                 default -> machines.remove(number).thenApply(changed -> number);
               };
             })

@@ -6,9 +6,11 @@ import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.format.Command;
 import org.remora.log.Origin;
+import org.remora.log.internal.OutcomeHash;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 
 /**
  * Applies the contents of a stopped replica's store to a state machine, without a process. A store
@@ -18,6 +20,10 @@ import org.remora.memory.Value;
 public final class StoredState implements Archive.Recovery {
   private final StateMachine machine;
   private final Sessions sessions;
+  private final OutcomeHash hash = new OutcomeHash();
+
+  /** The outcomes of the present entry. */
+  private ValueWriter outcomes = new ValueWriter();
 
   /** Begins with a machine in its initial state, and the settings that the log began with. */
   public StoredState(StateMachine machine, LogSettings settings) {
@@ -33,12 +39,18 @@ public final class StoredState implements Archive.Recovery {
 
   @Override
   public void record(long number, Value record) {
-    for (Command command : Command.decodeAll(Outcomes.Stored.decode(record).batch())) {
+    Outcomes.Stored stored = Outcomes.Stored.decode(record);
+    outcomes = new ValueWriter();
+    for (Command command : Command.decodeAll(stored.batch())) {
       if (command.kind() == Command.Kind.OPEN) {
         sessions.open(command.session(), ended -> {});
       } else if (command.kind() != Command.Kind.MEMORIES) {
         inSession(number, command);
       }
+    }
+    if (stored.hashes().length() > 0 && !stored.hashes().equals(outcomes.toValue())) {
+      throw new IllegalStateException(
+          "entry " + number + " had other results at the replica; use the program that it ran");
     }
   }
 
@@ -64,11 +76,15 @@ public final class StoredState implements Archive.Recovery {
               ? machine.apply(Origin.TRUSTED, index, command.payload())
               : Value.ofWord(0);
       session.done(command.sequence(), Objects.requireNonNull(result), false);
+      if (command.kind() == Command.Kind.APPLY) {
+        outcomes.putInt(hash.of(result));
+      }
     } catch (Throwable thrown) { // the command has failed at the replicas too, and its sender knows
       if (Thrown.isOfThisJvm(thrown)) {
         throw thrown;
       }
       session.done(command.sequence(), Value.EMPTY, true);
+      outcomes.putInt(OutcomeHash.FAILED);
     }
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.crash.log.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -9,6 +10,7 @@ import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.format.Command;
 import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 
 class StoredStateTest {
   private static Command command(long session, long sequence, String text) {
@@ -50,5 +52,14 @@ class StoredStateTest {
         Command.encodeAll(
             List.of(command(1, 1, "a"), command(2, 1, "b"), Command.COMPARE, command(1, 2, "c"))));
     assertThat(applied).containsExactly("a", "c");
+
+    Value succeeded =
+        new ValueWriter()
+            .putByte(0x20)
+            .putInt(Integer.BYTES)
+            .putInt(77)
+            .putBytes(Command.encodeAll(List.of(command(1, 3, "d"))))
+            .toValue();
+    assertThatThrownBy(() -> state.record(4, succeeded)).hasMessageContaining("other results");
   }
 }
