@@ -1,5 +1,6 @@
 package org.remora.sim;
 
+import java.util.Objects;
 import org.remora.memory.ProcessSet;
 
 /**
@@ -25,6 +26,8 @@ import org.remora.memory.ProcessSet;
  *   <li>{@code slow:m1+900:0-5000}, {@code slow:p1>p2+900:0-5000}: a memory or a link is 900 ns
  *       slower from time 0 to 5000.
  *   <li>{@code cut:1.2:0-5000}: a partition separates processes 1 and 2 from the others.
+ *   <li>{@code lose:p2:300:0-5000}, {@code repeat:p2:300:0-5000}: from time 0 to 5000, 300 of every
+ *       1,000 messages from and to process 2 are lost, or arrive twice.
  *   <li>{@code broken:20}: 20 of every 1,000 operations end with an unknown outcome.
  * </ul>
  */
@@ -236,6 +239,41 @@ public sealed interface Fault {
    * @param until the time at which it heals
    */
   record Partition(ProcessSet side, long since, long until) implements Fault {}
+
+  /**
+   * The links from and to a process lose or repeat a share of the messages that are sent during a
+   * period. Its messages to itself are spared. This breaks the promise of {@link
+   * org.remora.memory.Links}, so it is for code that expects an unreliable network.
+   *
+   * @param kind what happens to the messages
+   * @param process the process
+   * @param perMille the number of such messages in a thousand, from 1 to 1,000
+   * @param since the start of the period
+   * @param until its end
+   */
+  record UnreliableLinks(Kind kind, int process, int perMille, long since, long until)
+      implements Fault {
+    /** The effect on a message. */
+    public enum Kind {
+      /** The message never arrives. */
+      LOSE,
+      /** A copy follows, at once or at a random time in the rest of the period. */
+      REPEAT
+    }
+
+    /** Checks the numbers. */
+    public UnreliableLinks {
+      Objects.requireNonNull(kind);
+      notNegative(since);
+      if (until < since) {
+        throw new IllegalArgumentException(
+            "a period ends before it starts: " + since + "-" + until);
+      }
+      if (perMille < 1 || perMille > 1000) {
+        throw new IllegalArgumentException("perMille must be from 1 to 1000, not " + perMille);
+      }
+    }
+  }
 
   /**
    * Connections to memories break: a share of all operations end with an unknown outcome. Half of

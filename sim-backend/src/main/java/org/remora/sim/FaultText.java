@@ -56,6 +56,16 @@ final class FaultText {
     if (fault instanceof Fault.ProcessRestart restart) {
       return "restart:p" + restart.process() + "@" + restart.nanos() + "+" + restart.awakeNanos();
     }
+    if (fault instanceof Fault.UnreliableLinks links) {
+      String period = links.since() + "-" + links.until();
+      return Names.of(links.kind())
+          + ":p"
+          + links.process()
+          + ":"
+          + links.perMille()
+          + ":"
+          + period;
+    }
     return "broken:" + ((Fault.BrokenWays) fault).perMille();
   }
 
@@ -125,6 +135,12 @@ final class FaultText {
     if (text.startsWith("restart:")) {
       long[] numbers = numbers("restart:p" + SMALL + "@" + NUMBER + "\\+" + NUMBER, text);
       return new Fault.ProcessRestart((int) numbers[0], numbers[1], numbers[2]);
+    }
+    if (text.startsWith("lose:") || text.startsWith("repeat:")) {
+      long[] numbers = numbers("\\w+:p" + SMALL + ":" + SMALL + ":" + NUMBER + "-" + NUMBER, text);
+      var kind = Names.constant(Fault.UnreliableLinks.Kind.class, text.split(":", -1)[0]);
+      return new Fault.UnreliableLinks(
+          kind, (int) numbers[0], (int) numbers[1], numbers[2], numbers[3]);
     }
     return new Fault.BrokenWays((int) numbers("broken:" + SMALL, text)[0]);
   }

@@ -1,8 +1,10 @@
 package org.remora.sim;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.function.Function;
@@ -10,6 +12,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Links;
 import org.remora.memory.Value;
+import org.remora.sim.Fault.UnreliableLinks;
 
 /** Sends and receives the messages of one simulated process on one channel. */
 final class SimLinks implements Links {
@@ -18,12 +21,18 @@ final class SimLinks implements Links {
   private final int channel;
   private Function<Value, String> notation = Value::toString;
   private final Queue<Message> early = new ArrayDeque<>();
+  private final List<UnreliableLinks> faults = new ArrayList<>();
   private @Nullable Receiver receiver;
 
   SimLinks(SimProcess process, int channel) {
     this.process = process;
     world = process.world;
     this.channel = channel;
+    for (Fault fault : world.settings().delayingFaults) {
+      if (fault instanceof UnreliableLinks links) {
+        faults.add(links);
+      }
+    }
   }
 
   void notation(Function<Value, String> newNotation) {
@@ -50,12 +59,37 @@ final class SimLinks implements Links {
   }
 
   private void depart(Message message, int to) {
-    world.schedule(new Arrival(message, to), world.messageArrival(process.self(), to));
+    if (strikes(UnreliableLinks.Kind.LOSE, to) != null) {
+      return;
+    }
+    long arrival = world.messageArrival(process.self(), to);
+    world.schedule(new Arrival(message, to), arrival);
+    UnreliableLinks repeats = strikes(UnreliableLinks.Kind.REPEAT, to);
+    if (repeats != null) {
+      boolean late = arrival < repeats.until() && world.random().nextBoolean();
+      world.schedule(
+          new Arrival(message, to),
+          late ? world.random().nextLong(arrival, repeats.until()) : arrival);
+    }
+  }
+
+  /** Decides at random whether a fault of this kind hits a message that is sent now. */
+  private @Nullable UnreliableLinks strikes(UnreliableLinks.Kind kind, int to) {
+    for (UnreliableLinks fault : faults) {
+      if (fault.kind() == kind
+          && (fault.process() == to) != (fault.process() == process.self())
+          && fault.since() <= world.now()
+          && world.now() < fault.until()
+          && world.random().nextInt(1000) < fault.perMille()) {
+        return fault;
+      }
+    }
+    return null;
   }
 
   @Override
   public void broadcast(Value message) {
-    if (world.adversarySeesCopies() || world.traffic != null) {
+    if (world.adversarySeesCopies() || world.traffic != null || !faults.isEmpty()) {
       for (int to = 1; to <= world.processes(); to++) {
         send(to, message);
       }

@@ -477,6 +477,8 @@ public final class SimWorld implements Machine {
     } else if (fault instanceof Fault.SlowLink slow) {
       process(slow.from());
       process(slow.to());
+    } else if (fault instanceof Fault.UnreliableLinks links) {
+      process(links.process());
     } else if (fault instanceof Fault.SlowMemory slow) {
       memory(slow.memory());
     } else if (fault instanceof Fault.Partition partition) {
@@ -613,6 +615,7 @@ public final class SimWorld implements Machine {
               .filter(
                   f ->
                       f instanceof Fault.SlowLink
+                          || f instanceof Fault.UnreliableLinks
                           || f instanceof Fault.SlowMemory
                           || f instanceof Fault.Partition)
               .toList();

@@ -100,6 +100,11 @@ final class PlanGenerator {
     if (worlds.troubledLinks && n > 1 && random.nextInt(3) == 0) {
       faults.add(troubledLink(n));
     }
+    if (!worlds.unreliable().isEmpty()) {
+      for (int i = random.nextInt(Worlds.UNRELIABLE_MAX + 1); i > 0; i--) {
+        faults.add(unreliableLinks(n));
+      }
+    }
     Plan plan = new Plan(n, m, seed, latencies, Order.adversarial(events), faults, liars);
     return scripted(plan);
   }
@@ -222,6 +227,7 @@ final class PlanGenerator {
                   parts.byzantine.putAll(worlds.givenByzantine);
                 });
     plan = withOutage(plan);
+    plan = plan.withFaults(plan.faults().stream().map(worlds::adjusted).toList());
     int n = plan.processes();
     int awaited = plan.awaited();
     List<List<LeaderChange>> leaders = new ArrayList<>();
@@ -292,6 +298,19 @@ final class PlanGenerator {
         ? new Fault.Partition(ProcessSet.of(one), 0, until)
         : new Fault.SlowLink(
             one, 1 + random.nextInt(n), 0, until, 1 + random.nextLong(Worlds.SLOW_NANOS));
+  }
+
+  /** Half of these faults hit every message, since only a long silence starts an election. */
+  private Fault unreliableLinks(int n) {
+    long one = random.nextLong(worlds.unstableNanos);
+    long other = random.nextLong(worlds.unstableNanos);
+    return new Fault.UnreliableLinks(
+        worlds.unreliable().get(random.nextInt(worlds.unreliable().size())),
+        between(1, n),
+        random.nextBoolean() ? 1000 : between(1, 999),
+        // Short algorithms send all their messages at the start.
+        random.nextInt(4) == 0 ? 0 : Math.min(one, other),
+        Math.max(one, other) + 1);
   }
 
   private int between(int min, int max) {

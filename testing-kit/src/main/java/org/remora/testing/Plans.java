@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
+import net.jqwik.api.RandomDistribution;
 import org.remora.memory.ProcessSet;
 import org.remora.sim.Fault;
 
@@ -52,10 +53,13 @@ public final class Plans {
             Combinators.combine(
                     troubledWays(worlds.troubledWays ? m : 0, worlds.unstableNanos),
                     troubledLinks(worlds.troubledLinks ? n : 0, worlds.unstableNanos),
+                    unreliableLinks(worlds, n),
                     restarts(n, Math.min(n, worlds.restarts.applyAsInt(n)), worlds.unstableNanos))
                 .as(
-                    (ways, links, restarts) ->
-                        Stream.of(ways, links, restarts).flatMap(List::stream).toList()))
+                    (ways, links, unreliable, restarts) ->
+                        Stream.of(ways, links, unreliable, restarts)
+                            .flatMap(List::stream)
+                            .toList()))
         .as(
             (seed, flights, order, liars, crashes, memoryCrashes, troubles) -> {
               List<Fault> faults = new ArrayList<>();
@@ -189,6 +193,28 @@ public final class Plans {
             .as((from, to, end, nanos) -> new Fault.SlowLink(from, to, 0, end, nanos));
     return Arbitraries.oneOf(
         Arbitraries.just(List.of()), cut.list().ofSize(1), slow.list().ofSize(1));
+  }
+
+  private static Arbitrary<List<Fault>> unreliableLinks(Worlds worlds, int n) {
+    if (worlds.unreliable().isEmpty()) {
+      return Arbitraries.just(List.of());
+    }
+    Arbitrary<Long> nanos =
+        Arbitraries.longs()
+            .between(0, worlds.unstableNanos - 1)
+            .withDistribution(RandomDistribution.uniform());
+    return Combinators.combine(
+            Arbitraries.of(worlds.unreliable()),
+            Arbitraries.integers().between(1, n),
+            Arbitraries.oneOf(Arbitraries.just(1000), Arbitraries.integers().between(1, 999)),
+            Arbitraries.oneOf(Arbitraries.just(0L), nanos),
+            nanos)
+        .<Fault>as(
+            (kind, process, perMille, one, other) ->
+                new Fault.UnreliableLinks(
+                    kind, process, perMille, Math.min(one, other), Math.max(one, other) + 1))
+        .list()
+        .ofMaxSize(Worlds.UNRELIABLE_MAX);
   }
 
   /** Up to {@code most} of n processes restart; the previous run stays active for a while. */

@@ -159,6 +159,13 @@ final class Removal {
           ? null
           : new Fault.SlowLink(from, to, slow.since(), slow.until(), slow.nanos());
     }
+    if (fault instanceof Fault.UnreliableLinks links) {
+      int p = process.applyAsInt(links.process());
+      return p == 0
+          ? null
+          : new Fault.UnreliableLinks(
+              links.kind(), p, links.perMille(), links.since(), links.until());
+    }
     if (fault instanceof Fault.Partition cut) {
       return new Fault.Partition(left(cut.side(), process), cut.since(), cut.until());
     }

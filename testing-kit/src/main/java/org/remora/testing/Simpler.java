@@ -226,8 +226,26 @@ final class Simpler {
       for (long count : smaller(crash.effects())) {
         milder.add(new Fault.MemoryCrashAfter(crash.memory(), count));
       }
+    } else if (fault instanceof Fault.UnreliableLinks links) {
+      milder.addAll(plainer(links));
     }
     return milder;
+  }
+
+  /** The same fault for every message, which needs no chance, or in one half of its period. */
+  private static List<Fault> plainer(Fault.UnreliableLinks links) {
+    List<Fault> plainer = new ArrayList<>();
+    var kind = links.kind();
+    int p = links.process();
+    if (links.perMille() < 1000) {
+      plainer.add(new Fault.UnreliableLinks(kind, p, 1000, links.since(), links.until()));
+    }
+    long middle = links.since() + (links.until() - links.since()) / 2;
+    if (middle > links.since()) {
+      plainer.add(new Fault.UnreliableLinks(kind, p, links.perMille(), links.since(), middle));
+      plainer.add(new Fault.UnreliableLinks(kind, p, links.perMille(), middle, links.until()));
+    }
+    return plainer;
   }
 
   private static long[] smaller(long number) {

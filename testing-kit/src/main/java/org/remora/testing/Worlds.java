@@ -8,6 +8,7 @@ import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.sim.Fault;
@@ -34,6 +35,9 @@ public final class Worlds {
   /** The largest extra latency of a slow memory or link. */
   static final long SLOW_NANOS = 20 * Clock.DELAY_NANOS;
 
+  /** The largest number of periods with lost or repeated messages in a plan. */
+  static final int UNRELIABLE_MAX = 4;
+
   /** More faults than a plan has. */
   private static final int COUNT_MAX = Integer.MAX_VALUE;
 
@@ -49,6 +53,9 @@ public final class Worlds {
   boolean troubledWays;
   IntUnaryOperator restarts = none();
   boolean troubledLinks;
+  boolean lostMessages;
+  boolean repeatedMessages;
+  boolean restartsOverlap = true;
   boolean memoriesComeBack;
   boolean changingLeaders;
   boolean timedInputs;
@@ -244,6 +251,27 @@ public final class Worlds {
   }
 
   /**
+   * Ends the previous run of a process at the moment of its restart, also in {@link #outages}. Code
+   * with a local disk assumes this.
+   */
+  public Worlds restartsWithoutOverlap() {
+    return with(other -> other.restartsOverlap = false);
+  }
+
+  /**
+   * Adds up to four periods in which some or all messages from and to a process are lost. They lie
+   * within the unstable period. The algorithm must resend its messages.
+   */
+  public Worlds lostMessages() {
+    return with(other -> other.lostMessages = true);
+  }
+
+  /** As {@link #lostMessages}, but messages arrive twice. Some copies arrive much later. */
+  public Worlds repeatedMessages() {
+    return with(other -> other.repeatedMessages = true);
+  }
+
+  /**
    * Adds faults of the links: in some worlds a link is slow for a while, or a partition separates
    * the processes.
    */
@@ -366,6 +394,9 @@ public final class Worlds {
     other.troubledWays = troubledWays;
     other.restarts = restarts;
     other.troubledLinks = troubledLinks;
+    other.lostMessages = lostMessages;
+    other.repeatedMessages = repeatedMessages;
+    other.restartsOverlap = restartsOverlap;
     other.memoriesComeBack = memoriesComeBack;
     other.changingLeaders = changingLeaders;
     other.timedInputs = timedInputs;
@@ -436,6 +467,21 @@ public final class Worlds {
 
   private boolean delaysLinks() {
     return adversarialMax > 0 || troubledLinks;
+  }
+
+  List<Fault.UnreliableLinks.Kind> unreliable() {
+    return Stream.of(Fault.UnreliableLinks.Kind.values())
+        .filter(kind -> kind == Fault.UnreliableLinks.Kind.LOSE ? lostMessages : repeatedMessages)
+        .toList();
+  }
+
+  /** Removes the overlap from a restart, if these worlds have none. */
+  Fault adjusted(Fault fault) {
+    return !restartsOverlap
+            && fault instanceof Fault.ProcessRestart restart
+            && !given.contains(fault)
+        ? new Fault.ProcessRestart(restart.process(), restart.nanos(), 0)
+        : fault;
   }
 
   int faultyMax(int n) {
