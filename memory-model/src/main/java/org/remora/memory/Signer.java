@@ -2,7 +2,8 @@ package org.remora.memory;
 
 /**
  * Signs on behalf of one process, and verifies the signatures of all processes. No other process
- * can forge the signature of a correct process. Called on the event loop only.
+ * can forge the signature of a correct process. A Byzantine process can make several valid
+ * signatures of one message, so count signers and not signatures. Called on the event loop only.
  */
 public interface Signer {
   /** This process's signature over {@code message}. */

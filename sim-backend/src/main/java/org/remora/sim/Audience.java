@@ -1,45 +1,79 @@
 package org.remora.sim;
 
-import java.util.HashSet;
-import java.util.Set;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 
-/** Notices the first message or register of a Byzantine process that reaches a correct one. */
-final class Audience {
+/**
+ * Records what became of the {@linkplain SimWorld.Settings#crashOnThrow Byzantine} processes of a
+ * world: which of them were heard, and what they threw. Used on the thread that runs the world.
+ */
+public final class Audience {
   private record Register(SimMemory memory, int region, int register) {}
 
   private final ProcessSet byzantine;
 
-  /** The registers whose last writer is Byzantine. */
-  private final Set<Register> written = new HashSet<>();
+  /** The registers whose last writer is Byzantine and was not heard yet, with that writer. */
+  private final Map<Register, Integer> written = new HashMap<>();
 
-  private boolean heard;
+  private final BitSet heard = new BitSet();
+  private final Map<Integer, Throwable> thrown = new HashMap<>();
 
   Audience(ProcessSet byzantine) {
     this.byzantine = byzantine;
   }
 
+  /**
+   * Whether a correct process has received a message of this Byzantine process, or has read a
+   * register that it wrote last. A permission that it has changed counts too.
+   */
+  public boolean hasHeard(int process) {
+    return heard.get(process);
+  }
+
+  /** The first exception or error of a Byzantine process; null if it threw none. */
+  public @Nullable Throwable thrownBy(int process) {
+    return thrown.get(process);
+  }
+
+  /** Records an exception or error that a Byzantine process has thrown. */
+  public void threw(int process, Throwable failure) {
+    thrown.putIfAbsent(process, failure);
+  }
+
   boolean heard() {
-    return heard;
+    return !heard.isEmpty();
   }
 
   void received(int from, int to) {
-    heard |= byzantine.contains(from) && !byzantine.contains(to);
+    if (byzantine.contains(from) && !byzantine.contains(to)) {
+      heard.set(from);
+    }
+  }
+
+  void changedPermission(int process) {
+    if (byzantine.contains(process)) {
+      heard.set(process);
+    }
   }
 
   void wrote(int process, SimMemory memory, Region region, int register) {
-    if (!heard && byzantine.contains(process)) {
-      written.add(new Register(memory, region.id(), register));
-    } else if (!heard && !written.isEmpty()) {
+    if (byzantine.contains(process) && !heard.get(process)) {
+      written.put(new Register(memory, region.id(), register), process);
+    } else if (!written.isEmpty()) {
       written.remove(new Register(memory, region.id(), register));
     }
   }
 
   void read(int process, SimMemory memory, Region region, int first, int count) {
-    if (!written.isEmpty() && !byzantine.contains(process)) {
-      for (int i = 0; i < count && !heard; i++) {
-        heard = written.contains(new Register(memory, region.id(), first + i));
+    for (int i = 0; i < count && !written.isEmpty() && !byzantine.contains(process); i++) {
+      Integer writer = written.get(new Register(memory, region.id(), first + i));
+      if (writer != null) {
+        heard.set(writer);
+        written.values().removeIf(writer::equals);
       }
     }
   }

@@ -18,14 +18,19 @@ import org.remora.memory.ValueWriter;
  * deterministic. They are counted in the reported costs of a run.
  */
 final class IdealSigner implements Signer {
+  /** The length of a signature. */
+  static final int BYTES = 32;
+
   private static final String ALGORITHM = "HmacSHA256";
 
   private final int self;
   private final long worldSeed;
   private final CostCounter costs;
+  private final Signatures signatures;
   private @Nullable Mac mac;
 
-  IdealSigner(int self, long worldSeed, CostCounter costs) {
+  IdealSigner(int self, long worldSeed, CostCounter costs, Signatures signatures) {
+    this.signatures = signatures;
     this.self = self;
     this.worldSeed = worldSeed;
     this.costs = costs;
@@ -34,13 +39,16 @@ final class IdealSigner implements Signer {
   @Override
   public Value sign(Value message) {
     costs.signature();
-    return Value.of(hash(self, message));
+    Value signature = Value.of(hash(self, message));
+    signatures.signed(signature, self);
+    return signature;
   }
 
   @Override
   public boolean verify(int process, Value message, Value signature) {
     costs.verification();
-    return MessageDigest.isEqual(hash(process, message), signature.toBytes());
+    return MessageDigest.isEqual(hash(process, message), signature.toBytes())
+        || signatures.acceptsBlank(process, message, signature);
   }
 
   @Override

@@ -157,8 +157,8 @@ final class SimLinks implements Links {
       try {
         world.active = process.self();
         known.received(message.from, message.value);
-      } catch (RuntimeException | AssertionError e) {
-        if (!process.crashesInstead()) {
+      } catch (RuntimeException | Error e) {
+        if (!process.crashesInstead(e)) {
           throw e;
         }
       }

@@ -176,4 +176,19 @@ final class SimMemory {
       crash();
     }
   }
+
+  /** The arrival time of a request or answer that is sent now to or from this memory. */
+  long arrival() {
+    long now = world.now();
+    long arrival = SimWorld.later(now, world.settings().latency.draw(world.random()));
+    for (Fault fault : world.settings().delayingFaults) {
+      if (fault instanceof Fault.SlowMemory slow
+          && slow.memory() == number
+          && slow.since() <= now
+          && now < slow.until()) {
+        arrival = SimWorld.later(arrival, slow.nanos());
+      }
+    }
+    return arrival;
+  }
 }

@@ -60,7 +60,7 @@ final class SimMemoryClient implements Memory {
   public void retire(Region region) {
     if (process.submits()) {
       world.after(
-          world.memoryArrival(memory.number) - world.now(),
+          memory.arrival() - world.now(),
           () -> {
             if (!isSilent()
                 && !isFenced()
@@ -178,7 +178,7 @@ final class SimMemoryClient implements Memory {
     }
 
     final void depart() {
-      world.schedule(this, world.memoryArrival(memory.number));
+      world.schedule(this, memory.arrival());
     }
 
     @Override
@@ -211,7 +211,7 @@ final class SimMemoryClient implements Memory {
     private void sendBack() {
       answered = true;
       memory.effected();
-      world.schedule(this, world.memoryArrival(memory.number));
+      world.schedule(this, memory.arrival());
     }
 
     private void arriveBack() {
@@ -220,8 +220,8 @@ final class SimMemoryClient implements Memory {
         try {
           world.active = process.self();
           complete();
-        } catch (RuntimeException | AssertionError e) {
-          if (!process.crashesInstead()) {
+        } catch (RuntimeException | Error e) {
+          if (!process.crashesInstead(e)) {
             throw e;
           }
         }
@@ -418,7 +418,7 @@ final class SimMemoryClient implements Memory {
       if (memory.table.write(process.self(), epoch, region.id(), register, half()) == Outcome.ACK) {
         trace(TraceEvent.Kind.EFFECT, "torn");
       }
-      world.schedule(this, world.memoryArrival(memory.number));
+      world.schedule(this, memory.arrival());
     }
 
     private Value half() {
@@ -492,7 +492,11 @@ final class SimMemoryClient implements Memory {
 
     @Override
     Outcome effect() {
-      return memory.table.changePermission(process.self(), region.id(), permission);
+      Outcome done = memory.table.changePermission(process.self(), region.id(), permission);
+      if (done == Outcome.ACK) {
+        world.audience.changedPermission(process.self());
+      }
+      return done;
     }
 
     @Override

@@ -1,9 +1,11 @@
 package org.remora.sim;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
@@ -50,6 +52,7 @@ public final class SimProcess implements ProcessContext {
   /** The latest run of each process from which a message has arrived. */
   private final Map<Integer, Integer> heardOf = new HashMap<>();
 
+  private long longestTimer;
   private long submissionsLeft = Long.MAX_VALUE;
 
   SimProcess(SimWorld world, int self, SplittableRandom random, @Nullable SimProcess earlier) {
@@ -58,7 +61,7 @@ public final class SimProcess implements ProcessContext {
     this.earlier = earlier;
     run = earlier == null ? 1 : earlier.run + 1;
     coin = new SimCoin(random);
-    signer = new IdealSigner(self, world.settings().seed, costs);
+    signer = new IdealSigner(self, world.settings().seed, costs, world.signatures());
   }
 
   @Override
@@ -130,8 +133,8 @@ public final class SimProcess implements ProcessContext {
               try {
                 world.active = self;
                 task.run();
-              } catch (RuntimeException | AssertionError e) {
-                if (!crashesInstead()) {
+              } catch (RuntimeException | Error e) {
+                if (!crashesInstead(e)) {
                   throw e;
                 }
               }
@@ -165,6 +168,21 @@ public final class SimProcess implements ProcessContext {
     return heardOf.getOrDefault(other, 0);
   }
 
+  /** The longest delay of a timer that this run has set, in nanoseconds. */
+  public long longestTimer() {
+    return longestTimer;
+  }
+
+  /** The channels that any process of its world has used so far, in ascending order. */
+  List<Integer> channelsInUse() {
+    return IntStream.rangeClosed(1, processes())
+        .boxed()
+        .flatMap(p -> world.process(p).channels.keySet().stream())
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
   SimLinks channel(int channel) {
     // The first message creates the channel if it arrives before a receiver is registered.
     return channels.computeIfAbsent(channel, c -> new SimLinks(this, c));
@@ -173,8 +191,9 @@ public final class SimProcess implements ProcessContext {
   /**
    * Crashes the process if the settings say so for processes that throw. Returns whether it did.
    */
-  boolean crashesInstead() {
+  boolean crashesInstead(Throwable thrown) {
     if (world.settings().crashOnThrow.contains(self)) {
+      world.audience.threw(self, thrown);
       crash();
       return true;
     }
@@ -221,6 +240,7 @@ public final class SimProcess implements ProcessContext {
 
     @Override
     public Timer after(long delayNanos, Runnable expiry) {
+      longestTimer = Math.max(longestTimer, delayNanos);
       TimerEvent event = new TimerEvent(expiry);
       world.schedule(event, SimWorld.later(world.now(), Math.max(0, delayNanos)));
       return event;
@@ -244,8 +264,8 @@ public final class SimProcess implements ProcessContext {
         try {
           world.active = self;
           expiry.run();
-        } catch (RuntimeException | AssertionError e) {
-          if (!crashesInstead()) {
+        } catch (RuntimeException | Error e) {
+          if (!crashesInstead(e)) {
             throw e;
           }
         }

@@ -31,6 +31,7 @@ public final class SimWorld implements Machine {
   @Nullable Traffic traffic;
 
   private final SimDisks disks = new SimDisks(this);
+  private final Signatures signatures;
   private final Settings settings;
   private final SplittableRandom random;
   private final Schedule schedule;
@@ -54,6 +55,7 @@ public final class SimWorld implements Machine {
   private SimWorld(Settings settings) {
     this.settings = settings;
     audience = new Audience(settings.crashOnThrow);
+    signatures = new Signatures(settings.crashOnThrow, settings.seed);
     random = new SplittableRandom(settings.seed);
     // Both schedules consume one split of the generator. So a world that replays an adversary's
     // choices makes the same random choices otherwise.
@@ -194,10 +196,17 @@ public final class SimWorld implements Machine {
     schedule(new FaultEvent(task), later(now, Math.max(0, nanos)));
   }
 
-  /**
-   * Whether a correct process has received a message of a {@linkplain Settings#crashOnThrow
-   * Byzantine} one, or has read a register that a Byzantine one wrote last.
-   */
+  /** The record of its Byzantine processes. */
+  public Audience audience() {
+    return audience;
+  }
+
+  /** Its signatures, for Byzantine behaviours. */
+  public Signatures signatures() {
+    return signatures;
+  }
+
+  /** Whether any Byzantine process {@linkplain Audience#hasHeard was heard}. */
   public boolean byzantineHeard() {
     return audience.heard();
   }
@@ -402,20 +411,6 @@ public final class SimWorld implements Machine {
   static long later(long time, long nanos) {
     long later = time + nanos;
     return later < 0 ? Long.MAX_VALUE : later;
-  }
-
-  /** The arrival time of a request or answer that is sent now between a process and a memory. */
-  long memoryArrival(int memory) {
-    long arrival = later(now, settings.latency.draw(random));
-    for (Fault fault : settings.delayingFaults) {
-      if (fault instanceof Fault.SlowMemory slow
-          && slow.memory() == memory
-          && slow.since() <= now
-          && now < slow.until()) {
-        arrival = later(arrival, slow.nanos());
-      }
-    }
-    return arrival;
   }
 
   /** The arrival time of a message that is sent now. */

@@ -2,6 +2,7 @@ package org.remora.sim;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.remora.memory.Clock;
 import org.remora.memory.Coin;
 import org.remora.memory.Memory;
 import org.remora.memory.Names;
@@ -61,6 +62,8 @@ public enum WildBehaviour {
     }
   };
 
+  private static final int MESSAGES_MAX = 48;
+
   /** The longest pause between two actions, in delays; 0 for no actions. */
   private final long pause;
 
@@ -75,19 +78,41 @@ public enum WildBehaviour {
 
   abstract void act(Wild wild);
 
-  /** Starts the behaviour on a process, against these regions and channels. */
+  /**
+   * Starts the behaviour on a process, against these regions and channels.
+   *
+   * <p>Without regions or memories it only sends, and repeats or alters the messages that it has
+   * received. If no channel is given then, a simulated process takes those that others use.
+   */
   public void start(ProcessContext process, List<Region> regions, List<Integer> channels) {
-    if (pause > 0 && !regions.isEmpty() && process.memories() > 0) {
+    if (pause > 0) {
       Wild wild = new Wild(process, regions, channels);
-      process.execute(() -> goOn(wild));
+      boolean onlySends = regions.isEmpty() || process.memories() == 0;
+      process.execute(onlySends ? () -> talk(wild, 0) : () -> goOn(wild));
+    }
+  }
+
+  /**
+   * Sends a bounded number of messages with growing pauses. Endless noise would use up the events
+   * of a run before a long timeout expires.
+   */
+  private void talk(Wild wild, int sent) {
+    wild.listen();
+    wild.send(
+        switch (this) {
+          case REPLAY -> wild.seen();
+          case RANDOM -> wild.changed(wild.seen());
+          default -> wild.noise(64);
+        });
+    if (sent < MESSAGES_MAX) {
+      long longest = (1 + sent / 8) * Clock.DELAY_NANOS;
+      wild.process.clock().after(1 + wild.coin.below(longest), () -> talk(wild, sent + 1));
     }
   }
 
   private void goOn(Wild wild) {
     act(wild);
-    wild.process
-        .clock()
-        .after(1 + wild.coin.below(pause * org.remora.memory.Clock.DELAY_NANOS), () -> goOn(wild));
+    wild.process.clock().after(1 + wild.coin.below(pause * Clock.DELAY_NANOS), () -> goOn(wild));
   }
 
   /** The state of one such process: its targets and the values that it has read. */
@@ -100,13 +125,15 @@ public enum WildBehaviour {
     final ProcessContext process;
     final Coin coin;
     private final List<Region> regions;
-    private final List<Integer> channels;
+    private final boolean channelsGiven;
+    private List<Integer> channels;
     private final List<Value> seen = new ArrayList<>(List.of(Value.of("seen")));
 
     Wild(ProcessContext process, List<Region> regions, List<Integer> channels) {
       this.process = process;
       this.regions = List.copyOf(regions);
       this.channels = List.copyOf(channels);
+      channelsGiven = !channels.isEmpty();
       coin = process.coin();
     }
 
@@ -129,18 +156,25 @@ public enum WildBehaviour {
 
     void read() {
       Region region = anyRegion();
-      anyMemory()
-          .read(
-              region,
-              anyRegister(region),
-              (outcome, value) -> {
-                if (!value.isBottom()) {
-                  if (seen.size() == SEEN_MAX) {
-                    seen.remove((int) coin.below(SEEN_MAX));
-                  }
-                  seen.add(value);
-                }
-              });
+      anyMemory().read(region, anyRegister(region), (outcome, value) -> remember(value));
+    }
+
+    void listen() {
+      if (!channelsGiven && process instanceof SimProcess simulated) {
+        channels = simulated.channelsInUse();
+      }
+      for (int channel : channels) {
+        process.links(channel, Value::toString).onReceive((from, message) -> remember(message));
+      }
+    }
+
+    private void remember(Value value) {
+      if (!value.isBottom()) {
+        if (seen.size() == SEEN_MAX) {
+          seen.remove((int) coin.below(SEEN_MAX));
+        }
+        seen.add(value);
+      }
     }
 
     void write(Region region, int register, Value value) {

@@ -3,9 +3,13 @@ package org.remora.testing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.sim.SpaceTimeDiagram;
 import org.remora.sim.TraceEvent;
+import org.remora.testing.run.Commits;
+import org.remora.testing.run.Repetition;
+import org.remora.testing.run.Watchdog;
 
 /**
  * A failing test case of the testing kit: a {@link Plan} (the description of a simulated run) whose
@@ -20,6 +24,8 @@ import org.remora.sim.TraceEvent;
  * @param minimal true if every plan that is one step simpler was run, and none of them broke the
  *     same requirement; see {@link #simpler}
  * @param runs the number of runs that shrinking took
+ * @param edits the edited messages and registers, and the changed permissions, of liars in the run
+ * @param nondeterminism where two runs of the plan differ; null if no difference was seen
  */
 public record Counterexample(
     Trial trial,
@@ -29,9 +35,13 @@ public record Counterexample(
     @Nullable Throwable cause,
     Plan drawn,
     boolean minimal,
-    int runs) {
+    int runs,
+    List<String> edits,
+    @Nullable String nondeterminism) {
   /** The system property with a plan to run again. */
   public static final String PLAN_PROPERTY = "remora.plan";
+
+  private static final int EDITS_SHOWN_MAX = 8;
 
   /** Checks for null. */
   public Counterexample {
@@ -40,19 +50,53 @@ public record Counterexample(
     Objects.requireNonNull(requirement);
     Objects.requireNonNull(wrong);
     Objects.requireNonNull(drawn);
+    edits = List.copyOf(edits);
+  }
+
+  /** A counterexample without edits, of a deterministic program. */
+  public Counterexample(
+      Trial trial,
+      Plan plan,
+      String requirement,
+      String wrong,
+      @Nullable Throwable cause,
+      Plan drawn,
+      boolean minimal,
+      int runs) {
+    this(trial, plan, requirement, wrong, cause, drawn, minimal, runs, List.of(), null);
   }
 
   static Counterexample found(
-      Trial trial, Plan plan, String requirement, String wrong, @Nullable Throwable cause) {
-    return new Counterexample(trial, plan, requirement, wrong, cause, plan, false, 0);
+      Trial trial, Run run, String requirement, String wrong, @Nullable Throwable cause) {
+    return new Counterexample(
+        trial, run.plan(), requirement, wrong, cause, run.plan(), false, 0, List.of(), null);
+  }
+
+  /** Whether more runs of the plan are of any use. A step that does not return costs a timeout. */
+  private boolean isRepeatable() {
+    return nondeterminism == null && !(cause instanceof Watchdog.StuckStep);
+  }
+
+  /**
+   * This counterexample after two more runs of its plan, with their difference if they have one.
+   */
+  Counterexample repeated() {
+    String difference = isRepeatable() ? Repetition.difference(this) : null;
+    return difference == null
+        ? this
+        : new Counterexample(
+            trial, plan, requirement, wrong, cause, drawn, false, runs, edits, difference);
   }
 
   /**
    * Shrinks this counterexample until nothing can be left out. The result breaks the same
-   * requirement. It may not be minimal if the trial's limit on shrinking runs is reached first.
+   * requirement. It may not be minimal if the trial's limit on shrinking runs is reached first. The
+   * failure of a program that is not deterministic, or of a step that does not return, stays as it
+   * is.
    */
   public Counterexample shrunk() {
-    return new Shrinker(this).shrink();
+    Counterexample checked = repeated();
+    return checked.isRepeatable() ? new Shrinker(this).shrink().repeated() : checked;
   }
 
   /**
@@ -82,6 +126,7 @@ public record Counterexample(
         requirement
             + " is broken: "
             + wrong
+            + editLines()
             + "\n  under  "
             + plan
             + "\n  rerun  -D"
@@ -89,6 +134,9 @@ public record Counterexample(
             + "='"
             + plan
             + "'";
+    if (nondeterminism != null) {
+      return found + "\n  " + nondeterminism;
+    }
     if (drawn.equals(plan) && runs == 0) {
       return found;
     }
@@ -103,6 +151,12 @@ public record Counterexample(
         + " runs)";
   }
 
+  private String editLines() {
+    return edits.size() > EDITS_SHOWN_MAX
+        ? "\n  edits  " + edits.size() + ", which Counterexample.edits() lists"
+        : edits.stream().map(edit -> "\n  edit   " + edit).collect(Collectors.joining());
+  }
+
   /** Runs the plan again and returns its events. */
   public List<TraceEvent> trace() {
     List<TraceEvent> trace = new ArrayList<>();
@@ -110,14 +164,17 @@ public record Counterexample(
     return trace;
   }
 
-  /** Runs the plan again and draws it as a {@linkplain SpaceTimeDiagram#fitted diagram} in SVG. */
+  /**
+   * Runs the plan again and draws it as a {@linkplain SpaceTimeDiagram#fitted diagram} in SVG. The
+   * diagram of a log ends at its fork.
+   */
   public String diagram() {
     return SpaceTimeDiagram.fitted(
         requirement + " is broken: " + plan,
         plan.processes(),
         plan.memories(),
         plan.liars(),
-        trace());
+        Commits.upToFork(trace()));
   }
 
   @Override

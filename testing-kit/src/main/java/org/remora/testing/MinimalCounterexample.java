@@ -1,5 +1,6 @@
 package org.remora.testing;
 
+import java.util.Objects;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
@@ -13,38 +14,35 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
  * {@code @AddLifecycleHook(MinimalCounterexample.class)}.
  *
  * <p>If the property passes, the hook logs {@linkplain Trial.Seen what its runs saw}. It fails the
- * property if the requirements check decisions, and no run had one.
+ * property if they have tested nothing, as {@link Trials#check} does.
  */
 @SuppressWarnings("exports") // users of this class require jqwik
 public final class MinimalCounterexample implements AroundPropertyHook {
   /** The runs of the property that this thread is executing; not set outside of one. */
-  private static final ThreadLocal<Trial.Seen> SEEN = new ThreadLocal<>();
+  private static final ThreadLocal<Tally> SEEN = new ThreadLocal<>();
 
   /** Called by jqwik. */
   public MinimalCounterexample() {}
 
-  static void count(Trial.Seen run) {
-    Trial.Seen before = SEEN.get();
-    if (before != null) {
-      SEEN.set(before.plus(run));
-    }
+  /** The tally of this thread's property; one that nobody reads if the hook is missing. */
+  static Tally tally() {
+    return Objects.requireNonNullElseGet(SEEN.get(), Tally::new);
   }
 
   @Override
   public PropertyExecutionResult aroundProperty(
       PropertyLifecycleContext context, PropertyExecutor property) {
-    SEEN.set(Trial.Seen.NOTHING);
+    Tally tally = new Tally();
+    SEEN.set(tally);
     PropertyExecutionResult result;
-    Trial.Seen seen;
     try {
       result = property.execute();
-      seen = SEEN.get();
     } finally {
       SEEN.remove();
     }
-    if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL && seen.runs() > 0) {
+    if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL && tally.seen().runs() > 0) {
       try {
-        seen.report(context.label());
+        tally.report(context.label());
       } catch (AssertionError vacuous) {
         return result.mapToFailed(vacuous);
       }

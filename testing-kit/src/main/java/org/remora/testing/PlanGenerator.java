@@ -72,7 +72,7 @@ final class PlanGenerator {
           new Fault.SlowMemory(
               1 + random.nextInt(m),
               0,
-              1 + random.nextLong(worlds.unstableNanos),
+              1 + random.nextLong(worlds.unstableNanos()),
               1 + random.nextLong(Worlds.SLOW_NANOS)));
     }
     if (worlds.troubledWays && random.nextInt(5) == 0) {
@@ -148,8 +148,8 @@ final class PlanGenerator {
   private Fault.ProcessRestart restart(int process, long earliest) {
     return new Fault.ProcessRestart(
         process,
-        earliest + random.nextLong(worlds.unstableNanos),
-        random.nextBoolean() ? 0 : random.nextLong(worlds.unstableNanos));
+        earliest + random.nextLong(worlds.unstableNanos()),
+        random.nextBoolean() ? 0 : random.nextLong(worlds.unstableNanos()));
   }
 
   /** Adds the clients, settings, further restarts and late link faults of these worlds. */
@@ -178,7 +178,7 @@ final class PlanGenerator {
 
   /** Moves a fault of links to a random time. Other faults stay as they are. */
   private Fault postponed(Fault fault) {
-    long since = random.nextLong(worlds.unstableNanos);
+    long since = random.nextLong(worlds.unstableNanos());
     if (fault instanceof Fault.Partition cut) {
       return new Fault.Partition(cut.side(), since, since + cut.until());
     }
@@ -188,7 +188,7 @@ final class PlanGenerator {
           slow.to(),
           since,
           since + slow.until(),
-          1 + random.nextLong(worlds.unstableNanos));
+          1 + random.nextLong(worlds.unstableNanos()));
     }
     return fault;
   }
@@ -235,7 +235,7 @@ final class PlanGenerator {
     for (int p = 1; p <= n; p++) {
       if (worlds.rivalLeaders) {
         leaders.add(
-            List.of(new LeaderChange(0, p), new LeaderChange(worlds.unstableNanos, awaited)));
+            List.of(new LeaderChange(0, p), new LeaderChange(worlds.unstableNanos(), awaited)));
       } else if (worlds.changingLeaders) {
         leaders.add(leaders(p, n - worlds.clients, awaited));
       }
@@ -247,7 +247,7 @@ final class PlanGenerator {
                 : new Input(
                     Value.of("v" + p),
                     when == 1
-                        ? random.nextLong(worlds.unstableNanos)
+                        ? random.nextLong(worlds.unstableNanos())
                         : random.nextInt(5) * Clock.DELAY_NANOS,
                     0));
       }
@@ -281,19 +281,19 @@ final class PlanGenerator {
     List<LeaderChange> changes = new ArrayList<>();
     int count = random.nextInt(7);
     random
-        .longs(count, 0, random.nextBoolean() ? worlds.unstableNanos : worlds.unstableNanos / 6)
+        .longs(count, 0, random.nextBoolean() ? worlds.unstableNanos() : worlds.unstableNanos() / 6)
         .sorted()
         .forEach(
             nanos ->
                 changes.add(
                     new LeaderChange(nanos, random.nextBoolean() ? self : random.nextInt(n + 1))));
-    changes.add(new LeaderChange(worlds.unstableNanos, last));
+    changes.add(new LeaderChange(worlds.unstableNanos(), last));
     return changes;
   }
 
   private Fault troubledLink(int n) {
     int one = 1 + random.nextInt(n);
-    long until = 1 + random.nextLong(worlds.unstableNanos);
+    long until = 1 + random.nextLong(worlds.unstableNanos());
     return random.nextBoolean()
         ? new Fault.Partition(ProcessSet.of(one), 0, until)
         : new Fault.SlowLink(
@@ -302,8 +302,8 @@ final class PlanGenerator {
 
   /** Half of these faults hit every message, since only a long silence starts an election. */
   private Fault unreliableLinks(int n) {
-    long one = random.nextLong(worlds.unstableNanos);
-    long other = random.nextLong(worlds.unstableNanos);
+    long one = random.nextLong(worlds.unstableNanos());
+    long other = random.nextLong(worlds.unstableNanos());
     return new Fault.UnreliableLinks(
         worlds.unreliable().get(random.nextInt(worlds.unreliable().size())),
         between(1, n),
@@ -342,18 +342,18 @@ final class PlanGenerator {
    */
   private long counted() {
     double share = random.nextDouble();
-    return (long) (share * share * Worlds.countedMax(worlds.unstableNanos));
+    return (long) (share * share * worlds.scale().countedMax());
   }
 
   private Fault processCrash(int process) {
     return random.nextBoolean()
-        ? new Fault.ProcessCrash(process, random.nextLong(worlds.unstableNanos))
+        ? new Fault.ProcessCrash(process, random.nextLong(worlds.unstableNanos()))
         : new Fault.ProcessCrashAfter(process, counted());
   }
 
   private Fault memoryCrash(int memory) {
     return random.nextBoolean()
-        ? new Fault.MemoryCrash(memory, random.nextLong(worlds.unstableNanos))
+        ? new Fault.MemoryCrash(memory, random.nextLong(worlds.unstableNanos()))
         : new Fault.MemoryCrashAfter(memory, counted());
   }
 }

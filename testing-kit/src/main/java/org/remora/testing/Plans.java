@@ -13,6 +13,7 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.RandomDistribution;
 import org.remora.memory.ProcessSet;
 import org.remora.sim.Fault;
+import org.remora.testing.run.TimeScale;
 
 /**
  * Generators (jqwik arbitraries) for a {@link Plan}, the scenario of one simulated run, and for its
@@ -48,13 +49,13 @@ public final class Plans {
             Arbitraries.of(worlds.flights),
             orders(worlds.adversarialMax),
             byzantine(n, byzantineMax, worlds.behaviours),
-            processCrashes(n, crashesMax, worlds.unstableNanos),
-            memoryCrashes(m, memoryCrashesMax, worlds.unstableNanos),
+            processCrashes(n, crashesMax, worlds.scale()),
+            memoryCrashes(m, memoryCrashesMax, worlds.scale()),
             Combinators.combine(
-                    troubledWays(worlds.troubledWays ? m : 0, worlds.unstableNanos),
-                    troubledLinks(worlds.troubledLinks ? n : 0, worlds.unstableNanos),
+                    troubledWays(worlds.troubledWays ? m : 0, worlds.unstableNanos()),
+                    troubledLinks(worlds.troubledLinks ? n : 0, worlds.unstableNanos()),
                     unreliableLinks(worlds, n),
-                    restarts(n, Math.min(n, worlds.restarts.applyAsInt(n)), worlds.unstableNanos))
+                    restarts(n, Math.min(n, worlds.restarts.applyAsInt(n)), worlds.unstableNanos()))
                 .as(
                     (ways, links, unreliable, restarts) ->
                         Stream.of(ways, links, unreliable, restarts)
@@ -116,11 +117,11 @@ public final class Plans {
 
   /** Up to {@code most} of n processes crash, each at a time or after a number of submissions. */
   public static Arbitrary<List<Fault>> processCrashes(int n, int most) {
-    return processCrashes(n, most, Worlds.UNSTABLE_NANOS);
+    return processCrashes(n, most, TimeScale.SHORT);
   }
 
-  private static Arbitrary<List<Fault>> processCrashes(int n, int most, long unstableNanos) {
-    return crashes(n, most, unstableNanos)
+  private static Arbitrary<List<Fault>> processCrashes(int n, int most, TimeScale scale) {
+    return crashes(n, most, scale)
         .map(
             victims ->
                 victims.entrySet().stream()
@@ -134,11 +135,11 @@ public final class Plans {
 
   /** Up to {@code most} of m memories crash, each at a time or after a number of effects. */
   public static Arbitrary<List<Fault>> memoryCrashes(int m, int most) {
-    return memoryCrashes(m, most, Worlds.UNSTABLE_NANOS);
+    return memoryCrashes(m, most, TimeScale.SHORT);
   }
 
-  private static Arbitrary<List<Fault>> memoryCrashes(int m, int most, long unstableNanos) {
-    return crashes(m, most, unstableNanos)
+  private static Arbitrary<List<Fault>> memoryCrashes(int m, int most, TimeScale scale) {
+    return crashes(m, most, scale)
         .map(
             victims ->
                 victims.entrySet().stream()
@@ -152,7 +153,7 @@ public final class Plans {
 
   /** No fault, or one of m memories is slow for a while, or connections to memories break. */
   public static Arbitrary<List<Fault>> troubledWays(int m) {
-    return troubledWays(m, Worlds.UNSTABLE_NANOS);
+    return troubledWays(m, TimeScale.SHORT.unstableNanos());
   }
 
   private static Arbitrary<List<Fault>> troubledWays(int m, long unstableNanos) {
@@ -175,7 +176,7 @@ public final class Plans {
    * No fault, or one of n processes is partitioned from the others for a while, or a link is slow.
    */
   public static Arbitrary<List<Fault>> troubledLinks(int n) {
-    return troubledLinks(n, Worlds.UNSTABLE_NANOS);
+    return troubledLinks(n, TimeScale.SHORT.unstableNanos());
   }
 
   private static Arbitrary<List<Fault>> troubledLinks(int n, long unstableNanos) {
@@ -201,7 +202,7 @@ public final class Plans {
     }
     Arbitrary<Long> nanos =
         Arbitraries.longs()
-            .between(0, worlds.unstableNanos - 1)
+            .between(0, worlds.unstableNanos() - 1)
             .withDistribution(RandomDistribution.uniform());
     return Combinators.combine(
             Arbitraries.of(worlds.unreliable()),
@@ -219,7 +220,7 @@ public final class Plans {
 
   /** Up to {@code most} of n processes restart; the previous run stays active for a while. */
   public static Arbitrary<List<Fault>> restarts(int n, int most) {
-    return restarts(n, most, Worlds.UNSTABLE_NANOS);
+    return restarts(n, most, TimeScale.SHORT.unstableNanos());
   }
 
   private static Arbitrary<List<Fault>> restarts(int n, int most, long unstableNanos) {
@@ -256,16 +257,16 @@ public final class Plans {
   /** The moment of a crash: a count of submissions or effects, or a time in nanoseconds. */
   private record When(boolean counted, long amount) {}
 
-  private static Arbitrary<Map<Integer, When>> crashes(int count, int most, long unstableNanos) {
+  private static Arbitrary<Map<Integer, When>> crashes(int count, int most, TimeScale scale) {
     if (most == 0) {
       return Arbitraries.create(TreeMap::new);
     }
     Arbitrary<When> when =
         Arbitraries.oneOf(
-            Arbitraries.longs().between(0, unstableNanos).map(nanos -> new When(false, nanos)),
             Arbitraries.longs()
-                .between(0, Worlds.countedMax(unstableNanos))
-                .map(n -> new When(true, n)));
+                .between(0, scale.unstableNanos())
+                .map(nanos -> new When(false, nanos)),
+            Arbitraries.longs().between(0, scale.countedMax()).map(n -> new When(true, n)));
     return Arbitraries.maps(Arbitraries.integers().between(1, count), when)
         .ofMaxSize(most)
         .map(TreeMap::new);

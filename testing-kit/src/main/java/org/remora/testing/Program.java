@@ -12,10 +12,17 @@ import org.remora.memory.Value;
  * the state of a single process. It may, however, record what the processes do. The test's
  * assertions ({@link Requirement}) can then get this object from {@link Run#program} and check
  * those records.
+ *
+ * <p>Override one of the two methods {@code start}.
  */
 public interface Program {
-  /** The regions to define at every memory, for the given numbers of processes and memories. */
-  List<Region> regions(int processes, int memories);
+  /**
+   * The regions to define at every memory, for the given numbers of processes and memories; none by
+   * default.
+   */
+  default List<Region> regions(int processes, int memories) {
+    return List.of();
+  }
 
   /**
    * Defines the algorithm's regions at the memories, before anything else happens in a run. By
@@ -36,8 +43,8 @@ public interface Program {
    * and again whenever the process restarts without its state ({@link ProcessContext#earlierRuns}).
    *
    * <p>By default it calls {@link #start(ProcessContext, Value, Consumer)} at the time of the
-   * input. Algorithms with a leader detector, with priorities or with processes that join before
-   * they propose override this method.
+   * input. Logs, and algorithms with a leader detector, with priorities or with processes that join
+   * before they propose override this method.
    */
   default void start(Participant participant) {
     ProcessContext process = participant.process();
@@ -53,12 +60,17 @@ public interface Program {
 
   /**
    * Starts the algorithm at a process with a value to propose. Byzantine behaviours call it, too.
+   * If it is not overridden, or throws {@link UnsupportedOperationException}, they call {@link
+   * #start(Participant)}.
    *
    * @param input the value that the process proposes; ⊥ for none, which only happens in plans that
    *     say so
    * @param decide receives the decision; to be called on the event loop
    */
-  void start(ProcessContext process, Value input, Consumer<Value> decide);
+  default void start(ProcessContext process, Value input, Consumer<Value> decide) {
+    throw new UnsupportedOperationException(
+        getClass().getName() + " must override one of the methods Program.start");
+  }
 
   /**
    * Whether the run ends now; by default once {@linkplain Run#isSettled all processes are done}.

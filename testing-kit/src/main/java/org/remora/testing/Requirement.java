@@ -7,6 +7,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.testing.run.Sometimes;
 
 /**
  * A property that every simulated run of the algorithm under test must have. One requirement always
@@ -45,10 +46,31 @@ public interface Requirement {
 
   /**
    * No two decisions differ. Decisions of Byzantine processes are ignored. Those of processes that
-   * crash later count, and so do all decisions of a process that decides more than once.
+   * crash later count, and so do all decisions of a process that decides more than once. Likewise,
+   * no two {@linkplain Participant#commit commits} of one slot differ.
    */
   static Requirement agreement() {
-    return holds("agreement", run -> Decisions.agree(decided(run)));
+    return of(
+        "agreement",
+        run -> Decisions.agree(decided(run)) ? run.logs().fork() : "decided: " + run.decisions());
+  }
+
+  /**
+   * The {@linkplain Participant#commit logs} are prefixes of one sequence: no slot has two values,
+   * and no process skips a slot that another commits. If processes may skip slots, as with
+   * snapshots, require {@link #agreement} instead.
+   */
+  static Requirement prefixes() {
+    return of("prefixes", run -> run.logs().fork() != null ? run.logs().fork() : run.logs().gap());
+  }
+
+  /**
+   * At least one run of a test reaches a situation, such as "a view changed after a commit". {@link
+   * Trials#check} and {@link MinimalCounterexample} fail a test in which none does. Replays are
+   * exempt.
+   */
+  static Requirement sometimes(String situation, Predicate<Run> reached) {
+    return new Sometimes(Objects.requireNonNull(situation), Objects.requireNonNull(reached));
   }
 
   /** Weak validity: if no process is Byzantine, every decision is the input of some process. */

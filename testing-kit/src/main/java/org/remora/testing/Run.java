@@ -9,8 +9,10 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.Costs;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
@@ -23,6 +25,8 @@ import org.remora.sim.TraceEvent;
 import org.remora.testing.liar.Coalition;
 import org.remora.testing.liar.Colluder;
 import org.remora.testing.liar.Network;
+import org.remora.testing.run.Commits;
+import org.remora.testing.run.Watchdog;
 
 /** One execution of a plan in the simulator. Requirements check its decisions and final state. */
 public final class Run {
@@ -32,6 +36,7 @@ public final class Run {
   private final List<Input> inputs;
   private final SimWorld world;
   private final SortedMap<Integer, List<Value>> decisions = new TreeMap<>();
+  private final Commits commits = new Commits();
 
   /** The processes that have decided. Each restart of a process is an object of its own. */
   private final Set<SimProcess> decided = new HashSet<>();
@@ -107,67 +112,91 @@ public final class Run {
     if (trace != null) {
       settings.trace(trace);
     }
-    Run run = new Run(trial, plan, settings, listener);
-    run.install();
-    return run;
+    return withPlan(plan, () -> new Run(trial, plan, settings, listener).execute());
   }
 
-  private void install() {
-    Network network = Network.of(plan, world, listener);
+  /** Runs code of the test, and attaches the plan to all that it throws. */
+  static <T extends @Nullable Object> T withPlan(Plan plan, Supplier<T> work) {
     try {
-      if (understudy != null) {
-        // Its records must not mix with those of the correct processes whose numbers it uses.
-        understudy.define(plan, plan.world().build());
-      }
-      program.define(plan, world);
-      Coalition coalition =
-          new Coalition(network, understudy, inputs.stream().map(Input::value).toList());
-      List<Region> regions =
-          plan.byzantine().isEmpty()
-              ? List.of()
-              : program.regions(plan.processes(), plan.memories());
-      List<ProcessContext> accomplices = new ArrayList<>();
-      plan.byzantine().keySet().forEach(p -> accomplices.add(world.process(p)));
-      world.onRestart(this::startAgain);
-      // Colluding liars start first, so that their messages can overtake the correct ones.
-      List<Integer> order =
-          IntStream.rangeClosed(1, plan.processes())
-              .boxed()
-              .sorted(Comparator.comparing(p -> !(plan.byzantine().get(p) instanceof Colluder)))
-              .toList();
-      for (int p : order) {
-        SimProcess process = world.process(p);
-        Behaviour behaviour = plan.byzantine().get(p);
-        if (behaviour == null) {
-          start(process, inputs.get(p - 1));
-        } else {
-          Assault assault =
-              new Assault(process, program, regions, input(p), Value.of("w" + p), accomplices);
-          process.execute(
-              behaviour instanceof Colluder colluder
-                  ? () -> coalition.join(assault, colluder.trick())
-                  : () -> behaviour.start(assault));
-        }
-      }
-      end =
-          world.run(
-              () -> {
-                // The algorithm keeps three quarters of both limits to terminate.
-                if (world.events() > trial.eventsMax() / 4 || world.now() > trial.nanosMax() / 4) {
-                  network.end();
-                }
-                return program.isOver(this) || world.now() > trial.nanosMax();
-              },
-              trial.eventsMax());
-      if (end == SimWorld.End.DONE && !program.isOver(this)) {
-        end = SimWorld.End.LIMIT;
-      }
-      endedByProgram = end == SimWorld.End.DONE && !isSettled();
-      decisionsRead = false;
-      network.end(); // a requirement may let the world go on
+      return work.get();
+    } catch (StackOverflowError | OutOfMemoryError e) {
+      // The JVM makes these errors without room for suppressed ones.
+      throw new AssertionError(e + " under " + plan, e);
+    } catch (RuntimeException | Error e) {
+      e.addSuppressed(new Throwable("thrown under " + plan));
+      throw e;
+    }
+  }
+
+  private Run execute() {
+    Network network = Network.of(plan, world, listener);
+    Watchdog watchdog = new Watchdog(plan, trial.stepTimeout());
+    try (watchdog) {
+      install(network);
+      proceed(network, watchdog);
     } catch (SimulationException e) {
       thrown = e.getCause() == null ? e : e.getCause();
+    } catch (Error e) {
+      thrown = e;
     }
+    thrown = watchdog.stuck() == null ? thrown : watchdog.stuck();
+    return this;
+  }
+
+  private void install(Network network) {
+    if (understudy != null) {
+      // Its records must not mix with those of the correct processes whose numbers it uses.
+      understudy.define(plan, plan.world().build());
+    }
+    program.define(plan, world);
+    Coalition coalition =
+        new Coalition(network, understudy, inputs.stream().map(Input::value).toList());
+    List<Region> regions =
+        plan.byzantine().isEmpty() ? List.of() : program.regions(plan.processes(), plan.memories());
+    List<ProcessContext> accomplices = new ArrayList<>();
+    plan.byzantine().keySet().forEach(p -> accomplices.add(world.process(p)));
+    world.onRestart(this::startAgain);
+    // Colluding liars start first, so that their messages can overtake the correct ones.
+    List<Integer> order =
+        IntStream.rangeClosed(1, plan.processes())
+            .boxed()
+            .sorted(Comparator.comparing(p -> !(plan.byzantine().get(p) instanceof Colluder)))
+            .toList();
+    for (int p : order) {
+      SimProcess process = world.process(p);
+      Behaviour behaviour = plan.byzantine().get(p);
+      if (behaviour == null) {
+        start(process, inputs.get(p - 1));
+      } else {
+        Assault assault =
+            new Assault(
+                process, program, regions, input(p), Value.of("w" + p), accomplices, leaders(p));
+        process.execute(
+            behaviour instanceof Colluder colluder
+                ? () -> coalition.join(assault, colluder.trick())
+                : () -> behaviour.start(assault));
+      }
+    }
+  }
+
+  private void proceed(Network network, Watchdog watchdog) {
+    end =
+        world.run(
+            () -> {
+              watchdog.stepped();
+              // The algorithm keeps three quarters of both limits to terminate.
+              if (world.events() > trial.eventsMax() / 4 || world.now() > trial.nanosMax() / 4) {
+                network.end();
+              }
+              return program.isOver(this) || world.now() > trial.nanosMax();
+            },
+            trial.eventsMax());
+    if (end == SimWorld.End.DONE && !program.isOver(this)) {
+      end = SimWorld.End.LIMIT;
+    }
+    endedByProgram = end == SimWorld.End.DONE && !isSettled();
+    decisionsRead = false;
+    network.end(); // a requirement may let the world go on
   }
 
   /** Whether every live process has decided or given up, and none is going to restart. */
@@ -190,15 +219,23 @@ public final class Run {
         || world.process(process).crashed();
   }
 
+  private List<LeaderChange> leaders(int process) {
+    return plan.leaders().isEmpty() ? List.of() : plan.leaders().get(process - 1);
+  }
+
   private void start(SimProcess process, Input input) {
     int p = process.self();
     Participant participant =
         new Participant(
             process,
             input,
-            plan.leaders().isEmpty() ? List.of() : plan.leaders().get(p - 1),
+            leaders(p),
             decider(process),
-            () -> aborted.add(process));
+            () -> aborted.add(process),
+            (slot, value) -> {
+              listener.decided(p, value);
+              world.mark(p, commits.add(p, slot, value));
+            });
     starting.add(process);
     process.execute(
         () -> {
@@ -239,9 +276,18 @@ public final class Run {
     return new Trial.Seen(
         1,
         world.byzantineHeard() ? 1 : 0,
-        endedByProgram || !decisions.isEmpty() ? 1 : 0,
+        endedByProgram || !decisions.isEmpty() || !commits.isEmpty() ? 1 : 0,
         restarted ? 1 : 0,
         decisionsRead);
+  }
+
+  /** Whether a process that is not Byzantine has sent, used a memory, or reported a result. */
+  boolean wasActive() {
+    return !decisions.isEmpty()
+        || !commits.isEmpty()
+        || !aborted.isEmpty()
+        || IntStream.rangeClosed(1, plan.processes())
+            .anyMatch(p -> !plan.isByzantine(p) && !world.process(p).costs().equals(Costs.NONE));
   }
 
   /** The plan. */
@@ -296,6 +342,27 @@ public final class Run {
   }
 
   /**
+   * The {@linkplain Participant#commit commits} of each process that is not Byzantine, by slot. The
+   * runs of a restarted process share one log. Of two values in one slot it has the first.
+   */
+  public SortedMap<Integer, SortedMap<Long, Value>> commits() {
+    return logs().all();
+  }
+
+  /**
+   * Whether every correct process has committed this slot or a later one. A log can end its runs
+   * with this in {@link Program#isOver}, and require it as its progress.
+   */
+  public boolean hasCommitted(long slot) {
+    return plan.correct().stream().noneMatch(p -> logs().of(p).tailMap(slot).isEmpty());
+  }
+
+  Commits logs() {
+    decisionsRead = true;
+    return commits;
+  }
+
+  /**
    * Why the run ended: the program {@linkplain Program#isOver ended it}, no event was left, or a
    * limit of the trial was reached.
    */
@@ -303,7 +370,10 @@ public final class Run {
     return end;
   }
 
-  /** The exception thrown by a process that is not Byzantine; null if there was none. */
+  /**
+   * The exception or error of a process that is not Byzantine, or the failure of a step that did
+   * not return; null if there was none.
+   */
   public @Nullable Throwable thrown() {
     return thrown;
   }

@@ -53,7 +53,9 @@ final class Shrinker {
         best.cause(),
         found.drawn(),
         minimal,
-        runs);
+        runs,
+        best.edits(),
+        null);
   }
 
   /**

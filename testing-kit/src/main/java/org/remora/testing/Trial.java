@@ -1,5 +1,6 @@
 package org.remora.testing;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -8,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 import org.remora.sim.TraceEvent;
+import org.remora.testing.run.TimeScale;
+import org.remora.testing.run.Watchdog;
 import org.remora.testing.search.Coverage;
 import org.remora.testing.search.Search;
 
@@ -49,6 +53,10 @@ public final class Trial {
   private boolean fenced = true;
   private Set<String> settings = new TreeSet<>();
   private Function<Plan, List<Plan>> simplerSettings = plan -> List.of();
+  private Duration stepTimeout = Duration.ofSeconds(30);
+
+  /** Measured when first needed. Each new trial measures again. */
+  private @Nullable TimeScale scale;
 
   private Trial(Supplier<? extends Program> programs) {
     this.programs = Objects.requireNonNull(programs);
@@ -65,6 +73,7 @@ public final class Trial {
     shrinkEventsMax = other.shrinkEventsMax;
     enforcement = other.enforcement;
     fenced = other.fenced;
+    stepTimeout = other.stepTimeout;
     settings = other.settings;
     simplerSettings = other.simplerSettings;
   }
@@ -184,6 +193,18 @@ public final class Trial {
     return trial;
   }
 
+  /**
+   * Sets how long one step of a process may take in real time; 30 seconds by default. After that
+   * the kit logs the plan and the step's stack, interrupts the step, and fails the run. From Java
+   * 20 on, a step that ignores the interrupt cannot be ended. Has no effect under a debugger.
+   */
+  public Trial stepTimeout(Duration other) {
+    requirePositive("stepTimeout", TimeUnit.MILLISECONDS.convert(other));
+    Trial trial = new Trial(this);
+    trial.stepTimeout = other;
+    return trial;
+  }
+
   /** This trial with another algorithm. */
   public Trial with(Supplier<? extends Program> others) {
     Trial trial = new Trial(this);
@@ -238,9 +259,52 @@ public final class Trial {
     return shrinkEventsMax;
   }
 
-  /** The worlds that it runs in. */
+  Duration stepTimeout() {
+    return stepTimeout;
+  }
+
+  List<Requirement> requirements() {
+    return requirements;
+  }
+
+  boolean asksForLiars() {
+    return worlds.asksForLiars();
+  }
+
+  /**
+   * The worlds that it runs in. Unless {@link Worlds#unstable} is set, their first plan costs one
+   * run of the algorithm without faults, which gives the time scale.
+   */
   public Worlds worlds() {
-    return worlds;
+    return worlds.scaledBy(this::scale);
+  }
+
+  private synchronized TimeScale scale() {
+    if (scale == null) {
+      scale = measure(worlds.scaledBy(() -> TimeScale.SHORT).draw(1));
+    }
+    return scale;
+  }
+
+  /** Measures a run without faults that has the size and the settings of a plan. */
+  private TimeScale measure(Plan like) {
+    Plan calm =
+        Plan.of(like.processes(), like.memories(), like.seed())
+            .with(
+                parts -> {
+                  parts.settings = like.settings();
+                  parts.inputs = like.inputs();
+                });
+    try {
+      return TimeScale.of(run(calm), eventsMax, nanosMax);
+    } catch (RuntimeException refused) {
+      // The program may rightly refuse this plan, which is not one of its worlds.
+      System.getLogger(Trial.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "the time scale is unknown, so set Worlds.unstable: " + refused + " under " + calm);
+      return TimeScale.SHORT;
+    }
   }
 
   /**
@@ -284,12 +348,15 @@ public final class Trial {
   @Nullable Counterexample judge(Run run) {
     Throwable thrown = run.thrown();
     if (thrown != null) {
-      return Counterexample.found(this, run.plan(), "nothing throws", thrown.toString(), thrown);
+      return thrown instanceof Watchdog.StuckStep
+          ? Counterexample.found(
+              this, run, "every step returns", String.valueOf(thrown.getMessage()), thrown)
+          : Counterexample.found(this, run, "nothing throws", thrown.toString(), thrown);
     }
     for (Requirement requirement : requirements) {
-      String wrong = requirement.broken(run);
+      String wrong = Run.<@Nullable String>withPlan(run.plan(), () -> requirement.broken(run));
       if (wrong != null) {
-        return Counterexample.found(this, run.plan(), requirement.name(), wrong, null);
+        return Counterexample.found(this, run, requirement.name(), wrong, null);
       }
     }
     return null;
@@ -301,9 +368,7 @@ public final class Trial {
    * @throws CounterexampleError if the run breaks a requirement; its counterexample is not shrunk
    */
   public void check(Plan plan) {
-    Run run = run(plan);
-    Counterexample found = judge(run);
-    MinimalCounterexample.count(run.seen());
+    Counterexample found = count(run(plan), MinimalCounterexample.tally());
     if (found != null) {
       throw new CounterexampleError(found);
     }
@@ -331,14 +396,26 @@ public final class Trial {
    * the seeds.
    */
   public Result search(long from, long runs) {
+    return search(from, runs, new Tally());
+  }
+
+  Result search(long from, long runs, Tally tally) {
+    Worlds scaled = worlds();
     int colluders = worlds.colluders().size();
-    Result result =
-        colluders == 0 ? Result.NONE : attack(from, runs, worlds::drawAttack, done -> {});
+    Counterexample found =
+        colluders == 0 ? null : attack(scaled, from, runs, scaled::drawAttack, done -> {}, tally);
     boolean alone = colluders > 0 && colluders == worlds.behaviours.size();
-    for (long i = 0; !alone && i < runs && result.counterexample().isEmpty(); i++) {
-      result = result.plus(this, run(worlds.draw(from + i)));
+    for (long i = 0; !alone && i < runs && found == null; i++) {
+      found = count(run(scaled.draw(from + i)), tally);
     }
-    return result;
+    return new Result(tally.seen(), Optional.ofNullable(found));
+  }
+
+  /** Judges and counts a run, and repeats it if it has failed. */
+  private @Nullable Counterexample count(Run run, Tally tally) {
+    Counterexample found = judge(run);
+    tally.add(this, run);
+    return found == null ? null : found.repeated();
   }
 
   /**
@@ -350,18 +427,31 @@ public final class Trial {
    * @param progress gets the number of runs after each
    */
   public Result attack(long seed, long runs, LongFunction<Plan> plans, LongConsumer progress) {
+    Tally tally = new Tally();
+    Worlds scaled = worlds.scaledBy(() -> measure(plans.apply(seed)));
+    Counterexample found = attack(scaled, seed, runs, plans, progress, tally);
+    return new Result(tally.seen(), Optional.ofNullable(found));
+  }
+
+  private @Nullable Counterexample attack(
+      Worlds scaled,
+      long seed,
+      long runs,
+      LongFunction<Plan> plans,
+      LongConsumer progress,
+      Tally tally) {
     SplittableRandom random = new SplittableRandom(seed);
-    Search search = new Search(random, worlds.splits(random), plans);
-    Result result = Result.NONE;
-    for (long i = 0; i < runs && result.counterexample().isEmpty(); i++) {
+    Search search = new Search(random, scaled.splits(random), plans);
+    Counterexample found = null;
+    for (long i = 0; i < runs && found == null; i++) {
       Plan plan = search.next();
       Coverage coverage = new Coverage(plan);
       Run run = Run.of(this, plan, null, null, coverage);
       search.learn(plan, coverage);
-      result = result.plus(this, run);
+      found = count(run, tally);
       progress.accept(i + 1);
     }
-    return result;
+    return found;
   }
 
   /**
@@ -370,22 +460,16 @@ public final class Trial {
    * @param seen what happened in its runs, including the one that failed
    * @param counterexample the first failure, not shrunk; empty if there was none
    */
-  public record Result(Seen seen, Optional<Counterexample> counterexample) {
-    static final Result NONE = new Result(Seen.NOTHING, Optional.empty());
-
-    Result plus(Trial trial, Run run) {
-      Optional<Counterexample> found = trial.counterexample(run);
-      return new Result(seen.plus(run.seen()), found);
-    }
-  }
+  public record Result(Seen seen, Optional<Counterexample> counterexample) {}
 
   /**
    * Counts the runs in which something happened, to show how much a passing test means.
    *
    * @param runs all runs
    * @param liarHeard the runs in which a correct process received a message of a Byzantine one, or
-   *     read a register that one had written
-   * @param decided the runs with a decision, or that {@link Program#isOver} ended in its place
+   *     read a register that one had written, or in which one changed a permission
+   * @param decided the runs with a decision or commit, or that {@link Program#isOver} ended in its
+   *     place
    * @param restarted the runs in which a process restarted
    * @param decisionsChecked whether a requirement has asked a {@link Run} for its decisions
    */
@@ -402,19 +486,6 @@ public final class Trial {
           decided + other.decided,
           restarted + other.restarted,
           decisionsChecked || other.decisionsChecked);
-    }
-
-    /** Logs the counts of a test that has passed. Fails if it has checked no decision. */
-    void report(String test) {
-      if (decisionsChecked && decided == 0) {
-        throw new AssertionError(
-            "no process decided in any run, so the requirements on decisions have checked nothing."
-                + " Does the program call decide, and is eventsMax large enough?\n  "
-                + this);
-      }
-      // The JDK's logger, because it prints without any setup in a user's project.
-      System.getLogger(Trial.class.getName())
-          .log(System.Logger.Level.INFO, () -> test + ": no violation in " + this);
     }
 
     /** The counts in one line. */

@@ -68,7 +68,8 @@ public final class Trials {
    * {@linkplain Trial#search Searches} for a counterexample. If there is none, logs {@linkplain
    * Trial.Seen what the runs saw} with {@link System.Logger}, by default to standard error.
    *
-   * @throws AssertionError if the requirements check decisions, and no run had one; not in a replay
+   * @throws AssertionError if the runs have tested nothing: no process decided or acted, no liar
+   *     was heard, or a situation of {@link Requirement#sometimes} was not reached; not in a replay
    * @throws CounterexampleError if a run fails; its counterexample is shrunk unless the plan was
    *     given by the system property
    * @throws IllegalArgumentException if the plan in the system property is not valid for this trial
@@ -78,14 +79,14 @@ public final class Trials {
     String given = plan;
     Optional<Counterexample> found;
     if (given != null) {
-      found = trial.counterexample(trial.parse(given));
+      found = trial.counterexample(trial.parse(given)).map(Counterexample::repeated);
     } else if (replays) {
       found = trial.counterexample(trial.worlds().draw(from)).map(Counterexample::shrunk);
     } else {
-      Trial.Result result = trial.search(from, runs);
-      found = result.counterexample().map(Counterexample::shrunk);
+      Tally tally = new Tally();
+      found = trial.search(from, runs, tally).counterexample().map(Counterexample::shrunk);
       if (found.isEmpty()) {
-        result.seen().report(name);
+        tally.report(name);
       }
     }
     if (found.isPresent()) {

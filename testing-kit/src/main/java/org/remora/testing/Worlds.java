@@ -7,12 +7,15 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.sim.Fault;
+import org.remora.sim.WildBehaviour;
 import org.remora.testing.liar.Colluder;
+import org.remora.testing.run.TimeScale;
 import org.remora.testing.search.Splits;
 
 /**
@@ -28,9 +31,6 @@ import org.remora.testing.search.Splits;
 public final class Worlds {
   /** With more processes the adversary chooses between broadcasts instead of single messages. */
   static final int PROCESSES_MAX = 64;
-
-  /** The length of the unstable period by default. */
-  static final long UNSTABLE_NANOS = 100 * Clock.DELAY_NANOS;
 
   /** The largest extra latency of a slow memory or link. */
   static final long SLOW_NANOS = 20 * Clock.DELAY_NANOS;
@@ -62,7 +62,8 @@ public final class Worlds {
   boolean tornRegisters;
   boolean rivalLeaders;
   boolean atTheBounds;
-  long unstableNanos = UNSTABLE_NANOS;
+  private Supplier<TimeScale> scale = () -> TimeScale.SHORT;
+  private boolean scaleGiven;
   Predicate<Plan> tolerated = plan -> true;
   List<Fault> given = List.of();
   SortedMap<Integer, Behaviour> givenByzantine = new TreeMap<>();
@@ -336,15 +337,22 @@ public final class Worlds {
   }
 
   /**
-   * Sets the length of the unstable period at the start, in nanoseconds; 100 delays by default.
-   * Crashes and restarts at a time happen in it, slow memories and links recover before its end,
-   * and after it the leader no longer changes. A crash after a number of submissions or effects
-   * comes after at most one for each delay of the period. Algorithms that take many steps need a
-   * longer one. The splits of colluding liars can outlast the period: each may be as long as it.
+   * Sets the length of the unstable period at the start, in nanoseconds. Crashes and restarts at a
+   * time happen in it, slow memories and links recover before its end, and after it the leader no
+   * longer changes. A crash after a number of submissions or effects comes after at most one for
+   * each delay of the period. The splits of colluding liars can outlast the period: each may be as
+   * long as it.
+   *
+   * <p>By default a trial measures a run without faults. The period is 100 delays if that run is
+   * shorter, and otherwise up to twice its length. Splits then also outlast its longest timer.
    */
   public Worlds unstable(long nanos) {
     require(nanos >= 6, "unstable() needs a duration of at least 6 ns");
-    return with(other -> other.unstableNanos = nanos);
+    return with(
+        other -> {
+          other.scale = () -> TimeScale.of(nanos);
+          other.scaleGiven = true;
+        });
   }
 
   /**
@@ -403,7 +411,8 @@ public final class Worlds {
     other.tornRegisters = tornRegisters;
     other.rivalLeaders = rivalLeaders;
     other.atTheBounds = atTheBounds;
-    other.unstableNanos = unstableNanos;
+    other.scale = scale;
+    other.scaleGiven = scaleGiven;
     other.tolerated = tolerated;
     other.given = given;
     other.givenByzantine = givenByzantine;
@@ -462,7 +471,8 @@ public final class Worlds {
    * otherwise they would accuse a synchronous algorithm wrongly.
    */
   Splits splits(SplittableRandom random) {
-    return new Splits(random, delaysLinks(), adversarialMax > 0 || troubledWays, unstableNanos);
+    return new Splits(
+        random, delaysLinks(), adversarialMax > 0 || troubledWays, scale().splitNanos());
   }
 
   private boolean delaysLinks() {
@@ -513,12 +523,26 @@ public final class Worlds {
         || fault.restartsMemory();
   }
 
-  /**
-   * The largest count for a crash after so many submissions or effects: one for each delay of the
-   * unstable period.
-   */
-  static int countedMax(long unstableNanos) {
-    return (int) Math.min(Integer.MAX_VALUE, Math.max(1, unstableNanos / Clock.DELAY_NANOS));
+  TimeScale scale() {
+    return scale.get();
+  }
+
+  long unstableNanos() {
+    return scale().unstableNanos();
+  }
+
+  /** These worlds with a time scale that is measured when needed, unless one was set. */
+  Worlds scaledBy(Supplier<TimeScale> measured) {
+    return scaleGiven ? this : with(other -> other.scale = measured);
+  }
+
+  /** Whether the worlds are meant to have a liar that can be heard. */
+  boolean asksForLiars() {
+    boolean drawn =
+        IntStream.rangeClosed(processesMin, PROCESSES_MAX)
+            .anyMatch(n -> byzantine.applyAsInt(n) > 0);
+    return Stream.concat(behaviours.stream().filter(any -> drawn), givenByzantine.values().stream())
+        .anyMatch(behaviour -> !behaviour.name().equals(WildBehaviour.SILENT.commandName()));
   }
 
   /** Whether a plan respects the numbers and bounds of these worlds. */

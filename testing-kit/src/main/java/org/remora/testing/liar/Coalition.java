@@ -73,16 +73,19 @@ public final class Coalition implements Network.Observer {
     boolean impersonates = trick == Colluder.Trick.IMPOSTOR && understudy != null;
     List<Integer> roles = impersonates ? roles(process) : List.of();
     for (int side = 0; side < claims.size(); side++) {
-      start(new Copy(liar, side, process.self(), roles), assault.program());
+      start(new Copy(liar, side, process.self(), roles), assault, assault.program());
       for (int role : roles) {
-        start(new Copy(liar, side, role, roles), Objects.requireNonNull(understudy));
+        start(new Copy(liar, side, role, roles), assault, Objects.requireNonNull(understudy));
       }
     }
   }
 
-  private void start(Copy copy, Program program) {
+  private void start(Copy copy, Assault of, Program program) {
     copies.add(copy);
-    copy.guarded(() -> program.start(copy, claims.get(copy.side), decision -> {}));
+    Assault played =
+        new Assault(
+            copy, program, of.regions(), of.input(), of.other(), of.accomplices(), of.leaders());
+    copy.guarded(() -> played.run(copy, claims.get(copy.side)));
   }
 
   /**

@@ -59,9 +59,10 @@ final class Copy extends ForwardingProcess {
     if (stepsLeft-- > 0 && !liar.coalition.network.hasEnded()) {
       try {
         step.run();
-      } catch (RuntimeException | AssertionError e) {
+      } catch (RuntimeException | Error e) {
         // A liar that throws counts as crashed. Its copies see what no correct process would.
         stepsLeft = 0;
+        liar.coalition.network.threw(liar.self(), e);
       }
     }
   }
@@ -78,8 +79,7 @@ final class Copy extends ForwardingProcess {
   @Override
   public void execute(Runnable task) {
     // Copies of two liars can answer each other without end, with many tasks for each message. Such
-    // a
-    // backlog would use up the events that the correct processes need to terminate.
+    // a backlog would use up the events that the correct processes need to terminate.
     if (queued < QUEUED_MAX) {
       queued++;
       process.execute(

@@ -39,7 +39,7 @@ public final class Network implements Traffic {
     /** The colluding liars have chosen the value of each side. */
     default void claimed(List<Value> claims) {}
 
-    /** A correct process has decided. */
+    /** A correct process has decided or committed. */
     default void decided(int process, Value value) {}
   }
 
@@ -113,6 +113,12 @@ public final class Network implements Traffic {
     if (!ended) {
       ended = true;
       begin(splits.size());
+    }
+  }
+
+  void threw(int liar, Throwable failure) {
+    if (world != null) {
+      world.audience().threw(liar, failure);
     }
   }
 
