@@ -50,6 +50,7 @@
     <jmh.version>1.37</jmh.version>
     <bouncycastle.version>1.86</bouncycastle.version>
     <slf4j.version>2.0.17</slf4j.version>
+    <relocated.under>shaded.remora</relocated.under>
     <jackson.version>2.22.4</jackson.version>
     <micrometer.version>1.17.0</micrometer.version>
     <protobuf.version>4.36.2</protobuf.version>
@@ -315,7 +316,7 @@
                 <relocations>
                   <relocation>
                     <pattern>${relocated}</pattern>
-                    <shadedPattern>shaded.remora.${relocated}</shadedPattern>
+                    <shadedPattern>${relocated.under}.${relocated}</shadedPattern>
                   </relocation>
                 </relocations>
                 <filters>

@@ -10,7 +10,25 @@
   <name>Remora testing kit</name>
   <description>Property-based testing of algorithms over memories: faulty worlds, Byzantine processes, minimal counterexamples</description>
 
+  <properties>
+    <relocated>com.fasterxml.jackson</relocated>
+    <!-- Two modules must not share a package, and the group has a copy too. -->
+    <relocated.under>shaded.remora.testing</relocated.under>
+  </properties>
+
   <dependencies>
+    <!-- Optional, so that the kit does not change the Jackson of the code under test. The jar has a copy. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <artifactId>jackson-dataformat-cbor</artifactId>
+      <version>${jackson.version}</version>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>org.remora</groupId>
       <artifactId>remora-memory-model</artifactId>
@@ -53,6 +71,9 @@
           <!-- On the module path JUnit's API would be separated from its engines, which are on the class path. -->
           <useModulePath>false</useModulePath>
         </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-shade-plugin</artifactId>
       </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>

@@ -86,7 +86,7 @@ public final class Behaviours {
    * work together with those of the other colluding liars. In a plan without splits, the correct
    * processes alternate between two sides. After [Bano et al. 2021, Twins].
    *
-   * <p>This behaviour and the three after it are the <em>colluding</em> ones. With any of them in
+   * <p>This behaviour and the five after it are the <em>colluding</em> ones. With any of them in
    * its worlds, a trial {@linkplain Trial#search searches} for splits that break the algorithm.
    */
   public static final Behaviour TWINS = new Colluder(Colluder.Trick.TWINS);
@@ -111,11 +111,27 @@ public final class Behaviours {
    */
   public static final Behaviour TWEAKS = new Colluder(Colluder.Trick.TWEAKS);
 
+  /**
+   * Like {@link #TWINS}, but edits the structure of its messages and registers, and of those that
+   * it hears: it swaps, drops, repeats or borrows a part, or takes another value or an extreme
+   * number, and signs again. It reads JSON and CBOR by itself and records through {@link
+   * Trial#codec}, and guesses the fields of other formats. It also changes permissions as far as
+   * the policies allow, and writes the registers that it gains.
+   */
+  public static final Behaviour EDITS = new Colluder(Colluder.Trick.EDITS);
+
+  /**
+   * Like {@link #TWINS}, and repeats messages, writes and changes of permissions on a timer of its
+   * own, mostly with a rising number. It never stops if its silence would let the run end soon. To
+   * learn that, the kit runs the plan on a second {@link Program} object.
+   */
+  public static final Behaviour ENDLESS = new Colluder(Colluder.Trick.ENDLESS);
+
   private Behaviours() {}
 
   /** The behaviours that collude and follow the splits of a plan, the simplest first. */
   public static List<Behaviour> colluding() {
-    return List.of(TWINS, REPEATS, IMPOSTOR, TWEAKS);
+    return List.of(TWINS, REPEATS, IMPOSTOR, TWEAKS, EDITS, ENDLESS);
   }
 
   /** A behaviour that knows nothing of the algorithm. */

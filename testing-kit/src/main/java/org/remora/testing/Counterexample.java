@@ -69,7 +69,16 @@ public record Counterexample(
   static Counterexample found(
       Trial trial, Run run, String requirement, String wrong, @Nullable Throwable cause) {
     return new Counterexample(
-        trial, run.plan(), requirement, wrong, cause, run.plan(), false, 0, List.of(), null);
+        trial,
+        run.plan(),
+        requirement,
+        wrong,
+        cause,
+        run.plan(),
+        false,
+        0,
+        run.forgery().descriptions(),
+        null);
   }
 
   /** Whether more runs of the plan are of any use. A step that does not return costs a timeout. */
@@ -107,7 +116,9 @@ public record Counterexample(
    * <ul>
    *   <li>one fault, process or memory less, or an earlier crash;
    *   <li>one Byzantine process less, or a simpler behaviour;
-   *   <li>one split less, or one with a simpler kind, a side less or no memories;
+   *   <li>one split less, or one with a simpler kind, a side or a deaf process less, or no
+   *       memories;
+   *   <li>one edit of a liar less;
    *   <li>one leader change or input less, or an input at the start;
    *   <li>simpler latencies, or registers that are not torn;
    *   <li>a {@linkplain Trial#simplerSettings simpler setting} of the algorithm;

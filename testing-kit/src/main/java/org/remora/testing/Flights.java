@@ -21,7 +21,9 @@ public enum Flights {
   /** Mostly little more than one delay, sometimes up to a thousand. */
   LONG_TAILED(Latency.heavyTailed(Clock.DELAY_NANOS)),
   /** Between a tenth of a delay and ten delays, so that messages often overtake each other. */
-  WIDE(Latency.uniform(Clock.DELAY_NANOS / 10, 10 * Clock.DELAY_NANOS));
+  WIDE(Latency.uniform(Clock.DELAY_NANOS / 10, 10 * Clock.DELAY_NANOS)),
+  /** One delay and up to 1 % more: steps keep in time, but their messages arrive in any order. */
+  JITTERED(Latency.uniform(Clock.DELAY_NANOS, Clock.DELAY_NANOS * 101 / 100));
 
   /** The distributions that random plans have by default. */
   static final List<Flights> DRAWN = List.of(ONE_DELAY, UNEVEN, HEAVY_TAILED);

@@ -43,6 +43,7 @@ import org.remora.sim.SimWorld;
  *       algorithms prefer proposals of higher priority. If the text has a {@code propose} field,
  *       only the processes named in such fields propose.
  *   <li>{@code splits=hold:2000:1.2/1.3}: a {@link Split} of the network into two sides.
+ *   <li>{@code edits=4711}: editing liars make only the edit with this number.
  *   <li>{@code ring=4} and the like: the {@linkplain Trial#settings settings of the algorithm}.
  * </ul>
  *
@@ -58,6 +59,8 @@ import org.remora.sim.SimWorld;
  * @param inputs the inputs of processes 1, 2, …; empty if the trial sets them
  * @param settings the settings of the algorithm in this run, by name
  * @param splits the partitions that follow each other from the start of the run
+ * @param edits the numbers of the only edits that {@link Behaviours#EDITS} and {@link
+ *     Behaviours#ENDLESS} make; empty for all. Shrinking finds them
  */
 public record Plan(
     int processes,
@@ -71,7 +74,8 @@ public record Plan(
     List<List<LeaderChange>> leaders,
     List<Input> inputs,
     SortedMap<String, String> settings,
-    List<Split> splits) {
+    List<Split> splits,
+    List<Integer> edits) {
   /**
    * A period in which the network is divided into sides. Two processes communicate if they share a
    * side. A colluding liar such as {@link Behaviours#TWINS} runs one copy of the algorithm for each
@@ -88,8 +92,13 @@ public record Plan(
    * @param kind what happens to the traffic between the sides
    * @param nanos the longest duration, in nanoseconds of virtual time
    * @param sides one to three sides
+   * @param deaf the correct processes that hear nothing, although they are heard: the messages to
+   *     them and their operations wait like traffic between the sides. In the text they follow a
+   *     third colon
+   * @param rounds if positive, the traffic that a late split holds back departs when so many
+   *     further rounds have begun. The text then ends with {@code +2}, for example
    */
-  public record Split(Kind kind, long nanos, List<Side> sides) {
+  public record Split(Kind kind, long nanos, List<Side> sides, ProcessSet deaf, int rounds) {
     /** The largest number of sides: {@value}. */
     public static final int SIDES_MAX = 3;
 
@@ -122,6 +131,18 @@ public record Plan(
       if (nanos < 1 || sides.isEmpty() || sides.size() > SIDES_MAX) {
         throw new IllegalArgumentException("a split needs a positive duration and 1 to 3 sides");
       }
+      if (kind == Kind.OPEN && !deaf.isEmpty()) {
+        throw new IllegalArgumentException("an open split cannot have deaf processes");
+      }
+      if (rounds < 0 || (rounds > 0 && kind != Kind.LATE)) {
+        throw new IllegalArgumentException(
+            "only a late split can have a number of rounds, which must be positive");
+      }
+    }
+
+    /** A split without deaf processes. */
+    public Split(Kind kind, long nanos, List<Side> sides) {
+      this(kind, nanos, sides, ProcessSet.none(), 0);
     }
 
     @Override
@@ -167,9 +188,10 @@ public record Plan(
               + " processes");
     }
     splits = List.copyOf(splits);
+    edits = List.copyOf(edits);
     for (Split split : splits) {
       for (Split.Side side : split.sides()) {
-        if (side.processes().stream().anyMatch(p -> p > n)
+        if (side.processes().union(split.deaf()).stream().anyMatch(p -> p > n)
             || side.memories().stream().anyMatch(memory -> memory > memories)) {
           throw new IllegalArgumentException(
               "a split names a process or memory that does not exist: " + split);
@@ -190,6 +212,29 @@ public record Plan(
         last = change.nanos();
       }
     }
+  }
+
+  /**
+   * A plan in which liars make all their edits.
+   *
+   * @throws IllegalArgumentException as the canonical constructor does
+   */
+  public Plan(
+      int processes,
+      int memories,
+      long seed,
+      Flights flights,
+      Order order,
+      List<Fault> faults,
+      SortedMap<Integer, Behaviour> byzantine,
+      SimWorld.Tearing tearing,
+      List<List<LeaderChange>> leaders,
+      List<Input> inputs,
+      SortedMap<String, String> settings,
+      List<Split> splits) {
+    this(
+        processes, memories, seed, flights, order, faults, byzantine, tearing, leaders, inputs,
+        settings, splits, List.of());
   }
 
   /**
@@ -303,6 +348,10 @@ public record Plan(
         .orElse(correct.isEmpty() ? 0 : correct.get(0));
   }
 
+  List<LeaderChange> leadersOf(int process) {
+    return leaders.isEmpty() ? List.of() : leaders.get(process - 1);
+  }
+
   /** The parts of a plan, to change some of them. */
   static final class Parts {
     int processes;
@@ -317,6 +366,7 @@ public record Plan(
     List<Input> inputs;
     SortedMap<String, String> settings;
     List<Split> splits;
+    List<Integer> edits;
 
     private Parts(Plan plan) {
       processes = plan.processes;
@@ -331,6 +381,7 @@ public record Plan(
       inputs = plan.inputs;
       settings = new TreeMap<>(plan.settings);
       splits = plan.splits;
+      edits = plan.edits;
     }
   }
 
@@ -350,7 +401,8 @@ public record Plan(
         parts.leaders,
         parts.inputs,
         parts.settings,
-        parts.splits);
+        parts.splits,
+        parts.edits);
   }
 
   /** This plan with another seed. */
@@ -376,6 +428,11 @@ public record Plan(
   /** This plan with other splits. */
   public Plan withSplits(List<Split> others) {
     return with(parts -> parts.splits = others);
+  }
+
+  /** This plan with only these edits, or with all if the list is empty. */
+  Plan withEdits(List<Integer> others) {
+    return with(parts -> parts.edits = others);
   }
 
   /** This plan with a process that has the given behaviour. */

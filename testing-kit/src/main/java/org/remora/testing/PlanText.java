@@ -39,6 +39,9 @@ final class PlanText {
   /** Not reserved: a trial from before this word may have a setting of that name. */
   private static final String SPLITS = "splits";
 
+  /** Likewise. */
+  private static final String EDITS = "edits";
+
   private static final String SMALL = "(\\d{1,9})";
   private static final String LARGE = "(\\d{1,18})";
 
@@ -77,6 +80,9 @@ final class PlanText {
     if (!plan.splits().isEmpty()) {
       words.add(SPLITS + "=" + list(plan.splits(), PlanText::write));
     }
+    if (!plan.edits().isEmpty()) {
+      words.add(EDITS + "=" + list(plan.edits(), String::valueOf));
+    }
     if (plan.tearing() != SimWorld.Tearing.NONE) {
       words.add("torn=" + Names.of(plan.tearing()));
     }
@@ -109,17 +115,32 @@ final class PlanText {
                   side.memories().stream().mapToObj(memory -> "m" + memory))
               .collect(Collectors.joining(".")));
     }
-    return Names.of(split.kind()) + ":" + split.nanos() + ":" + String.join("/", sides);
+    String deaf =
+        split.deaf().stream().mapToObj(Integer::toString).collect(Collectors.joining("."));
+    return Names.of(split.kind())
+        + ":"
+        + split.nanos()
+        + ":"
+        + String.join("/", sides)
+        + (deaf.isEmpty() ? "" : ":" + deaf)
+        + (split.rounds() == 0 ? "" : "+" + split.rounds());
   }
 
-  private static Plan.Split split(String text) {
-    long nanos = numbers("(?:open|hold|late):" + LARGE + ":[^:]*", text)[0];
+  private static Plan.Split split(String whole) {
+    String text = whole.replaceFirst("\\+\\d{1,4}$", "");
+    int rounds = text.equals(whole) ? 0 : Integer.parseInt(whole.substring(text.length()));
+    long nanos = numbers("(?:open|hold|late):" + LARGE + ":[^:]*(?::[\\d.]+)?", text)[0];
     String[] parts = text.split(":", -1);
     List<Plan.Split.Side> sides = new ArrayList<>();
     for (String side : parts[2].split("/", -1)) {
       sides.add(new Plan.Split.Side(members(side, false), members(side, true)));
     }
-    return new Plan.Split(Plan.Split.Kind.valueOf(parts[0].toUpperCase(Locale.ROOT)), nanos, sides);
+    return new Plan.Split(
+        Plan.Split.Kind.valueOf(parts[0].toUpperCase(Locale.ROOT)),
+        nanos,
+        sides,
+        members(parts.length > 3 ? parts[3] : "", false),
+        rounds);
   }
 
   private static ProcessSet members(String side, boolean memories) {
@@ -168,7 +189,9 @@ final class PlanText {
       } else if (settings.contains(name)) {
         known &= given.put(name, content) == null;
       } else {
-        known &= (isReserved(name) || name.equals(SPLITS)) && fields.put(name, content) == null;
+        known &=
+            (isReserved(name) || name.equals(SPLITS) || name.equals(EDITS))
+                && fields.put(name, content) == null;
       }
       if (!known) {
         throw new IllegalArgumentException("unknown or repeated field of a plan: " + field);
@@ -196,7 +219,10 @@ final class PlanText {
             each(n, ofProcesses.get("lead"), List.of(), PlanText::leaders),
             each(n, ofProcesses.get("propose"), Input.NONE, PlanText::parseInput),
             given,
-            elements(fields.get(SPLITS)).stream().map(PlanText::split).toList());
+            elements(fields.get(SPLITS)).stream().map(PlanText::split).toList(),
+            elements(fields.get(EDITS)).stream()
+                .map(edit -> (int) numbers(SMALL, edit)[0])
+                .toList());
     checkFaults(plan);
     return plan;
   }

@@ -106,7 +106,7 @@ public interface Requirement {
               : "processes "
                   + undecided
                   + " have not decided after "
-                  + run.world().events()
+                  + run.events()
                   + " events ("
                   + run.end()
                   + "); decisions so far: "

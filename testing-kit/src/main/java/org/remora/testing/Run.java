@@ -24,12 +24,19 @@ import org.remora.sim.SimulationException;
 import org.remora.sim.TraceEvent;
 import org.remora.testing.liar.Coalition;
 import org.remora.testing.liar.Colluder;
+import org.remora.testing.liar.Forgery;
 import org.remora.testing.liar.Network;
 import org.remora.testing.run.Commits;
 import org.remora.testing.run.Watchdog;
 
 /** One execution of a plan in the simulator. Requirements check its decisions and final state. */
 public final class Run {
+  /** The splits end after so many turns of an endless liar. */
+  private static final int TURNS_FREE = 96;
+
+  /** The run ends after so many. */
+  private static final int TURNS_MAX = 10 * TURNS_FREE;
+
   private final Trial trial;
   private final Plan plan;
   private final Program program;
@@ -59,7 +66,16 @@ public final class Run {
   /** Whether a requirement has asked for the decisions. */
   private boolean decisionsRead;
 
-  private final Network.Listener listener;
+  private final Network network;
+  private final Forgery forgery;
+  private final Coalition coalition;
+  private long eventsMax;
+  private long nanosMax;
+
+  /** Whether this run only shows how another one would end without its endless liars. */
+  private boolean isControl;
+
+  private boolean explored;
 
   /** The program on which impostors play other processes; null if they play none. */
   private final @Nullable Program understudy;
@@ -68,19 +84,19 @@ public final class Run {
   private Run(Trial trial, Plan plan, SimWorld.Settings settings, Network.Listener listener) {
     this.trial = trial;
     this.plan = plan;
-    this.listener = listener;
     Program second =
         plan.byzantine().containsValue(Behaviours.IMPOSTOR) ? trial.newProgram() : null;
     program = trial.newProgram();
     // On one shared object, an impostor's records would count as those of a correct process.
     understudy = second == program ? null : second;
-    inputs =
-        plan.inputs().isEmpty()
-            ? IntStream.rangeClosed(1, plan.processes())
-                .mapToObj(p -> Input.of(trial.input(plan, p)))
-                .toList()
-            : plan.inputs();
+    inputs = trial.inputs(plan);
     world = settings.build();
+    eventsMax = trial.eventsMax();
+    nanosMax = trial.nanosMax();
+    network = Network.of(plan, world, listener);
+    forgery = new Forgery(plan, world, trial.codecs(), eventsMax);
+    coalition =
+        new Coalition(network, understudy, inputs.stream().map(Input::value).toList(), forgery);
   }
 
   /**
@@ -102,10 +118,7 @@ public final class Run {
       @Nullable Consumer<Choice> choices,
       @Nullable Consumer<TraceEvent> trace,
       Network.Listener listener) {
-    SimWorld.Settings settings = plan.world().enforcement(trial.enforcement());
-    if (!trial.fenced()) {
-      settings.unfenced();
-    }
+    SimWorld.Settings settings = settings(trial, plan);
     if (choices != null) {
       settings.recordChoices(choices);
     }
@@ -128,29 +141,36 @@ public final class Run {
     }
   }
 
+  private static SimWorld.Settings settings(Trial trial, Plan plan) {
+    SimWorld.Settings settings = plan.world().enforcement(trial.enforcement());
+    return trial.fenced() ? settings : settings.unfenced();
+  }
+
   private Run execute() {
-    Network network = Network.of(plan, world, listener);
-    Watchdog watchdog = new Watchdog(plan, trial.stepTimeout());
-    try (watchdog) {
-      install(network);
-      proceed(network, watchdog);
+    try (Watchdog watchdog = new Watchdog(plan, trial.stepTimeout())) {
+      execute(watchdog);
+      thrown = watchdog.stuck() == null ? thrown : watchdog.stuck();
+    }
+    return this;
+  }
+
+  private void execute(Watchdog watchdog) {
+    try {
+      install();
+      proceed(watchdog);
     } catch (SimulationException e) {
       thrown = e.getCause() == null ? e : e.getCause();
     } catch (Error e) {
       thrown = e;
     }
-    thrown = watchdog.stuck() == null ? thrown : watchdog.stuck();
-    return this;
   }
 
-  private void install(Network network) {
+  private void install() {
     if (understudy != null) {
       // Its records must not mix with those of the correct processes whose numbers it uses.
       understudy.define(plan, plan.world().build());
     }
     program.define(plan, world);
-    Coalition coalition =
-        new Coalition(network, understudy, inputs.stream().map(Input::value).toList());
     List<Region> regions =
         plan.byzantine().isEmpty() ? List.of() : program.regions(plan.processes(), plan.memories());
     List<ProcessContext> accomplices = new ArrayList<>();
@@ -170,7 +190,13 @@ public final class Run {
       } else {
         Assault assault =
             new Assault(
-                process, program, regions, input(p), Value.of("w" + p), accomplices, leaders(p));
+                process,
+                program,
+                regions,
+                input(p),
+                Value.of("w" + p),
+                accomplices,
+                plan.leadersOf(p));
         process.execute(
             behaviour instanceof Colluder colluder
                 ? () -> coalition.join(assault, colluder.trick())
@@ -179,24 +205,58 @@ public final class Run {
     }
   }
 
-  private void proceed(Network network, Watchdog watchdog) {
+  private void proceed(Watchdog watchdog) {
     end =
         world.run(
             () -> {
               watchdog.stepped();
               // The algorithm keeps three quarters of both limits to terminate.
-              if (world.events() > trial.eventsMax() / 4 || world.now() > trial.nanosMax() / 4) {
+              if (!network.hasEnded()
+                  && (events() > trial.eventsMax() / 4
+                      || world.now() > trial.nanosMax() / 4
+                      || coalition.turns() >= TURNS_FREE)) {
+                coalition.persist(
+                    !isControl && coalition.turns() > 0 && endsSoonInSilence(watchdog));
                 network.end();
               }
-              return program.isOver(this) || world.now() > trial.nanosMax();
+              return program.isOver(this)
+                  || world.now() > nanosMax
+                  || events() >= eventsMax
+                  || coalition.turns() > TURNS_MAX;
             },
-            trial.eventsMax());
+            Long.MAX_VALUE);
     if (end == SimWorld.End.DONE && !program.isOver(this)) {
       end = SimWorld.End.LIMIT;
     }
     endedByProgram = end == SimWorld.End.DONE && !isSettled();
     decisionsRead = false;
+    coalition.persist(false);
     network.end(); // a requirement may let the world go on
+  }
+
+  /** The events that count against the limit. */
+  long events() {
+    return world.events() - forgery.events();
+  }
+
+  /**
+   * Whether the run would end soon if its endless liars stopped now. Only then may they go on:
+   * otherwise the answers to them could use up the events of a correct algorithm that awaits a long
+   * timeout. The run then has at least six times the time and the events that it needs in silence.
+   */
+  @SuppressWarnings("ReferenceEquality")
+  private boolean endsSoonInSilence(Watchdog watchdog) {
+    Run control = new Run(trial, plan, settings(trial, plan), Network.Listener.NONE);
+    if (control.program == program) {
+      return false;
+    }
+    control.isControl = true;
+    control.nanosMax =
+        world.now()
+            + (long) Math.min(world.now(), (double) coalition.turns() * coalition.pauseNanos()) / 2;
+    control.eventsMax = events() + trial.eventsMax() / 16;
+    control.execute(watchdog);
+    return control.thrown == null && control.end == SimWorld.End.DONE;
   }
 
   /** Whether every live process has decided or given up, and none is going to restart. */
@@ -219,23 +279,34 @@ public final class Run {
         || world.process(process).crashed();
   }
 
-  private List<LeaderChange> leaders(int process) {
-    return plan.leaders().isEmpty() ? List.of() : plan.leaders().get(process - 1);
+  /** A run without events, which is to hold the results of an explored state. */
+  static Run explored(Trial trial, Plan plan) {
+    Run run = new Run(trial, plan, plan.world(), Network.Listener.NONE);
+    run.explored = true;
+    run.end = SimWorld.End.DONE;
+    return run;
+  }
+
+  Participant participant(int process) {
+    return participant(world.process(process), inputs.get(process - 1));
+  }
+
+  private Participant participant(SimProcess process, Input input) {
+    int p = process.self();
+    return new Participant(
+        process,
+        input,
+        plan.leadersOf(p),
+        decider(process),
+        () -> aborted.add(process),
+        (slot, value) -> {
+          network.decided(p, value);
+          world.mark(p, commits.add(p, slot, value));
+        });
   }
 
   private void start(SimProcess process, Input input) {
-    int p = process.self();
-    Participant participant =
-        new Participant(
-            process,
-            input,
-            leaders(p),
-            decider(process),
-            () -> aborted.add(process),
-            (slot, value) -> {
-              listener.decided(p, value);
-              world.mark(p, commits.add(p, slot, value));
-            });
+    Participant participant = participant(process, input);
     starting.add(process);
     process.execute(
         () -> {
@@ -260,7 +331,7 @@ public final class Run {
   private Consumer<Value> decider(SimProcess process) {
     return value -> {
       decided.add(process);
-      listener.decided(process.self(), value);
+      network.decided(process.self(), value);
       world.mark(process.self(), "decides " + value);
       decisions.computeIfAbsent(process.self(), p -> new ArrayList<>()).add(value);
     };
@@ -297,12 +368,21 @@ public final class Run {
 
   /** The algorithm's object in this run, with the facts that it recorded. */
   public Program program() {
+    checkSimulated();
     return program;
   }
 
   /** The world in its last state. */
   public SimWorld world() {
+    checkSimulated();
     return world;
+  }
+
+  private void checkSimulated() {
+    if (explored) {
+      throw new IllegalStateException(
+          "under the explorer a requirement sees decisions and commits, but neither the program nor the world");
+    }
   }
 
   /** Whether a process has decided in its newest run. */
@@ -355,6 +435,10 @@ public final class Run {
    */
   public boolean hasCommitted(long slot) {
     return plan.correct().stream().noneMatch(p -> logs().of(p).tailMap(slot).isEmpty());
+  }
+
+  Forgery forgery() {
+    return forgery;
   }
 
   Commits logs() {

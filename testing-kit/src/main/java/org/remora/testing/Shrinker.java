@@ -13,7 +13,7 @@ import org.remora.sim.Choice;
  *       adversary chooses the order of events. Try each simpler plan with the original seed and
  *       with other seeds. If it still breaks the same requirement, keep it and simplify further.
  *   <li>Record the adversary's choices. Remove choices as long as the same requirement breaks
- *       [Zeller 2002, ddmin].
+ *       [Zeller 2002, ddmin]. Do the same with the edits of liars.
  *   <li>Simplify the plan again, now with the recorded choices and without trying other seeds. Stop
  *       when no simpler plan breaks the requirement.
  * </ol>
@@ -44,6 +44,7 @@ final class Shrinker {
       writeDown();
       leaveOut();
     }
+    leaveOutEdits();
     boolean minimal = simplify(false);
     return new Counterexample(
         trial,
@@ -110,6 +111,19 @@ final class Shrinker {
       List<Choice> choices = new ArrayList<>();
       Run.of(trial, best.plan(), choices::add, null);
       fails(best.plan().withOrder(Order.of(choices)));
+    }
+  }
+
+  /** Lists the liars' edits in the plan, and removes ever shorter sequences of them. */
+  private void leaveOutEdits() {
+    if (best.edits().isEmpty()
+        || !fails(best.plan().withEdits(trial.run(best.plan()).forgery().numbers()))) {
+      return;
+    }
+    for (int length = best.plan().edits().size(); length >= 1; length /= 2) {
+      for (int end = best.plan().edits().size(); end > 0 && !exhausted(); end -= length) {
+        fails(Simpler.withoutEdits(best.plan(), Math.max(0, end - length), end));
+      }
     }
   }
 

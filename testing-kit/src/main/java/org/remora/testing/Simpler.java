@@ -66,11 +66,20 @@ final class Simpler {
     }
     worlds.settings.forEach(
         (name, range) -> simpler.add(plan.withSetting(name, Integer.toString(range.min()))));
+    for (int i = 0; i < plan.edits().size(); i++) {
+      simpler.add(withoutEdits(plan, i, i + 1));
+    }
     simpler.addAll(withSimplerSplits(plan));
     simpler.addAll(withFewerChanges(plan));
     simpler.addAll(withFewerInputs(plan));
     simpler.removeIf(each -> !worlds.contains(each));
     return simpler;
+  }
+
+  /** The plan without some of its edits. No edit has the number 0, so that stands for none. */
+  static Plan withoutEdits(Plan plan, int begin, int end) {
+    List<Integer> left = without(plan.edits(), begin, end);
+    return plan.withEdits(left.isEmpty() ? List.of(0) : left);
   }
 
   /** One split less, or one of a simpler kind, without its last side or without its memories. */
@@ -84,17 +93,39 @@ final class Simpler {
       List<Plan.Split> milder = new ArrayList<>();
       for (Plan.Split.Kind kind : Plan.Split.Kind.values()) {
         if (kind.compareTo(split.kind()) < 0) {
-          milder.add(new Plan.Split(kind, split.nanos(), sides));
+          milder.add(
+              new Plan.Split(
+                  kind,
+                  split.nanos(),
+                  sides,
+                  kind == Plan.Split.Kind.OPEN ? ProcessSet.none() : split.deaf(),
+                  0));
         }
       }
       if (sides.size() > 1) {
-        milder.add(new Plan.Split(split.kind(), split.nanos(), sides.subList(0, sides.size() - 1)));
+        milder.add(
+            new Plan.Split(
+                split.kind(),
+                split.nanos(),
+                sides.subList(0, sides.size() - 1),
+                split.deaf(),
+                split.rounds()));
       }
       List<Plan.Split.Side> bare =
           sides.stream().map(s -> new Plan.Split.Side(s.processes(), ProcessSet.none())).toList();
       if (!bare.equals(sides)) {
-        milder.add(new Plan.Split(split.kind(), split.nanos(), bare));
+        milder.add(new Plan.Split(split.kind(), split.nanos(), bare, split.deaf(), split.rounds()));
       }
+      split.deaf().stream()
+          .forEach(
+              p ->
+                  milder.add(
+                      new Plan.Split(
+                          split.kind(),
+                          split.nanos(),
+                          sides,
+                          split.deaf().without(ProcessSet.of(p)),
+                          split.rounds())));
       for (Plan.Split other : milder) {
         simpler.add(plan.withSplits(changed(plan.splits(), i, other)));
       }
@@ -194,8 +225,8 @@ final class Simpler {
   }
 
   /** Removes choices and leaves the others unchanged; they may now choose other events. */
-  static List<Choice> without(List<Choice> choices, int begin, int end) {
-    List<Choice> left = new ArrayList<>(choices);
+  static <T> List<T> without(List<T> choices, int begin, int end) {
+    List<T> left = new ArrayList<>(choices);
     left.subList(begin, end).clear();
     return left;
   }

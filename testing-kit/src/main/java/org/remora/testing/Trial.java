@@ -16,10 +16,13 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 import org.remora.sim.TraceEvent;
+import org.remora.sim.explore.Explorer;
+import org.remora.testing.edit.Codec;
 import org.remora.testing.run.TimeScale;
 import org.remora.testing.run.Watchdog;
 import org.remora.testing.search.Coverage;
@@ -53,6 +56,7 @@ public final class Trial {
   private boolean fenced = true;
   private Set<String> settings = new TreeSet<>();
   private Function<Plan, List<Plan>> simplerSettings = plan -> List.of();
+  private List<Codec<?>> codecs = List.of();
   private Duration stepTimeout = Duration.ofSeconds(30);
 
   /** Measured when first needed. Each new trial measures again. */
@@ -73,6 +77,7 @@ public final class Trial {
     shrinkEventsMax = other.shrinkEventsMax;
     enforcement = other.enforcement;
     fenced = other.fenced;
+    codecs = other.codecs;
     stepTimeout = other.stepTimeout;
     settings = other.settings;
     simplerSettings = other.simplerSettings;
@@ -80,7 +85,8 @@ public final class Trial {
 
   /**
    * A trial of an algorithm; the supplier is called once for each run, and once more before that if
-   * the plan has an {@link Behaviours#IMPOSTOR}.
+   * the plan has an {@link Behaviours#IMPOSTOR}. An {@link Behaviours#ENDLESS} liar and the
+   * {@linkplain #worlds() time scale} need further runs.
    */
   public static Trial of(Supplier<? extends Program> programs) {
     return new Trial(programs);
@@ -109,7 +115,7 @@ public final class Trial {
 
   /**
    * Sets the largest number of events of a run. A run ends earlier once every live process has
-   * decided or given up, and none is going to restart.
+   * decided or given up, and none is going to restart. The edits of liars do not count.
    */
   public Trial eventsMax(long others) {
     requirePositive("eventsMax", others);
@@ -205,6 +211,22 @@ public final class Trial {
     return trial;
   }
 
+  /**
+   * Adds a codec, through which {@link Behaviours#EDITS} reads and writes messages and registers.
+   * The liar edits records, collections, maps, arrays, integers, enums, booleans, text and bytes.
+   * The first codec that fits is used. On the module path, open the records' package to {@code
+   * org.remora.testing}.
+   *
+   * @param decode returns null or throws for bytes of another type
+   * @param encode may throw for an object that it cannot write; that edit is skipped
+   */
+  public <T> Trial codec(Function<Value, ? extends @Nullable T> decode, Function<T, Value> encode) {
+    Trial trial = new Trial(this);
+    trial.codecs = new ArrayList<>(codecs);
+    trial.codecs.add(new Codec<>(Objects.requireNonNull(decode), Objects.requireNonNull(encode)));
+    return trial;
+  }
+
   /** This trial with another algorithm. */
   public Trial with(Supplier<? extends Program> others) {
     Trial trial = new Trial(this);
@@ -223,8 +245,12 @@ public final class Trial {
     return programs.get();
   }
 
-  Value input(Plan plan, int process) {
-    return inputs.apply(plan, process);
+  List<Input> inputs(Plan plan) {
+    return plan.inputs().isEmpty()
+        ? IntStream.rangeClosed(1, plan.processes())
+            .mapToObj(p -> Input.of(inputs.apply(plan, p)))
+            .toList()
+        : plan.inputs();
   }
 
   long eventsMax() {
@@ -257,6 +283,10 @@ public final class Trial {
 
   long shrinkEventsMax() {
     return shrinkEventsMax;
+  }
+
+  List<Codec<?>> codecs() {
+    return codecs;
   }
 
   Duration stepTimeout() {
@@ -320,6 +350,22 @@ public final class Trial {
     Set<String> names = new TreeSet<>(settings);
     names.addAll(worlds.settings.keySet());
     return PlanText.parse(text, known, names);
+  }
+
+  /**
+   * An explorer of every order of events, for the program with the size, inputs, leaders and
+   * settings of a plan. Set its bounds, such as {@link Explorer#expiriesMax(int)}, and run it.
+   *
+   * <p>Agreement, validity and forks are checked in every state. Other requirements are checked
+   * once all processes have decided or given up, so a run that never ends breaks none. They cannot
+   * use {@link Run#program} or {@link Run#world}. Each process runs on a program object of its own,
+   * and its clock stands still.
+   *
+   * @throws IllegalArgumentException if the plan has faults, splits, torn registers or a liar that
+   *     is not silent
+   */
+  public Explorer explorer(Plan plan) {
+    return new Exploration(this, plan).explorer();
   }
 
   /** Runs a plan. */
@@ -423,7 +469,9 @@ public final class Trial {
    * runs. A run in which the processes send, write or decide something new is varied further. The
    * same arguments give the same runs, and a longer search begins with those of a shorter one.
    *
-   * @param plans generates a plan with colluding liars from a seed. The search replaces its splits
+   * @param plans generates a plan with colluding liars from a seed. The search replaces its splits.
+   *     It may also change its seed, give a liar the colluding behaviour of another plan, and add
+   *     jitter if plans differ in their latencies
    * @param progress gets the number of runs after each
    */
   public Result attack(long seed, long runs, LongFunction<Plan> plans, LongConsumer progress) {
@@ -441,7 +489,8 @@ public final class Trial {
       LongConsumer progress,
       Tally tally) {
     SplittableRandom random = new SplittableRandom(seed);
-    Search search = new Search(random, scaled.splits(random), plans);
+    Search search =
+        new Search(random, scaled.splits(random), plans, worlds.givenByzantine.keySet());
     Counterexample found = null;
     for (long i = 0; i < runs && found == null; i++) {
       Plan plan = search.next();

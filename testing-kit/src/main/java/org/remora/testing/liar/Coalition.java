@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
@@ -37,6 +36,12 @@ public final class Coalition implements Network.Observer {
 
   final Network network;
   final Stories stories;
+  final @Nullable Forgery forgery;
+
+  /** Whether endless liars go on after the network has ended. */
+  boolean persists;
+
+  private @Nullable Heckler heckler;
   private final @Nullable Program understudy;
   private final List<Value> inputs;
   private final List<Copy> copies = new ArrayList<>();
@@ -52,8 +57,14 @@ public final class Coalition implements Network.Observer {
    *
    * @param understudy the program on which impostors play correct processes; null if they must not
    * @param inputs the inputs of processes 1, 2, …; empty if they are unknown
+   * @param forgery the state of editing liars; null if they must not edit
    */
-  public Coalition(Network network, @Nullable Program understudy, List<Value> inputs) {
+  public Coalition(
+      Network network,
+      @Nullable Program understudy,
+      List<Value> inputs,
+      @Nullable Forgery forgery) {
+    this.forgery = forgery;
     this.network = network;
     this.understudy = understudy;
     this.inputs = inputs;
@@ -65,19 +76,35 @@ public final class Coalition implements Network.Observer {
     ProcessContext process = assault.process();
     if (claims.isEmpty()) {
       chooseClaims(assault);
-      network.observe(this, List.copyOf(claims));
+      network.observe(this, List.copyOf(claims), inputs);
     }
     List<Value> values = Stream.concat(claims.stream(), inputs.stream()).distinct().toList();
-    Liar liar = new Liar(this, process, trick, values);
+    Liar liar = new Liar(this, process, trick, values, assault.regions());
+    heckler = heckler == null && liar.forger != null ? liar.forger.heckler : heckler;
     liars.add(liar);
     boolean impersonates = trick == Colluder.Trick.IMPOSTOR && understudy != null;
-    List<Integer> roles = impersonates ? roles(process) : List.of();
+    List<Integer> roles = impersonates ? roles(process, liar.correct()) : List.of();
     for (int side = 0; side < claims.size(); side++) {
       start(new Copy(liar, side, process.self(), roles), assault, assault.program());
       for (int role : roles) {
         start(new Copy(liar, side, role, roles), assault, Objects.requireNonNull(understudy));
       }
     }
+  }
+
+  /** How often an endless liar has spoken; 0 if there is none. */
+  public int turns() {
+    return heckler == null ? 0 : heckler.turns;
+  }
+
+  /** Its present pause between two turns, in nanoseconds. */
+  public long pauseNanos() {
+    return heckler == null ? 0 : heckler.pauseNanos;
+  }
+
+  /** Lets the endless liars go on after the network has ended, or stops them. */
+  public void persist(boolean goOn) {
+    persists = goOn;
   }
 
   private void start(Copy copy, Assault of, Program program) {
@@ -111,12 +138,7 @@ public final class Coalition implements Network.Observer {
   }
 
   /** The correct processes that an impostor plays: all of them, or one. */
-  private List<Integer> roles(ProcessContext process) {
-    List<Integer> correct =
-        IntStream.rangeClosed(1, process.processes())
-            .filter(p -> !network.isLiar(p))
-            .boxed()
-            .toList();
+  private static List<Integer> roles(ProcessContext process, List<Integer> correct) {
     return correct.isEmpty() || process.coin().below(4) > 0
         ? correct
         : List.of(correct.get((int) process.coin().below(correct.size())));
@@ -132,7 +154,7 @@ public final class Coalition implements Network.Observer {
       int liar = from.liar.self();
       pass(
           new Route(network.shared(liar, to), network.loses()),
-          new Waiting(from.side, liar, to, () -> links.send(to, message)));
+          new Waiting(from.side, liar, to, () -> from.liar.transmit(to, channel, links, message)));
     }
   }
 
@@ -173,6 +195,18 @@ public final class Coalition implements Network.Observer {
     routes
         .computeIfAbsent(new Envelope(from, to, channel, message), any -> new ArrayDeque<>())
         .add(new Route(network.shared(from, to), network.loses()));
+    liars.stream()
+        .filter(liar -> liar.self() == to)
+        .forEach(liar -> liar.overhear(from, channel, message));
+  }
+
+  @Override
+  public void updating(Region region, boolean writes) {
+    for (Liar liar : liars) {
+      if (liar.forger != null) {
+        liar.forger.usurper.updated(region, writes);
+      }
+    }
   }
 
   @Override

@@ -22,7 +22,15 @@ public record Colluder(Trick trick) implements Behaviour {
     /** Plays other processes. */
     IMPOSTOR,
     /** Changes one small thing. */
-    TWEAKS
+    TWEAKS,
+    /** Edits structure and permissions. */
+    EDITS,
+    /** Never stops. */
+    ENDLESS;
+
+    boolean edits() {
+      return this == EDITS || this == ENDLESS;
+    }
   }
 
   @Override
@@ -32,8 +40,8 @@ public record Colluder(Trick trick) implements Behaviour {
   }
 
   /**
-   * Starts the liar by itself, as when a user's behaviour calls it. It then sees no splits, and
-   * plays no other process: that needs a second program.
+   * Starts the liar by itself, as when a user's behaviour calls it. It then sees no splits, plays
+   * no other process and edits nothing: that needs the plan and a second program.
    */
   @Override
   public void start(Assault assault) {
@@ -41,7 +49,8 @@ public record Colluder(Trick trick) implements Behaviour {
     new Coalition(
             Network.halves(process.processes(), ProcessSet.of(process.self())),
             assault.program(),
-            List.of())
+            List.of(),
+            null)
         .join(assault, trick == Trick.IMPOSTOR ? Trick.TWINS : trick);
   }
 

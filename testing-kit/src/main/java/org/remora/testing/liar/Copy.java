@@ -242,7 +242,7 @@ final class Copy extends ForwardingProcess {
 
     @Override
     public void write(Region region, int register, Value value, Completion completion) {
-      Value changed = liar.written(value);
+      Value changed = liar.written(region, register, value);
       stories.write(
           Copy.this,
           memory,

@@ -9,9 +9,12 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.Coin;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /** One colluding process. It applies its trick to all that its copies send, receive and write. */
@@ -32,6 +35,8 @@ final class Liar {
   final Coalition coalition;
   final ProcessContext process;
   final Tweaks tweaks;
+  final @Nullable Forger forger;
+  private final List<Integer> correct;
   private final Colluder.Trick trick;
   private final Coin coin;
   private final long whims;
@@ -52,7 +57,12 @@ final class Liar {
   private long sent;
   private int extrasLeft = EXTRAS_MAX;
 
-  Liar(Coalition coalition, ProcessContext process, Colluder.Trick trick, List<Value> values) {
+  Liar(
+      Coalition coalition,
+      ProcessContext process,
+      Colluder.Trick trick,
+      List<Value> values,
+      List<Region> regions) {
     this.coalition = coalition;
     this.process = process;
     this.trick = trick;
@@ -61,6 +71,38 @@ final class Liar {
     tweaks = new Tweaks(coin, process.signer(), values);
     passesOn = trick == Colluder.Trick.TWEAKS ? coin.below(8) > 0 : coin.flip();
     tweakedSplit = coin.below(8) > 0 ? -1 : (int) coin.below(coalition.network.splitCount());
+    correct =
+        IntStream.rangeClosed(1, process.processes())
+            .filter(p -> !coalition.network.isLiar(p))
+            .boxed()
+            .toList();
+    Forgery forgery = coalition.forgery;
+    forger =
+        forgery != null && trick.edits()
+            ? new Forger(this, forgery, trick == Colluder.Trick.ENDLESS, values, regions)
+            : null;
+  }
+
+  /** The processes that are not Byzantine. */
+  List<Integer> correct() {
+    return correct;
+  }
+
+  /** Puts the message of a copy on the link to a correct process. */
+  void transmit(int to, int channel, Links links, Value message) {
+    if (forger == null) {
+      links.send(to, message);
+    } else {
+      forger.send(to, channel, links, message);
+    }
+  }
+
+  /** A correct process has just sent a message to this liar. */
+  void overhear(int from, int channel, Value message) {
+    Links links = channels.get(channel);
+    if (forger != null && links != null) {
+      forger.hear(from, channel, links, message);
+    }
   }
 
   int self() {
@@ -82,6 +124,9 @@ final class Liar {
     if (!channels.containsKey(channel)) {
       Links links = process.links(channel, notation);
       channels.put(channel, links);
+      if (forger != null) {
+        forger.open(channel, links, notation);
+      }
       links.onReceive((from, message) -> coalition.received(this, from, channel, message));
     }
   }
@@ -93,6 +138,9 @@ final class Liar {
 
   /** Sends the message of a copy to the processes from {@code first} to {@code last}. */
   void send(Copy copy, int first, int last, int channel, Value message) {
+    if (forger != null) {
+      forger.learn(channel, message);
+    }
     if (isTweaking() && coin.below(4) > 0) {
       sendVariants(copy, first, last, channel, message);
     }
@@ -157,13 +205,19 @@ final class Liar {
 
   /** Keeps the content of a register, to write it elsewhere. */
   void remember(Value value) {
+    if (forger != null) {
+      forger.read(value);
+    }
     if (value.length() > 0 && read.size() < REMEMBERED_MAX && !read.contains(value)) {
       read.add(value);
     }
   }
 
   /** The value to write in place of that of a copy. */
-  Value written(Value value) {
+  Value written(Region region, int register, Value value) {
+    if (forger != null) {
+      return forger.written(region, register, value);
+    }
     if (!value.equals(lastWritten)) {
       lastWritten = value;
       boolean copies = (trick == Colluder.Trick.REPEATS || isTweaking()) && passesOn;

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessSet;
@@ -23,6 +24,16 @@ public final class Network implements Traffic {
   /** Traffic after a pause of this length begins a new round of the algorithm. */
   private static final long PAUSE_NANOS = 3 * Clock.DELAY_NANOS;
 
+  /**
+   * A time in a run.
+   *
+   * @param round the number of pauses so far
+   * @param step the whole delays since the last of them
+   * @param split the index of the current split; their number after the last one
+   * @param stepOfSplit the whole delays since that split began
+   */
+  public record Moment(int round, long step, int split, long stepOfSplit) {}
+
   /** Observes a run. */
   public interface Listener {
     /** Ignores everything. */
@@ -36,11 +47,17 @@ public final class Network implements Traffic {
      */
     default void said(int split, int process, int place, Value value) {}
 
-    /** The colluding liars have chosen the value of each side. */
-    default void claimed(List<Value> claims) {}
+    /** A correct process has sent or written a value; ⊥ for another operation. */
+    default void acted(Moment moment, int process, Value value) {}
 
-    /** A correct process has decided or committed. */
-    default void decided(int process, Value value) {}
+    /**
+     * The colluding liars have chosen the value of each side; {@code inputs} are those of all
+     * processes.
+     */
+    default void claimed(List<Value> claims, List<Value> inputs) {}
+
+    /** A correct process has decided or committed; in step 0 if a timeout caused it. */
+    default void decided(Moment moment, int process, Value value) {}
   }
 
   /** The liars' view of the network. */
@@ -53,9 +70,13 @@ public final class Network implements Traffic {
 
     /** A correct process's read departs right after this call. */
     void reading(int process, int memory, Region region, int first, int count);
+
+    /** A correct process's write, or another change, has just departed. */
+    void updating(Region region, boolean writes);
   }
 
-  private record Held(boolean late, BooleanSupplier connected, Runnable depart) {}
+  /** Traffic that waits; at most until the round {@code due}. */
+  private record Held(boolean late, long due, BooleanSupplier connected, Runnable depart) {}
 
   private final List<Plan.Split> splits;
   private final ProcessSet liars;
@@ -70,6 +91,11 @@ public final class Network implements Traffic {
   private long lastTraffic;
   private long correctMessages;
   private boolean ended;
+  private boolean unnoticed;
+  private int round;
+  private long roundBegan;
+  private long splitBegan;
+  private @Nullable Value decision;
 
   private Network(
       List<Plan.Split> splits, ProcessSet liars, @Nullable SimWorld world, Listener listener) {
@@ -122,13 +148,74 @@ public final class Network implements Traffic {
     }
   }
 
-  boolean hasEnded() {
+  /** Notes a decision or commit of a correct process. */
+  public void decided(int process, Value value) {
+    if (world != null) {
+      // In a log, the commit that matters is one that others have missed.
+      boolean missed = !isOpen() && !splits.get(current).deaf().isEmpty();
+      if (missed
+          || (decision == null
+              && splits.stream().skip(current).allMatch(split -> split.deaf().isEmpty()))) {
+        decision = value;
+      }
+      listener.decided(
+          world.now() - lastTraffic < PAUSE_NANOS
+              ? moment(world.now())
+              : new Moment(round + 1, 0, current, 0),
+          process,
+          value);
+    }
+  }
+
+  /** Whether there is a decision for the liars to overturn. */
+  boolean hasDecision() {
+    return decision != null;
+  }
+
+  /** Whether that decision contains an input. */
+  boolean isDecided(Value input) {
+    return decision != null && Bytes.indexOf(decision, input, 0) >= 0;
+  }
+
+  private Moment moment(long now) {
+    return new Moment(
+        round,
+        (now - roundBegan) / Clock.DELAY_NANOS,
+        current,
+        (now - splitBegan) / Clock.DELAY_NANOS);
+  }
+
+  private void acted(int process, Value value) {
+    if (world != null && !isLiar(process) && !ended) {
+      listener.acted(moment(world.now()), process, value);
+    }
+  }
+
+  /** The number of pauses so far. */
+  int round() {
+    return round;
+  }
+
+  /**
+   * Submits traffic that a liar adds to the algorithm's. It neither begins nor prolongs a round.
+   */
+  void unnoticed(Runnable submission) {
+    unnoticed = true;
+    try {
+      submission.run();
+    } finally {
+      unnoticed = false;
+    }
+  }
+
+  /** Whether {@link #end} was called. */
+  public boolean hasEnded() {
     return ended;
   }
 
-  void observe(Observer liarsView, List<Value> claims) {
+  void observe(Observer liarsView, List<Value> claims, List<Value> inputs) {
     observer = liarsView;
-    listener.claimed(claims);
+    listener.claimed(claims, inputs);
   }
 
   /** The number of messages between correct processes so far. */
@@ -181,18 +268,35 @@ public final class Network implements Traffic {
 
   /** Notes traffic, and begins the next split if it ends a pause. */
   void touch() {
-    if (world != null) {
-      boolean paused = world.now() - lastTraffic >= PAUSE_NANOS;
+    if (world != null && !unnoticed) {
+      boolean paused = world.now() - lastTraffic >= PAUSE_NANOS && !isWithinRound(world);
       lastTraffic = world.now();
+      if (paused) {
+        round++;
+        roundBegan = world.now();
+      }
       if (paused && current < splits.size()) {
         begin(current + 1);
       }
     }
   }
 
+  /**
+   * Whether a short pause is much shorter than the algorithm's timeout, like the wait for a fast
+   * path. In plans with deaf processes, such a pause does not end a split.
+   */
+  private boolean isWithinRound(SimWorld running) {
+    long pause = running.now() - lastTraffic;
+    return pause <= PAUSE_NANOS + Clock.DELAY_NANOS / 2
+        && splits.stream().anyMatch(split -> !split.deaf().isEmpty())
+        && IntStream.rangeClosed(1, running.processes())
+            .anyMatch(p -> running.process(p).longestTimer() > 4 * pause);
+  }
+
   private void begin(int index) {
     current = index;
     if (world != null && index < splits.size()) {
+      splitBegan = world.now();
       world.after(
           splits.get(index).nanos(),
           () -> {
@@ -204,7 +308,9 @@ public final class Network implements Traffic {
     List<Held> waiting = List.copyOf(held);
     held.clear();
     for (Held each : waiting) {
-      if (index == splits.size() || (!each.late && (isOpen() || each.connected.getAsBoolean()))) {
+      if (index == splits.size()
+          || round >= each.due
+          || (!each.late && (isOpen() || each.connected.getAsBoolean()))) {
         // The answers to this traffic must not count as a new round.
         lastTraffic = world == null ? 0 : world.now();
         each.depart.run();
@@ -217,6 +323,10 @@ public final class Network implements Traffic {
     }
   }
 
+  private boolean hears(int process) {
+    return !splits.get(index()).deaf().contains(process);
+  }
+
   private boolean isOpen() {
     return current == splits.size() || splits.get(current).kind() == Plan.Split.Kind.OPEN;
   }
@@ -225,17 +335,24 @@ public final class Network implements Traffic {
     if (isOpen() || connected.getAsBoolean()) {
       depart.run();
     } else {
-      held.add(new Held(splits.get(current).kind() == Plan.Split.Kind.LATE, connected, depart));
+      Plan.Split split = splits.get(current);
+      long due = split.rounds() == 0 ? Long.MAX_VALUE : (long) round + split.rounds();
+      held.add(new Held(split.kind() == Plan.Split.Kind.LATE, due, connected, depart));
     }
   }
 
   @Override
   public void message(int from, int to, int channel, Value message, Runnable depart) {
     touch();
+    acted(from, message);
     listener.said(index(), from, channel, message);
     if (!isLiar(from) && !isLiar(to) && from != to) {
       correctMessages++;
-      route(() -> shared(from, to) != 0, depart);
+      route(() -> shared(from, to) != 0 && hears(to), depart);
+      return;
+    }
+    if (isLiar(from) && !isLiar(to)) {
+      route(() -> hears(to), depart);
       return;
     }
     if (observer != null && !isLiar(from) && isLiar(to)) {
@@ -255,11 +372,21 @@ public final class Network implements Traffic {
           }
           depart.run();
         });
+    acted(process, Value.BOTTOM);
   }
 
   @Override
   public void update(int process, int memory, Region region, Value written, Runnable depart) {
-    operation(process, memory, depart);
+    operation(
+        process,
+        memory,
+        () -> {
+          depart.run();
+          if (observer != null && !isLiar(process) && !ended) {
+            observer.updating(region, !written.isBottom());
+          }
+        });
+    acted(process, written);
     listener.said(index(), process, -region.id(), written);
   }
 
@@ -269,7 +396,9 @@ public final class Network implements Traffic {
       depart.run();
     } else {
       route(
-          () -> reaching(memory) == -1 || (reaching(memory) & shared(process, process)) != 0,
+          () ->
+              hears(process)
+                  && (reaching(memory) == -1 || (reaching(memory) & shared(process, process)) != 0),
           depart);
     }
   }

@@ -2,11 +2,14 @@ package org.remora.testing.liar;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.remora.memory.Coin;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.testing.edit.Encoding;
 
 /**
  * Changes one small thing in a message without knowing its format: a small number by one, or an
@@ -20,12 +23,15 @@ final class Tweaks {
   /** So many equal bytes around a change show that a signed statement has the same field. */
   private static final int CONTEXT_MIN = 3;
 
-  private record Signed(Value statement, Value signature) {}
+  private record Signed(Value statement, Value signature, Map<Encoding, Value> forms) {}
 
   private final Coin coin;
   private final Signer signer;
   private final List<Value> values;
   private final Deque<Signed> signed = new ArrayDeque<>();
+
+  /** The encodings in which signatures may stand. Only the raw one remains once it was seen. */
+  private List<Encoding> known = List.of(Encoding.values());
 
   /** {@code values} are the inputs that may stand in messages. */
   Tweaks(Coin coin, Signer signer, List<Value> values) {
@@ -37,7 +43,7 @@ final class Tweaks {
   /** Signs for a copy, and remembers the statement. */
   Value sign(Value statement) {
     Value signature = signer.sign(statement);
-    signed.addFirst(new Signed(statement, signature));
+    signed.addFirst(new Signed(statement, signature, new EnumMap<>(Encoding.class)));
     if (signed.size() > SIGNATURES_MAX) {
       signed.removeLast();
     }
@@ -88,12 +94,23 @@ final class Tweaks {
       return result; // the changed field may be one that no signature covers
     }
     for (Signed each : signed) {
-      int signatureAt = Bytes.indexOf(message, each.signature, 0);
-      int field = signatureAt < 0 ? -1 : sameField(message, at, each.statement);
-      if (field >= 0 && field + replacement.length() <= each.statement.length()) {
-        Value signature = signer.sign(Bytes.overwritten(each.statement, field, replacement));
-        if (signature.length() == each.signature.length()) {
-          result = Bytes.overwritten(result, signatureAt, signature);
+      for (Encoding encoding : known) {
+        int signatureAt =
+            Bytes.indexOf(
+                message,
+                each.forms.computeIfAbsent(encoding, any -> encoding.of(each.signature)),
+                0);
+        if (signatureAt >= 0) {
+          int field = sameField(message, at, each.statement);
+          if (field >= 0 && field + replacement.length() <= each.statement.length()) {
+            Value signature = signer.sign(Bytes.overwritten(each.statement, field, replacement));
+            result =
+                signature.length() == each.signature.length()
+                    ? Bytes.overwritten(result, signatureAt, encoding.of(signature))
+                    : result;
+          }
+          known = encoding == Encoding.RAW ? List.of(encoding) : known;
+          break;
         }
       }
     }

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.remora.memory.Value;
 import org.remora.testing.Plan;
 import org.remora.testing.liar.Bytes;
@@ -29,6 +30,7 @@ public final class Coverage implements Network.Listener {
   private final Map<Long, Integer> features = new LinkedHashMap<>();
 
   private final Map<Long, Set<Integer>> speakers = new LinkedHashMap<>();
+  final Course course = new Course();
   private Value lastValue = Value.BOTTOM;
   private long lastContent;
   private int lastSplit;
@@ -39,7 +41,13 @@ public final class Coverage implements Network.Listener {
   }
 
   @Override
-  public void claimed(List<Value> claims) {
+  public void claimed(List<Value> claims, List<Value> inputs) {
+    course.values =
+        Stream.concat(claims.stream(), inputs.stream())
+            .filter(value -> value.length() > 0)
+            .distinct()
+            .limit(Long.SIZE)
+            .toList();
     values = claims;
   }
 
@@ -64,7 +72,13 @@ public final class Coverage implements Network.Listener {
   }
 
   @Override
-  public void decided(int process, Value value) {
+  public void acted(Network.Moment moment, int process, Value value) {
+    course.acted(moment, process, value);
+  }
+
+  @Override
+  public void decided(Network.Moment moment, int process, Value value) {
+    course.decided(moment, process, value);
     said(lastSplit, process, Integer.MIN_VALUE, value);
   }
 

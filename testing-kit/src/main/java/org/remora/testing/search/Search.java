@@ -1,83 +1,163 @@
 package org.remora.testing.search;
 
-import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.LongFunction;
+import org.remora.sim.Fault;
+import org.remora.testing.Behaviour;
+import org.remora.testing.Behaviours;
+import org.remora.testing.Flights;
+import org.remora.testing.Order;
 import org.remora.testing.Plan;
+import org.remora.testing.liar.Colluder;
+import org.remora.testing.liar.Forgery;
 
 /**
- * Chooses the plans of a search, as a coverage-guided fuzzer does. It remembers the first plan that
- * showed each {@linkplain Coverage feature}, and prefers to vary the plans of rare features.
+ * Chooses the plans of a search. It mixes two kinds: the {@link SideSearch} finds weak quorums
+ * within few runs, and plans with {@link Cuts} reach the rules for changing a leader.
+ *
+ * <p>The percentages here and in Cuts were tuned on the corpus. Run {@code testing-kit/corpus}
+ * after a change.
  */
 public final class Search {
-  /** Limit on the remembered features, and so on the memory that a search needs. */
-  private static final int FEATURES_MAX = 50_000;
+  /** The first runs belong mostly to the search for sides, and the next ones mostly to cuts. */
+  private static final int FIRST_RUNS = 100;
 
-  /** The features that compete for one variation. */
-  private static final int TOURNAMENT = 8;
+  private static final int NEXT_RUNS = 1_000;
+  private static final int ATTEMPTS_MAX = 12;
 
-  /** After this many runs, about half of the runs are variations. Simple bugs need fresh plans. */
-  private static final int WARM_UP_RUNS = 200;
-
-  private static final class Feature {
-    final Plan plan;
-
-    /** The index of the split in which the plan showed it. */
-    final int split;
-
-    long uses;
-
-    Feature(Plan plan, int split) {
-      this.split = split;
-      this.plan = plan;
-    }
+  private enum Source {
+    SIDES,
+    CUTS,
+    OTHER
   }
 
   private final SplittableRandom random;
   private final Splits splits;
   private final LongFunction<Plan> plans;
-  private final Map<Long, Feature> byHash = new HashMap<>();
-  private final List<Feature> features = new ArrayList<>();
-  private long runs;
+  private final Set<Integer> fixed;
+  private final SideSearch sides;
+  private final Experience experience;
 
-  /** A search that begins with the plans that {@code plans} generates from seeds. */
-  public Search(SplittableRandom random, Splits splits, LongFunction<Plan> plans) {
+  /** The behaviours that generated plans have had. The search adds no others. */
+  private final Set<Behaviour> available = new HashSet<>();
+
+  /** Whether their latencies have varied. If not, the algorithm may rely on exact ones. */
+  private boolean varied;
+
+  private long runs;
+  private Source source = Source.OTHER;
+
+  /**
+   * A search that begins with the plans that {@code plans} generates from seeds.
+   *
+   * @param fixed the liars that must keep their behaviour
+   */
+  public Search(
+      SplittableRandom random, Splits splits, LongFunction<Plan> plans, Set<Integer> fixed) {
     this.random = random;
     this.splits = splits;
     this.plans = plans;
+    this.fixed = fixed;
+    List<Behaviour> stopping =
+        Behaviours.colluding().stream().filter(each -> !each.equals(Behaviours.ENDLESS)).toList();
+    sides = new SideSearch(random, splits, seed -> draw(seed, stopping));
+    experience = new Experience(random);
   }
 
   /** The next plan to run. */
   public Plan next() {
-    if (features.isEmpty()
-        || random.nextLong(++runs + WARM_UP_RUNS) < WARM_UP_RUNS
-        || random.nextInt(8) == 0) {
-      return splits.draw(plans.apply(random.nextLong()));
+    if (chance(++runs <= FIRST_RUNS ? 80 : runs <= NEXT_RUNS ? 10 : 40)) {
+      source = Source.SIDES;
+      return sides.next();
     }
-    Feature rarest = features.get(random.nextInt(features.size()));
-    for (int i = 1; i < TOURNAMENT; i++) {
-      Feature other = features.get(random.nextInt(features.size()));
-      rarest = other.uses < rarest.uses ? other : rarest;
+    source = Source.OTHER;
+    boolean log = experience.isLog();
+    boolean decisive = experience.decides() && chance(log ? 30 : 75);
+    Experience.Lead lead = chance(log ? 38 : 22) ? experience.lead(decisive) : null;
+    if (lead == null) {
+      return fresh(scenario(log));
     }
-    rarest.uses++;
-    return splits.vary(rarest.plan, rarest.split);
+    Cuts cuts = new Cuts(random, splits, experience, lead.plan());
+    return decisive
+        ? cuts.loneDecision(lead.opening().action())
+        : cuts.afterConflict(lead.opening().action());
   }
 
-  /** Records the features of a run. */
-  public void learn(Plan plan, Coverage coverage) {
-    for (Map.Entry<Long, Integer> shown : coverage.features().entrySet()) {
-      long hash = shown.getKey();
-      Feature feature = byHash.get(hash);
-      if (feature != null) {
-        feature.uses++;
-      } else if (features.size() < FEATURES_MAX) {
-        feature = new Feature(plan, shown.getValue());
-        byHash.put(hash, feature);
-        features.add(feature);
+  private Cuts.Scenario scenario(boolean log) {
+    if (chance(4)) {
+      return Cuts.Scenario.FAILED_ROUND;
+    } else if (experience.usesMemories && chance(45)) {
+      return Cuts.Scenario.PAUSE;
+    } else if (!experience.decides() || chance(log ? 70 : 25)) {
+      return Cuts.Scenario.TURMOIL;
+    }
+    return chance(50) ? Cuts.Scenario.STALE_LOCK : Cuts.Scenario.LONE_DECISION;
+  }
+
+  private Plan fresh(Cuts.Scenario scenario) {
+    Behaviour behaviour =
+        scenario == Cuts.Scenario.FAILED_ROUND || chance(3) ? Behaviours.ENDLESS : Behaviours.EDITS;
+    // In most algorithms process 1 leads first, and process 2 after it.
+    boolean correctFirst = chance(scenario.correctLeader);
+    boolean lyingSecond = correctFirst && scenario == Cuts.Scenario.LONE_DECISION && chance(80);
+    // Faults of links blur the cuts.
+    boolean calm = chance(75);
+    Plan plan;
+    int attempts = 0;
+    do {
+      plan = draw(random.nextLong(), List.of(behaviour));
+    } while (++attempts < ATTEMPTS_MAX
+        && ((correctFirst && plan.isByzantine(1))
+            || (lyingSecond && !plan.isByzantine(2))
+            || (calm
+                && plan.faults().stream()
+                    .anyMatch(
+                        fault ->
+                            fault instanceof Fault.Partition || fault instanceof Fault.SlowLink))));
+    if (!splits.allowsCuts(plan)) {
+      return splits.draw(plan);
+    }
+    source = Source.CUTS;
+    if (varied && plan.flights() == Flights.ONE_DELAY && chance(scenario.jittered)) {
+      plan = plan.withFlights(Flights.JITTERED);
+    }
+    return new Cuts(
+            random, splits, experience, Forgery.overturning(plan, chance(scenario.overturning)))
+        .of(scenario);
+  }
+
+  /** A plan whose colluding liars have these behaviours, if the worlds have one of them. */
+  private Plan draw(long seed, List<Behaviour> wanted) {
+    Plan plan = plans.apply(seed);
+    varied |= plan.flights() != Flights.ONE_DELAY;
+    for (Map.Entry<Integer, Behaviour> liar : plan.byzantine().entrySet()) {
+      if (liar.getValue() instanceof Colluder && !fixed.contains(liar.getKey())) {
+        available.add(liar.getValue());
+        List<Behaviour> choice = wanted.stream().filter(available::contains).toList();
+        if (!choice.isEmpty() && !choice.contains(liar.getValue())) {
+          plan = plan.withByzantine(liar.getKey(), choice.get(random.nextInt(choice.size())));
+        }
       }
+    }
+    return plan;
+  }
+
+  private boolean chance(int percent) {
+    return random.nextInt(100) < percent;
+  }
+
+  /** Learns from the run of the last plan. */
+  public void learn(Plan plan, Coverage coverage) {
+    if (plan.order() instanceof Order.InTime
+        && (plan.flights() == Flights.ONE_DELAY || plan.flights() == Flights.JITTERED)) {
+      experience.learn(plan, coverage.course, source == Source.CUTS);
+    }
+    if (source == Source.SIDES) {
+      sides.learn(plan, coverage);
     }
   }
 }

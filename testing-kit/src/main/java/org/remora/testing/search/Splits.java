@@ -21,7 +21,7 @@ public final class Splits {
   private static final int SHORT_DELAYS_MAX = 8;
 
   /** How the processes are divided. */
-  private enum Style {
+  enum Style {
     /** The sides have equally many correct processes. */
     EVEN,
     /** All correct processes are on one side, so the liars seem correct. */
@@ -46,7 +46,7 @@ public final class Splits {
   private final SplittableRandom random;
   private final boolean delaysLinks;
   private final boolean delaysMemories;
-  private final long nanosMax;
+  final long nanosMax;
 
   /**
    * A generator.
@@ -61,6 +61,11 @@ public final class Splits {
     this.delaysLinks = delaysLinks;
     this.delaysMemories = delaysMemories;
     this.nanosMax = nanosMax;
+  }
+
+  /** Whether the worlds allow deaf processes in this plan, and any order within a step. */
+  boolean allowsCuts(Plan plan) {
+    return delaysLinks && (delaysMemories || plan.memories() == 0) && plan.correct().size() > 1;
   }
 
   /** The plan with new splits. */
@@ -139,7 +144,7 @@ public final class Splits {
     return random.nextInt(4) == 0 ? moved(plan, sides) : sides;
   }
 
-  private List<Plan.Split.Side> sides(Plan plan, Style style, boolean withMemories) {
+  List<Plan.Split.Side> sides(Plan plan, Style style, boolean withMemories) {
     int count = random.nextInt(12) == 0 ? 3 : 2;
     int[] masks = new int[plan.processes()];
     int first = random.nextInt(count);

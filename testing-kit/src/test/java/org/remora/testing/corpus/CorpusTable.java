@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.remora.memory.Value;
 import org.remora.testing.Trial;
 
 /**
@@ -30,29 +29,11 @@ final class CorpusTable {
 
   /** Searches from the given starting seed, the first being 0. Stops after {@code runsMax} runs. */
   static Outcome search(Trial trial, int start, long runsMax) {
-    long[] runs = {0};
-    Trial counted =
-        trial.inputs(
-            (plan, process) -> {
-              // The kit asks once in each run for the input of process 1.
-              if (process == 1 && ++runs[0] > runsMax) {
-                throw new Exhausted();
-              }
-              return Value.of("v" + process);
-            });
     long begin = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
-    boolean found;
-    try {
-      found = counted.find(1 + start * SEEDS_APART, runsMax).isPresent();
-    } catch (Exhausted e) {
-      found = false;
-    }
+    Trial.Result result =
+        trial.attack(1 + start * SEEDS_APART, runsMax, trial.worlds()::drawAttack, done -> {});
     long nanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - begin;
-    return new Outcome(found, Math.min(runs[0], runsMax), nanos / 1e9);
-  }
-
-  private static final class Exhausted extends RuntimeException {
-    private static final long serialVersionUID = 1;
+    return new Outcome(result.counterexample().isPresent(), result.seen().runs(), nanos / 1e9);
   }
 
   public static void main(String[] arguments) {
