@@ -157,8 +157,7 @@ class PlanTest {
       for (int p = 1; p <= 5; p++) {
         assertThat(plan.leaders().get(p - 1))
             .containsExactly(
-                new LeaderChange(0, p),
-                new LeaderChange(Worlds.UNSTABLE_NANOS, plan.correct().get(0)));
+                new LeaderChange(0, p), new LeaderChange(100_000, plan.correct().get(0)));
       }
     }
   }

@@ -90,8 +90,7 @@ class UnreliableLinksTest {
   private static void check(Plan plan) {
     assertThat(plan.faults())
         .noneMatch(f -> f instanceof Fault.ProcessRestart restart && restart.awakeNanos() > 0)
-        .noneMatch(
-            f -> f instanceof Fault.UnreliableLinks links && links.until() > Worlds.UNSTABLE_NANOS);
+        .noneMatch(f -> f instanceof Fault.UnreliableLinks links && links.until() > 100_000);
     assertThat(TRIAL.parse(plan.toString())).isEqualTo(plan);
   }
 
