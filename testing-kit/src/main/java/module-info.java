@@ -10,4 +10,5 @@ module org.remora.testing {
   requires static org.junit.jupiter.api;
 
   exports org.remora.testing;
+  exports org.remora.testing.host;
 }
