@@ -12,4 +12,5 @@ module org.remora.testing {
   requires static org.junit.jupiter.api;
 
   exports org.remora.testing;
+  exports org.remora.testing.host;
 }
