@@ -609,6 +609,14 @@ public enum BrokenRule {
           return false;
         }
       }),
+  /** An idle replica does not notice that the memories have left its epoch. */
+  IGNORE_REPEATED_WISHES(
+      new ByzantineLogRules() {
+        @Override
+        public boolean checksRepeatedWishes() {
+          return false;
+        }
+      }),
   /** Writes are held back however often the fastest quorum changes. */
   WAIT_FOR_THE_STALLING(
       new ByzantineLogRules() {

@@ -175,6 +175,7 @@ class RandomRunsTest {
         "READ_BEFORE_FETCHING",
         "WAIT_FOR_THE_STALLING",
         "SHOW_WISHES_ONCE",
+        "IGNORE_REPEATED_WISHES",
         "FOLLOW_EVERY_INCARNATION",
         "TAKE_ANY_WISH",
         "FORGET_WISHES",

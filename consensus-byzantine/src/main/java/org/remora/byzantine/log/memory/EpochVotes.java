@@ -72,6 +72,9 @@ public final class EpochVotes {
   /** The time until which this process holds a vote; see {@link #timedOut}. */
   private long heldUntil = Long.MIN_VALUE;
 
+  /** The time from which a repeated wish makes this process ask the memories again. */
+  private long nextCheck = Long.MIN_VALUE;
+
   /** Whether a timer is set to show the signed wishes again. */
   private boolean repeats;
 
@@ -296,7 +299,16 @@ public final class EpochVotes {
 
   /** Another process wishes for an epoch. */
   public void told(int from, long epoch) {
-    if (from == self || epoch <= told[from]) {
+    if (from == self) {
+      return;
+    }
+    if (epoch <= told[from]) {
+      // The liars may have added their wishes at the memories alone. The sender then waits in an
+      // epoch that an idle replica knows nothing of. Once per timeout, since a liar can repeat too.
+      if (epoch > status.epoch() && clock.now() >= nextCheck && rules.checksRepeatedWishes()) {
+        nextCheck = clock.now() + config.patienceNanos();
+        askAll();
+      }
       return;
     }
     told[from] = epoch;

@@ -534,6 +534,14 @@ public class ByzantineLogRules extends ClientRules {
     return true;
   }
 
+  /**
+   * Whether a repeated wish makes a replica ask the memories for their epoch. Otherwise idle
+   * replicas can stay in an ended epoch, and one that lacks the last decision waits for ever.
+   */
+  public boolean checksRepeatedWishes() {
+    return true;
+  }
+
   /** Whether the proof of a wish is repeated until its epoch is reached. Links lose messages. */
   public boolean repeatsWishes() {
     return true;
