@@ -122,8 +122,9 @@ public final class Behaviours {
 
   /**
    * Like {@link #TWINS}, and repeats messages, writes and changes of permissions on a timer of its
-   * own, mostly with a rising number. It never stops if its silence would let the run end soon. To
-   * learn that, the kit runs the plan on a second {@link Program} object.
+   * own, mostly with a rising number. Or it sends the messages of every round twice, or with the
+   * same edit. It never stops if its silence would let the run end soon. To learn that, the kit
+   * runs the plan on a second {@link Program} object.
    */
   public static final Behaviour ENDLESS = new Colluder(Colluder.Trick.ENDLESS);
 

@@ -37,7 +37,12 @@ final class Shrinker {
   }
 
   Counterexample shrink() {
-    simplify(true);
+    // Plans with edits have many splits, and most of those can go without another seed.
+    double share = found.edits().isEmpty() ? 1 : 0.6;
+    if (share < 1) {
+      simplify(false, share);
+    }
+    simplify(true, share);
     writeDown();
     leaveOut();
     while (foundShorter()) {
@@ -45,7 +50,7 @@ final class Shrinker {
       leaveOut();
     }
     leaveOutEdits();
-    boolean minimal = simplify(false);
+    boolean minimal = simplify(false, 1);
     return new Counterexample(
         trial,
         best.plan(),
@@ -60,17 +65,18 @@ final class Shrinker {
   }
 
   /**
-   * Moves to simpler plans as long as one fails. Returns false if the limit on runs was reached.
+   * Moves to simpler plans as long as one fails. Returns false if this share of the limit on runs
+   * was reached.
    */
-  private boolean simplify(boolean withOtherSeeds) {
+  private boolean simplify(boolean withOtherSeeds, double share) {
     SplittableRandom seeds = new SplittableRandom(best.plan().seed());
     for (boolean simplified = true; simplified; ) {
       simplified = false;
-      if (exhausted()) {
+      if (!isWithin(share)) {
         return false;
       }
       for (Plan simpler : trial.simpler(best.plan())) {
-        if (exhausted()) {
+        if (!isWithin(share)) {
           return false;
         }
         if (fails(simpler) || (withOtherSeeds && failsWithAnotherSeed(simpler, seeds))) {

@@ -112,8 +112,8 @@ final class Tally {
     boolean anyHeard = false;
     for (Map.Entry<String, Count> each : behaviours.entrySet()) {
       Count count = each.getValue();
-      if (count.heard == 0 && count.threw >= Math.max(APPEARANCES_MIN, count.appeared)) {
-        return "the behaviour " + each.getKey() + " always threw, and was never heard";
+      if (count.heard == 0 && count.threw >= Math.max(APPEARANCES_MIN, count.appeared / 2)) {
+        return "the behaviour " + each.getKey() + " threw, and was never heard";
       }
       unheard += count.runsAlgorithm ? count.appeared : 0;
       anyHeard |= count.runsAlgorithm && count.heard > 0;

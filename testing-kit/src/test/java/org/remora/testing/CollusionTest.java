@@ -131,6 +131,7 @@ class CollusionTest {
     "'open:9000:1.2/3', 1",
     "'hold:9000:1.2/3', 10",
     "'hold:2000:1.2/3,hold:5000:1.3/2', 3",
+    "'hold:4000:1.2.3:3', 5",
     "'late:2000:1.2/3,hold:5000:1.3/2', 8"
   })
   void aHeldMessageArrivesOnce(String splits, int time) {
@@ -149,6 +150,20 @@ class CollusionTest {
             });
 
     assertThat(log).contains("1 2<1 v", "21 3<1 again", "111 3<1 v", "111 2<1 again");
+  }
+
+  @Test
+  void aDeafProcessIsHeardAndGetsItsMessagesSomeRoundsLater() {
+    List<String> log =
+        heard(
+            "byzantine=- splits=late:90000:1.2.3:1.3+2,open:90000:1.2.3,open:90000:1.2.3",
+            (process, input) -> {
+              firstSpeaks(process, input);
+              process.clock().after(20_000, () -> firstSpeaks(process, Value.of("again")));
+              process.clock().after(40_000, () -> firstSpeaks(process, Value.of("last")));
+            });
+
+    assertThat(log).contains("1 2<1 v", "21 3<1 again", "41 3<1 v").doesNotContain("1 3<1 v");
   }
 
   @Test
@@ -253,6 +268,9 @@ class CollusionTest {
     "hold:5:0/1, cannot parse",
     "hold:5:1..2, cannot parse",
     "cut:5:1/2, cannot parse",
+    "open:5:1.2:2, cannot have deaf",
+    "hold:5:1.2:4, does not exist",
+    "hold:5:1/2+1, only a late split",
     "hold:1/2, cannot parse"
   })
   void aBadSplitIsRefused(String split, String message) {

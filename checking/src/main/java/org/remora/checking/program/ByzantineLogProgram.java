@@ -26,6 +26,7 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.testing.Behaviours;
+import org.remora.testing.LyingProcess;
 import org.remora.testing.Participant;
 import org.remora.testing.Plan;
 import org.remora.testing.Program;
@@ -183,9 +184,11 @@ public final class ByzantineLogProgram implements Program {
   private Supplier<Optional<Throwable>> serve(
       ProcessContext process, Journal journal, TrustedCounter counter, Value own) {
     ProcessContext member = ClientLinks.member(process, log().processes());
+    ProcessContext server =
+        own.isBottom() ? process : new LyingProcess(process, new ToClientsOnly(log().processes()));
     if (protocol == Protocol.BYZANTINE_LOG) {
       ByzantineReplica replica = log().join(member, journal);
-      ClientLinks.serve(process, replica::answer);
+      ClientLinks.serve(server, replica::answer);
       if (!own.isBottom()) {
         var unused = replica.append(own);
       }
@@ -195,7 +198,7 @@ public final class ByzantineLogProgram implements Program {
         protocol == Protocol.PBFT
             ? new Pbft(log()).join(member, journal)
             : new Hybster(log()).join(member, journal, counter);
-    ClientLinks.serve(process, replica::answer);
+    ClientLinks.serve(server, replica::answer);
     return replica::failure;
   }
 
@@ -276,6 +279,17 @@ public final class ByzantineLogProgram implements Program {
     return clientsDone == CLIENTS
         ? null
         : "a client still waits after " + positions.size() + " applied commands";
+  }
+
+  /**
+   * Keeps a liar's copy from answering the answers to the requests that the liar has passed on.
+   * That exchange would use up the liars' share of a run's events within a few rounds.
+   */
+  private record ToClientsOnly(int replicas) implements LyingProcess.Lie {
+    @Override
+    public @Nullable Value send(int to, Value message) {
+      return to > replicas ? message : null;
+    }
   }
 
   /** Counts the commands, and answers with that number. */

@@ -29,7 +29,9 @@ final class Documents {
   /** The map or list that the bytes hold, with nothing after it; otherwise null. */
   @Nullable Object read(Value bytes) {
     int first = bytes.length() < 2 ? 0 : bytes.byteAt(0) & 0xff;
-    if (factory instanceof CBORFactory ? first >> 6 != 2 : first != '{' && first != '[') {
+    if (factory instanceof CBORFactory
+        ? first >> 6 != 2
+        : (first != '{' && first != '[') || bytes.byteAt(bytes.length() - 1) <= ' ') {
       return null;
     }
     try (JsonParser parser = factory.createParser(bytes.toBytes())) {

@@ -42,6 +42,9 @@ public final class Draft {
     INSERT
   }
 
+  /** The signer of a false signature. */
+  private static final int NOBODY = Integer.MAX_VALUE;
+
   private static final long[] EXTREMES = {
     -1,
     -1,
@@ -202,6 +205,22 @@ public final class Draft {
       case INSERT -> at(Draft::isFilledList, this::insert);
       case REUSE -> at(part -> part.kind == Part.Kind.GROUP && part.parts.size() > 1, this::reuse);
     }
+  }
+
+  /** Makes the signatures in all lists invalid, and leaves the message's own one valid. */
+  public void spoilProof() {
+    set(spoiled(message), () -> "with false signatures in its lists");
+  }
+
+  private static Part spoiled(Part part) {
+    return part.kind != Part.Kind.LIST
+        ? part.mapParts(Draft::spoiled)
+        : part.mapLeaves(
+            leaf ->
+                leaf.value instanceof Part.Signed signed
+                    ? leaf.withValue(
+                        new Part.Signed(NOBODY, Value.of(new byte[signed.bytes().length()])))
+                    : leaf);
   }
 
   private static boolean isFilledList(Part part) {

@@ -32,6 +32,7 @@ import org.remora.memory.Value;
 public final class Formats {
   private static final int BYTES_MAX = 16 * 1024;
   private static final int DEPTH_MAX = 24;
+  private static final int COMMAND_BYTES_MAX = 64;
 
   /** Text that may be bytes in an {@link Encoding}. */
   private static final Pattern ENCODED = Pattern.compile("[\\w+/=-]{24,}");
@@ -57,6 +58,13 @@ public final class Formats {
 
   /** Parses a message, or the value of a register. */
   public Part parse(Value message) {
+    int known = vocabulary.digests();
+    Part part = read(message);
+    // A digest may stand before the text that explains it.
+    return vocabulary.digests() == known ? part : read(message);
+  }
+
+  private Part read(Value message) {
     depth = 0;
     for (Codec<?> codec : codecs) {
       Object object = codec.read(message);
@@ -85,7 +93,31 @@ public final class Formats {
               : new Guess(this, name, bytes).part();
     }
     depth--;
+    if (!name.isEmpty() && bytes.length() <= COMMAND_BYTES_MAX) {
+      addCommand(bytes, part);
+    }
     return part;
+  }
+
+  /** A field such as "put v1" may be a command, for whose digest the processes vote. */
+  private void addCommand(Value bytes, Part part) {
+    part.fields().stream()
+        .filter(field -> field.kind == Part.Kind.INPUT)
+        .findFirst()
+        .ifPresent(
+            input ->
+                vocabulary.addDigest(
+                    bytes,
+                    (Value) input.value,
+                    other ->
+                        (Value)
+                            Objects.requireNonNull(
+                                part.mapLeaves(
+                                        leaf ->
+                                            leaf.kind == Part.Kind.INPUT
+                                                ? leaf.withValue(other)
+                                                : leaf)
+                                    .write(() -> Value.EMPTY))));
   }
 
   static Part data(String name, Value bytes) {

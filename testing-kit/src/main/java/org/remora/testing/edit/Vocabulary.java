@@ -4,8 +4,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
@@ -14,6 +16,8 @@ import org.remora.memory.Value;
  * Recognizes the signatures and inputs of a run in every {@link Encoding}, and the inputs' SHA-256.
  */
 final class Vocabulary {
+  private static final int DIGESTS_MAX = 64;
+
   /** A known sequence of bytes, and the part that it stands for. */
   record Word(Value bytes, Part part) {}
 
@@ -23,12 +27,31 @@ final class Vocabulary {
   /** Most signatures of a long run are never looked up, so they are encoded late. */
   private final List<Part.Signed> pending = new ArrayList<>();
 
+  private final Set<Value> digested = new HashSet<>();
+
   void addInput(Value input) {
-    Value digest = digest(input);
+    addDigest(input, input, same -> same);
     for (Encoding encoding : Encoding.values()) {
       add(encoding.of(input), Part.Kind.INPUT, input, encoding::of);
-      add(encoding.of(digest), Part.Kind.INPUT, input, other -> encoding.of(digest(other)));
     }
+  }
+
+  /** Adds the digest of a text that contains an input; {@code withOther} puts another one in. */
+  void addDigest(Value text, Value input, UnaryOperator<Value> withOther) {
+    if (digested.size() < DIGESTS_MAX && digested.add(text)) {
+      Value digest = digest(text);
+      for (Encoding encoding : Encoding.values()) {
+        add(
+            encoding.of(digest),
+            Part.Kind.INPUT,
+            input,
+            other -> encoding.of(digest(withOther.apply(other))));
+      }
+    }
+  }
+
+  int digests() {
+    return digested.size();
   }
 
   void addSignature(Value signature, int signer) {

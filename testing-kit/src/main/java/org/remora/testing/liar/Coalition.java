@@ -148,7 +148,10 @@ public final class Coalition implements Network.Observer {
   void send(Copy from, int to, int channel, Links links, Value message) {
     network.touch();
     if (network.isLiar(to) || from.roles.contains(to)) {
-      from.clock().after(WHISPER_NANOS, () -> whisper(from, to, channel, message));
+      from.clock()
+          .after(
+              WHISPER_NANOS,
+              () -> from.liar.tellCopies(message, told -> whisper(from, to, channel, told)));
     }
     if (!network.isLiar(to)) {
       int liar = from.liar.self();

@@ -44,6 +44,7 @@ final class Editor {
   private final Network network;
   private final List<Value> inputs;
   private final Map<Value, List<Variant>> variants = new HashMap<>();
+  private final Set<Value> heard = new HashSet<>();
   private final Set<Long> adopted = new HashSet<>();
 
   /** Whether it waits for a decision, and then works for another value. */
@@ -166,7 +167,7 @@ final class Editor {
 
   /** Reacts to a new message of a correct process. */
   void heard(Outlet outlet, Value message, Links links) {
-    if (budget <= 0 || !(agrees || (editsOthers && isActive()))) {
+    if (budget <= 0 || !(agrees || (editsOthers && isActive())) || !heard.add(message)) {
       return;
     }
     Part parsed = forgery.parse(message);
@@ -200,7 +201,8 @@ final class Editor {
   }
 
   private void emit(Variant variant, Consumer<Value> link) {
-    budget--;
+    // A long message may be a batch, which costs its receiver many events.
+    budget -= 1 + variant.bytes.length() / 1024;
     forgery.spend(1);
     forgery.record(variant.number, liar.self(), variant.description);
     link.accept(variant.bytes);

@@ -12,11 +12,18 @@ import org.remora.memory.Value;
 
 /** Connects the parts of a liar that edits to all that it sends, hears, reads and writes. */
 final class Forger {
+  /** Stops copies that keep each other busy while no time passes. */
+  private static final int LATE_STEPS_MAX = 100_000;
+
+  private int lateSteps;
   private final Liar liar;
   private final Forgery forgery;
   private final Map<Integer, Outlet> outlets = new HashMap<>();
   final Usurper usurper;
   private final @Nullable Editor editor;
+  private final @Nullable Spoiler spoiler;
+
+  /** Beside a spoiler it learns no themes, but still counts the turns. */
   final @Nullable Heckler heckler;
 
   Forger(Liar liar, Forgery forgery, boolean endless, List<Value> values, List<Region> regions) {
@@ -26,6 +33,7 @@ final class Forger {
     inputs.forEach(forgery::addInput);
     usurper = new Usurper(liar, forgery, regions);
     editor = endless ? null : new Editor(liar, forgery, inputs);
+    spoiler = endless && forgery.random(3).nextBoolean() ? new Spoiler(liar.self(), forgery) : null;
     heckler = endless ? new Heckler(liar, forgery, usurper) : null;
   }
 
@@ -49,7 +57,9 @@ final class Forger {
   /** Sends the message of a copy to a correct process. */
   void send(int to, int channel, Links links, Value message) {
     Outlet outlet = Objects.requireNonNull(outlets.get(channel));
-    if (editor == null) {
+    if (spoiler != null) {
+      spoiler.send(outlet, message, bytes -> links.send(to, bytes));
+    } else if (editor == null) {
       links.send(to, message);
     } else {
       editor.send(outlet, to, message, bytes -> links.send(to, bytes));
@@ -74,6 +84,20 @@ final class Forger {
     }
   }
 
+  /**
+   * Whether a copy may take a step after the network has ended. Such steps are the liar's own
+   * events.
+   */
+  boolean grantsStep() {
+    boolean granted = spoiler != null && liar.coalition.persists && lateSteps++ < LATE_STEPS_MAX;
+    forgery.spend(granted ? 1 : 0);
+    return granted;
+  }
+
+  boolean repeats() {
+    return spoiler != null && spoiler.repeats;
+  }
+
   void read(Value value) {
     forgery.see(value, 0);
   }
@@ -91,12 +115,14 @@ final class Forger {
               }
             });
     learn(outlet, value, liar.self());
-    return editor == null ? value : editor.written(outlet, region, value);
+    return spoiler != null
+        ? spoiler.edited(outlet, value)
+        : editor == null ? value : editor.written(outlet, region, value);
   }
 
   private void learn(Outlet outlet, Value message, int sender) {
     forgery.see(message, sender);
-    if (heckler != null) {
+    if (heckler != null && spoiler == null) {
       heckler.learn(outlet, message);
     }
   }

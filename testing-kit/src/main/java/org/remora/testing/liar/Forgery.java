@@ -2,6 +2,7 @@ package org.remora.testing.liar;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -81,12 +82,19 @@ public final class Forgery {
     return plan.seed() % 2 == 0;
   }
 
-  /** The numbers of the edits so far. */
+  /**
+   * The numbers of the edits so far. Plain edits stand first, because shrinking removes from the
+   * end.
+   */
   public List<Integer> numbers() {
-    return List.copyOf(made.keySet());
+    return made.keySet().stream()
+        .sorted(
+            Comparator.comparingInt(
+                number -> Objects.requireNonNull(made.get(number)).get().length()))
+        .toList();
   }
 
-  /** Their descriptions. */
+  /** Their descriptions, in the order of time. */
   public List<String> descriptions() {
     return made.values().stream().map(Supplier::get).toList();
   }

@@ -1,8 +1,10 @@
 package org.remora.testing.liar;
 
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
@@ -31,6 +33,7 @@ final class Heckler {
   private final Forgery forgery;
   private final Network network;
   private final @Nullable Usurper usurper;
+  private final Set<Value> learned = new HashSet<>();
   private final Map<Long, Theme> themes = new LinkedHashMap<>();
 
   /** The rise of a number in each turn. With n, a liar keeps the lead among rotating leaders. */
@@ -53,7 +56,7 @@ final class Heckler {
 
   /** Learns a message. Each of its numbers gives a theme. */
   void learn(Outlet outlet, Value message) {
-    if (themes.size() < THEMES_MAX) {
+    if (themes.size() < THEMES_MAX && learned.add(message)) {
       Draft own = forgery.draft(liar.self(), forgery.parse(message), forgery.random(0)).adopt();
       List<String> counters = own.counters();
       for (String counter :

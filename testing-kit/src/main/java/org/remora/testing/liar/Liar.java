@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -94,6 +95,14 @@ final class Liar {
       links.send(to, message);
     } else {
       forger.send(to, channel, links, message);
+    }
+  }
+
+  /** Passes the message of a copy to other copies. */
+  void tellCopies(Value message, Consumer<Value> link) {
+    link.accept(message);
+    if (forger != null && forger.repeats()) {
+      link.accept(message); // or the copies would complete the rounds that it spoils
     }
   }
 

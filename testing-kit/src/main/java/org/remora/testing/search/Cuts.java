@@ -22,7 +22,7 @@ final class Cuts {
     STALE_LOCK(10, 30, 90),
     TURMOIL(40, 80, 55),
     PAUSE(75, 80, 55),
-    FAILED_ROUND(40, 50, 50);
+    FAILED_ROUND(20, 15, 50);
 
     /** The percentage of its plans in which process 1 should be correct. */
     final int correctLeader;
@@ -192,7 +192,20 @@ final class Cuts {
 
   /** The first round fails, so that the liars hear how a leader is changed. */
   private Plan failedRound() {
-    cut(0, ProcessSet.none(), correct);
+    changesCopies = false;
+    add(
+        Plan.Split.Kind.OPEN,
+        chance(40) ? 0 : experience.step(0, true),
+        apart(ProcessSet.none()),
+        ProcessSet.none());
+    // The liars' copies must not decide either, or they may stop.
+    add(
+        Plan.Split.Kind.LATE,
+        Long.MAX_VALUE,
+        List.of(
+            new Plan.Split.Side(correct, ProcessSet.none()),
+            new Plan.Split.Side(plan.liars(), ProcessSet.none())),
+        correct);
     return finish();
   }
 

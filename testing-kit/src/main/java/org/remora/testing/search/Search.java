@@ -88,7 +88,7 @@ public final class Search {
   }
 
   private Cuts.Scenario scenario(boolean log) {
-    if (chance(4)) {
+    if (chance(log ? 4 : 12)) {
       return Cuts.Scenario.FAILED_ROUND;
     } else if (experience.usesMemories && chance(45)) {
       return Cuts.Scenario.PAUSE;

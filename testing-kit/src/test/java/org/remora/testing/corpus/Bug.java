@@ -4,10 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/**
- * The planted bugs. Each algorithm takes one of them, or {@link #NONE} for its correct twin. Every
- * third bug is held out: the liars and schedules of the kit were not tuned on it.
- */
+/** The planted bugs. Each algorithm takes one of them, or {@link #NONE} for its correct twin. */
 enum Bug {
   SMALL_QUORUM,
   COUNTED_TWICE,
@@ -34,10 +31,6 @@ enum Bug {
 
   static List<Bug> all() {
     return Stream.of(values()).filter(bug -> bug != NONE).toList();
-  }
-
-  boolean isHeldOut() {
-    return all().indexOf(this) % 3 == 2;
   }
 
   /** Whether it is a flaw of a published protocol, and not a textbook mistake. */

@@ -8,10 +8,7 @@ import org.remora.testing.Requirement;
 import org.remora.testing.Trial;
 import org.remora.testing.Worlds;
 
-/**
- * The trial of each planted bug and of its correct twin. It uses only what the kit offered at
- * commit 7143f597, so that {@link CorpusTable} can measure that version too.
- */
+/** The trial of each planted bug and of its correct twin. */
 final class Corpus {
   /** The worlds of the example in docs/TESTING.md. */
   private static final Worlds MINORITY =

@@ -6,7 +6,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.remora.testing.Trial;
 
 /**
@@ -15,7 +14,7 @@ import org.remora.testing.Trial;
  */
 final class CorpusTable {
   /** The starting seeds are so far apart that their searches share no seed. */
-  private static final long SEEDS_APART = 10_000_000;
+  static final long SEEDS_APART = 10_000_000;
 
   private CorpusTable() {}
 
@@ -37,35 +36,38 @@ final class CorpusTable {
   }
 
   public static void main(String[] arguments) {
-    int starts = Integer.getInteger("starts", 20);
     System.out.println(
         "| bug | found within 100 runs | found | median runs | most runs | most seconds |");
     for (Bug bug : Bug.all()) {
-      List<String> names =
-          List.of(
-              bug.toString(),
-              bug.isHeldOut() ? "held-out" : "tuned",
-              bug.isPublished() ? "published" : "textbook");
-      if (Stream.of(arguments)
-          .allMatch(any -> !Collections.disjoint(List.of(any.split(",", -1)), names))) {
-        long runsMax = Long.getLong("runs", bug.isPublished() ? 60_000 : 500);
-        Trial trial = Boolean.getBoolean("twins") ? Corpus.twin(bug) : Corpus.planted(bug);
-        List<Outcome> all =
-            IntStream.range(0, starts)
-                .mapToObj(start -> search(trial, start, runsMax))
-                .sorted(Comparator.comparing((Outcome o) -> !o.found).thenComparing(Outcome::runs))
-                .toList();
-        System.out.printf(
-            Locale.ROOT,
-            "| %s | %d | %d | %s | %s | %.1f |%n",
-            bug,
-            all.stream().filter(each -> each.found && each.runs <= 100).count(),
-            all.stream().filter(Outcome::found).count(),
-            runs(all.get(starts / 2)),
-            runs(all.get(starts - 1)),
-            all.stream().mapToDouble(Outcome::seconds).max().orElseThrow());
-      }
+      PlantedBug planted = new PlantedBug(bug.toString(), Corpus.planted(bug), Corpus.twin(bug));
+      print(planted, bug.isPublished() ? "published" : "textbook", arguments);
     }
+    ProtocolBugs.all().forEach(bug -> print(bug, "protocols", arguments));
+    ReportedBugs.all().forEach(bug -> print(bug, "reported", arguments));
+  }
+
+  private static void print(PlantedBug bug, String family, String[] filters) {
+    if (filters.length > 0
+        && Collections.disjoint(
+            List.of(String.join(",", filters).split(",", -1)), List.of(bug.name(), family))) {
+      return;
+    }
+    int starts = Integer.getInteger("starts", 10);
+    Trial trial = Boolean.getBoolean("twins") ? bug.twin() : bug.planted();
+    List<Outcome> all =
+        IntStream.range(0, starts)
+            .mapToObj(start -> search(trial, start, Long.getLong("runs", 500)))
+            .sorted(Comparator.comparing((Outcome o) -> !o.found).thenComparing(Outcome::runs))
+            .toList();
+    System.out.printf(
+        Locale.ROOT,
+        "| %s | %d | %d | %s | %s | %.1f |%n",
+        bug,
+        all.stream().filter(each -> each.found && each.runs <= 100).count(),
+        all.stream().filter(Outcome::found).count(),
+        runs(all.get(starts / 2)),
+        runs(all.get(starts - 1)),
+        all.stream().mapToDouble(Outcome::seconds).max().orElseThrow());
   }
 
   private static String runs(Outcome outcome) {

@@ -22,7 +22,11 @@ final class ReportedBugs {
   }
 
   static List<PlantedBug> ofTwoChain() {
-    return PlantedBug.allOf(TwoChain.Flaw.NONE, flaw -> trial(() -> new TwoChain(flaw))).toList();
+    return PlantedBug.allOf(
+            TwoChain.Flaw.NONE,
+            flaw ->
+                trial(() -> new TwoChain(flaw)).codec(TwoChainWire::decode, TwoChainWire::encode))
+        .toList();
   }
 
   static Trial trial(Supplier<Program> programs) {
