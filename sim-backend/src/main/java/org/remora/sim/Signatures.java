@@ -37,8 +37,9 @@ public final class Signatures {
    * A new signature whose message is still open. The first verification in the name of a Byzantine
    * process succeeds, and binds the signature to that process and message for good.
    *
-   * <p>This gives a liar no new power, since it could have signed that very message. A blank is
-   * never valid for a correct process, or for two messages.
+   * <p>The liar could have signed that very message, unless it has a secret or a later random
+   * choice in it. So blanks do not suit algorithms that use a signature as a commitment or as a
+   * coin. A blank is never valid for a correct process, or for two messages.
    */
   public Value blank() {
     byte[] bytes = new byte[IdealSigner.BYTES];

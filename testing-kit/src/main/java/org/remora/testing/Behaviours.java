@@ -123,8 +123,8 @@ public final class Behaviours {
   /**
    * Like {@link #TWINS}, and repeats messages, writes and changes of permissions on a timer of its
    * own, mostly with a rising number. Or it sends the messages of every round twice, or with the
-   * same edit. It never stops if its silence would let the run end soon. To learn that, the kit
-   * runs the plan on a second {@link Program} object.
+   * same edit. It goes on to the end of a run only if that would end soon without it. To learn
+   * that, the kit runs the plan on a second {@link Program} object.
    */
   public static final Behaviour ENDLESS = new Colluder(Colluder.Trick.ENDLESS);
 

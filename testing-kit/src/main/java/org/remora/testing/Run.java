@@ -72,6 +72,9 @@ public final class Run {
   private long eventsMax;
   private long nanosMax;
 
+  /** While endless liars go on, the time before which the run must not end at a limit; else 0. */
+  private long fairNanos;
+
   /** Whether this run only shows how another one would end without its endless liars. */
   private boolean isControl;
 
@@ -151,6 +154,7 @@ public final class Run {
       execute(watchdog);
       thrown = watchdog.stuck() == null ? thrown : watchdog.stuck();
     }
+    forgery.checkFormats();
     return this;
   }
 
@@ -219,10 +223,13 @@ public final class Run {
                     !isControl && coalition.turns() > 0 && endsSoonInSilence(watchdog));
                 network.end();
               }
-              return program.isOver(this)
-                  || world.now() > nanosMax
-                  || events() >= eventsMax
-                  || coalition.turns() > TURNS_MAX;
+              if (isSpent() && world.now() < fairNanos) {
+                // The liar has used up the events before the algorithm has had its time.
+                coalition.persist(false);
+                fairNanos = 0;
+                eventsMax += Math.min(events(), Long.MAX_VALUE - eventsMax);
+              }
+              return program.isOver(this) || world.now() > nanosMax || isSpent();
             },
             Long.MAX_VALUE);
     if (end == SimWorld.End.DONE && !program.isOver(this)) {
@@ -232,6 +239,10 @@ public final class Run {
     decisionsRead = false;
     coalition.persist(false);
     network.end(); // a requirement may let the world go on
+  }
+
+  private boolean isSpent() {
+    return events() >= eventsMax || (fairNanos > 0 && coalition.turns() > TURNS_MAX);
   }
 
   /** The events that count against the limit. */
@@ -253,10 +264,17 @@ public final class Run {
     control.isControl = true;
     control.nanosMax =
         world.now()
-            + (long) Math.min(world.now(), (double) coalition.turns() * coalition.pauseNanos()) / 2;
+            + (long)
+                    Math.min(
+                        (double) world.now(), (double) coalition.turns() * coalition.pauseNanos())
+                / 2;
     control.eventsMax = events() + trial.eventsMax() / 16;
     control.execute(watchdog);
-    return control.thrown == null && control.end == SimWorld.End.DONE;
+    if (control.thrown != null || control.end != SimWorld.End.DONE) {
+      return false;
+    }
+    fairNanos = (long) (world.now() + 1 + 6.0 * (control.world.now() - world.now()));
+    return true;
   }
 
   /** Whether every live process has decided or given up, and none is going to restart. */

@@ -7,12 +7,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.testing.run.Sometimes;
 
 /** Counts what the runs of a test have seen, and fails a test that has tested nothing. */
 final class Tally {
-  /** One behaviour is judged by itself only after so many appearances. */
+  /** Fewer runs, or appearances of one behaviour, may lack a heard liar by chance. */
   private static final int APPEARANCES_MIN = 10;
 
   /** The counts of the processes that had one behaviour. */
@@ -20,7 +21,7 @@ final class Tally {
     long appeared;
     long heard;
     long threw;
-    boolean runsAlgorithm;
+    boolean mayRunStub;
     @Nullable Throwable first;
     @Nullable Plan under;
   }
@@ -51,7 +52,9 @@ final class Tally {
 
   private void add(Run run, int process, Behaviour behaviour) {
     Count count = behaviours.computeIfAbsent(behaviour.name(), any -> new Count());
-    count.runsAlgorithm = Behaviours.onlyRunsAlgorithm(behaviour);
+    count.mayRunStub =
+        Behaviours.onlyRunsAlgorithm(behaviour)
+            && (count.mayRunStub || (count.appeared == 0 && overridesBothStarts(run.program())));
     count.appeared++;
     count.heard += run.world().audience().hasHeard(process) ? 1 : 0;
     Throwable thrown = run.world().audience().thrownBy(process);
@@ -59,6 +62,13 @@ final class Tally {
       count.first = thrown;
       count.under = run.plan();
     }
+  }
+
+  private static boolean overridesBothStarts(Program program) {
+    return Stream.of(program.getClass().getMethods())
+        .noneMatch(
+            method ->
+                method.getName().equals("start") && method.getDeclaringClass() == Program.class);
   }
 
   /** Logs the counts of a test without a counterexample, or fails it. */
@@ -103,7 +113,7 @@ final class Tally {
     if (!active) {
       return "no correct process sent a message, used a memory, decided or committed in any run";
     }
-    if (liarsAskedFor && seen.liarHeard() == 0) {
+    if (liarsAskedFor && seen.liarHeard() == 0 && seen.runs() >= APPEARANCES_MIN) {
       return behaviours.isEmpty()
           ? "liars were asked for, but no run had one. Does their bound allow any for these numbers of processes?"
           : "liars were asked for, but none was heard in any run";
@@ -115,8 +125,8 @@ final class Tally {
       if (count.heard == 0 && count.threw >= Math.max(APPEARANCES_MIN, count.appeared / 2)) {
         return "the behaviour " + each.getKey() + " threw, and was never heard";
       }
-      unheard += count.runsAlgorithm ? count.appeared : 0;
-      anyHeard |= count.runsAlgorithm && count.heard > 0;
+      unheard += count.mayRunStub ? count.appeared : 0;
+      anyHeard |= count.mayRunStub && count.heard > 0;
     }
     if (!anyHeard && unheard >= 5 * APPEARANCES_MIN) {
       return "no liar that runs the algorithm was heard. If the program's start(process, input, decide) is a stub, remove it";

@@ -214,8 +214,8 @@ public final class Trial {
   /**
    * Adds a codec, through which {@link Behaviours#EDITS} reads and writes messages and registers.
    * The liar edits records, collections, maps, arrays, integers, enums, booleans, text and bytes.
-   * The first codec that fits is used. On the module path, open the records' package to {@code
-   * org.remora.testing}.
+   * The first codec that writes a message back with the same length is used. On the module path,
+   * open the records' package to {@code org.remora.testing}.
    *
    * @param decode returns null or throws for bytes of another type
    * @param encode may throw for an object that it cannot write; that edit is skipped
@@ -326,7 +326,8 @@ public final class Trial {
                   parts.inputs = like.inputs();
                 });
     try {
-      return TimeScale.of(run(calm), eventsMax, nanosMax);
+      return TimeScale.of(run(calm), eventsMax, nanosMax)
+          .withinDeadline(splits -> run(calm.withSplits(splits)), like.processes());
     } catch (RuntimeException refused) {
       // The program may rightly refuse this plan, which is not one of its worlds.
       System.getLogger(Trial.class.getName())

@@ -266,6 +266,39 @@ class EditsTest {
   }
 
   @Test
+  void anEndlessLiarThatSpeedsUpLeavesTheAlgorithmItsTime() {
+    Trial trial =
+        Script.trial(
+                it -> {
+                  Clock clock = it.process().clock();
+                  Script.links(it).broadcast(Value.of("ping 1"));
+                  Script.links(it)
+                      .onReceive(
+                          (from, message) -> {
+                            if (from == 1
+                                && message.asText().startsWith("ping")
+                                && clock.now() > 9_000 * DELAY) {
+                              Script.links(it).send(1, Value.of("pong"));
+                            }
+                          });
+                  decideAfter(12, it);
+                })
+            .require(Requirement.termination());
+    assertThat(seeds(12).mapToObj(seed -> against(Behaviours.ENDLESS, seed)))
+        .allMatch(plan -> trial.counterexample(plan).isEmpty());
+  }
+
+  private static void decideAfter(int timers, Participant it) {
+    it.process()
+        .clock()
+        .after(
+            1_000 * DELAY,
+            timers == 1
+                ? () -> it.decide().accept(Value.EMPTY)
+                : () -> decideAfter(timers - 1, it));
+  }
+
+  @Test
   void copiesThatMultiplyTheirTasksLeaveEventsForTheCorrectProcesses() {
     Trial trial =
         Script.trial(

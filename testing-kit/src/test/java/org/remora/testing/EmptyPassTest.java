@@ -149,4 +149,20 @@ class EmptyPassTest {
     assertThat(trial.worlds().drawAttack(Seeds.SEED).splits())
         .anyMatch(split -> split.nanos() > SECOND);
   }
+
+  @Test
+  void splitsEndBeforeAProgramGivesUp() {
+    Trial trial =
+        with(Behaviours.TWINS)
+            .with(
+                () ->
+                    new Script(
+                        List.of(),
+                        it -> {
+                          believe(it);
+                          it.process().clock().after(SECOND, it.abort());
+                        }));
+    assertThat(trial.worlds().drawAttack(Seeds.SEED).splits())
+        .allMatch(split -> split.nanos() < SECOND / 16);
+  }
 }

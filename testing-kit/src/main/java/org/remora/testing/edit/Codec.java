@@ -12,7 +12,7 @@ import org.remora.memory.Value;
  * @param <T> the type of the objects
  */
 public record Codec<T>(Function<Value, ? extends @Nullable T> decode, Function<T, Value> encode) {
-  /** The object in the bytes; null unless it is written with as many bytes. */
+  /** The object in the bytes; null unless encoding it again gives the same length. */
   @Nullable T read(Value bytes) {
     try {
       T object = decode.apply(bytes);

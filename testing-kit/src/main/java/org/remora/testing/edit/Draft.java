@@ -297,7 +297,7 @@ public final class Draft {
   private void drop(Site site) {
     Part part = site.part;
     int size = part.parts.size();
-    if (isFilledList(part) || Guess.SHAPE.equals(part.value)) {
+    if (isFilledList(part) || (size > 0 && Guess.SHAPE.equals(part.value))) {
       List<Part> left = new ArrayList<>(part.parts);
       int count = random.nextInt(3) == 0 ? size : 1 + random.nextInt(size);
       int first = random.nextInt(size - count + 1);

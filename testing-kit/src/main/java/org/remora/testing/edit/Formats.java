@@ -7,6 +7,7 @@ import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -173,7 +174,11 @@ public final class Formats {
     } else if (object instanceof Collection<?> elements) {
       return list(
           name,
-          new ArrayList<>(elements),
+          ordered(
+              elements,
+              !(object instanceof Set)
+                  || object instanceof SortedSet
+                  || object instanceof LinkedHashSet),
           all ->
               object instanceof SortedSet
                   ? new TreeSet<>(all)
@@ -182,6 +187,17 @@ public final class Formats {
       return array(name, object);
     }
     return Part.leaf(Part.Kind.OPAQUE, name, object.getClass().getSimpleName(), any -> object);
+  }
+
+  /**
+   * The order of {@code Set.of} and of hash tables may differ between JVMs, but a plan must repeat.
+   */
+  private List<Object> ordered(Collection<?> elements, boolean hasOrder) {
+    List<Object> all = new ArrayList<>(elements);
+    if (!hasOrder) {
+      all.sort(Comparator.comparingLong(each -> object("", each).fingerprint()));
+    }
+    return all;
   }
 
   private Part list(String name, List<?> elements, Function<List<?>, Object> output) {
@@ -219,7 +235,8 @@ public final class Formats {
 
   /** A map is a group if its keys are names. If they are data, such as signers, it is a list. */
   private Part map(String name, Map<?, ?> map) {
-    List<Object> keys = new ArrayList<>(map.keySet());
+    List<Object> keys =
+        ordered(map.keySet(), map instanceof SortedMap || map instanceof LinkedHashMap);
     boolean named =
         keys.stream()
                 .anyMatch(
@@ -231,15 +248,15 @@ public final class Formats {
                     .count()
                 > 1;
     List<Part> parts = new ArrayList<>();
-    map.forEach(
-        (key, value) ->
+    keys.forEach(
+        key ->
             parts.add(
                 named
-                    ? object(String.valueOf(key), value)
+                    ? object(String.valueOf(key), map.get(key))
                     : Part.group(
                         name + "[]",
                         "entry of " + name,
-                        List.of(object(name + " key", key), object(name + " value", value)),
+                        List.of(object(name + " key", key), object(name + " value", map.get(key))),
                         pair -> pair)));
     Function<List<?>, Object> output =
         all -> {

@@ -21,6 +21,7 @@ final class Guess {
 
   private static final int FIELDS_MAX = 96;
   private static final int NESTED_BYTES_MIN = 12;
+  private static final Pattern DOCUMENT = Pattern.compile("[\\[{]\\s*[\"{\\d]");
   private static final Pattern TOKEN =
       Pattern.compile("[0-9a-fA-F]{16,}|[\\w+/]{43}=|(-?[1-9]\\d{0,14}|0)");
 
@@ -137,14 +138,19 @@ final class Guess {
   }
 
   private boolean text() {
-    if ((at == done && chars.charAt(at) >> 6 == 2) || chars.startsWith("{\"", at)) {
+    if ((at == done && chars.charAt(at) >> 6 == 2)
+        || ((chars.charAt(at) == '{' || chars.charAt(at) == '[')
+            && DOCUMENT.matcher(chars).region(at, chars.length()).lookingAt())) {
       int end = at + 1;
       while (end < bytes.length() && !isSignature(end)) {
         end++;
       }
       for (int last :
           new int[] {
-            bytes.length(), end, chars.lastIndexOf('}', end - 1) + 1, chars.lastIndexOf('}') + 1
+            bytes.length(),
+            end,
+            chars.lastIndexOf('}', end - 1) + 1,
+            chars.lastIndexOf(chars.charAt(at) == '[' ? ']' : '}') + 1
           }) {
         Part document = last > at ? formats.document("", bytes.slice(at, last - at)) : null;
         if (document != null) {

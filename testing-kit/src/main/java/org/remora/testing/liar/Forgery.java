@@ -55,6 +55,7 @@ public final class Forgery {
   private final Map<Value, Part> parsed = new HashMap<>();
   private final Map<Integer, Supplier<String>> made = new LinkedHashMap<>();
   private long events;
+  private @Nullable Throwable unreadable;
 
   /** Prepares a run, before any process has signed. */
   public Forgery(Plan plan, SimWorld world, List<Codec<?>> codecs, long eventsMax) {
@@ -157,9 +158,26 @@ public final class Forgery {
 
   Part parse(Value message) {
     for (Seen next = unread.poll(); next != null; next = unread.poll()) {
-      knowledge.add(parsed.computeIfAbsent(next.message, formats::parse), next.sender);
+      knowledge.add(parsed.computeIfAbsent(next.message, this::read), next.sender);
     }
-    return parsed.computeIfAbsent(message, formats::parse);
+    return parsed.computeIfAbsent(message, this::read);
+  }
+
+  private Part read(Value message) {
+    try {
+      return formats.parse(message);
+    } catch (RuntimeException | LinkageError e) {
+      unreadable = e;
+      throw e;
+    }
+  }
+
+  /** Throws if a message could not be parsed. Otherwise the liar would just count as crashed. */
+  public void checkFormats() {
+    if (unreadable != null) {
+      throw new IllegalStateException(
+          "the liars cannot read the program's messages: " + unreadable, unreadable);
+    }
   }
 
   /** The number of a liar's edit of something, from 1 on. */

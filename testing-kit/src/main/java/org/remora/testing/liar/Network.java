@@ -134,7 +134,10 @@ public final class Network implements Traffic {
     return new Network(List.of(split), liars, null, Listener.NONE);
   }
 
-  /** Ends all splits, and silences the colluding liars. Further calls do nothing. */
+  /**
+   * Ends all splits, and silences the colluding liars that do not persist. Further calls do
+   * nothing.
+   */
   public void end() {
     if (!ended) {
       ended = true;

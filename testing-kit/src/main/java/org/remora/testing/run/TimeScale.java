@@ -1,9 +1,14 @@
 package org.remora.testing.run;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.remora.memory.Clock;
+import org.remora.memory.ProcessSet;
 import org.remora.sim.SimWorld;
+import org.remora.testing.Plan;
 import org.remora.testing.Run;
 
 /**
@@ -17,6 +22,7 @@ public record TimeScale(long unstableNanos, int countedMax, long splitNanos) {
   /** The scale of algorithms that take few delays. */
   public static final TimeScale SHORT = of(100 * Clock.DELAY_NANOS);
 
+  private static final int SPLITS_OF_A_PLAN = 16;
   private static final long NANOS_MAX = Duration.ofDays(1).toNanos();
 
   /** The scale of a given unstable period, with one submission or effect for each delay. */
@@ -48,5 +54,29 @@ public record TimeScale(long unstableNanos, int countedMax, long splitNanos) {
             .orElse(0);
     long split = Math.min(nanosMax / 8, 2 * Math.min(NANOS_MAX, timeout));
     return new TimeScale(scale.unstableNanos, scale.countedMax, Math.max(scale.splitNanos, split));
+  }
+
+  /** Shortens long splits if the program gives up when nobody hears anything for so long. */
+  public TimeScale withinDeadline(Function<List<Plan.Split>, Run> runner, int processes) {
+    if (splitNanos == unstableNanos) {
+      return this;
+    }
+    ProcessSet all = ProcessSet.all(processes);
+    Plan.Split silence =
+        new Plan.Split(
+            Plan.Split.Kind.LATE,
+            splitNanos,
+            List.of(new Plan.Split.Side(all, ProcessSet.none())),
+            all,
+            0);
+    Run run = runner.apply(Collections.nCopies(SPLITS_OF_A_PLAN, silence));
+    boolean gaveUp =
+        run.end() == SimWorld.End.DONE
+            && run.commits().isEmpty()
+            && !all.stream().allMatch(run::hasDecided);
+    long fitting = Math.min(splitNanos, run.world().now() / (2 * SPLITS_OF_A_PLAN));
+    return gaveUp
+        ? new TimeScale(unstableNanos, countedMax, Math.max(unstableNanos, fitting))
+        : this;
   }
 }

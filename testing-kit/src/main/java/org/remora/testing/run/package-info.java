@@ -1,7 +1,4 @@
-/**
- * The records and guards of runs: their commits, their repetition, their time scale, and what a
- * whole test has seen. Internal.
- */
+/** The records and guards of runs: their commits, repetition, time scale and watchdog. Internal. */
 @NullMarked
 package org.remora.testing.run;
 

@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -59,6 +62,7 @@ class FormatsTest {
   void aDocumentIsFoundBesideASignature() {
     assertThat(fields(Value.of(SIGNATURE.asText() + "{\"round\":4}")))
         .contains("signature of p2", "round=4");
+    assertThat(formats.parse(Value.of("{\n  \"votes\": [1, 2]\n}\n")).hasElements()).isTrue();
   }
 
   @Test
@@ -114,6 +118,20 @@ class FormatsTest {
   }
 
   @Test
+  void theOrderOfAHashTableDoesNotCount() {
+    Function<List<String>, Long> fingerprint =
+        colliding ->
+            formats(
+                    List.of(
+                        new Codec<Set<String>>(
+                            any -> new HashSet<>(colliding), any -> Value.EMPTY)))
+                .parse(Value.EMPTY)
+                .fingerprint();
+    assertThat(fingerprint.apply(List.of("a", "q")))
+        .isEqualTo(fingerprint.apply(List.of("q", "a")));
+  }
+
+  @Test
   void anyBytesCanBeParsedAndEdited() {
     SplittableRandom random = new SplittableRandom(Seeds.SEED);
     List<String> pieces =
@@ -141,6 +159,7 @@ class FormatsTest {
       knowledge.add(formats.parse(message), 2);
       Draft draft = new Draft(knowledge, 1, formats.parse(message), random).adopt();
       Stream.of(Draft.Edit.values()).filter(any -> random.nextBoolean()).forEach(draft::apply);
+      draft.apply(Draft.Edit.DROP);
       assertThat(draft.toString()).startsWith("under its own name");
     }
   }

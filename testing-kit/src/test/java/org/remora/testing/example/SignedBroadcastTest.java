@@ -112,7 +112,7 @@ class SignedBroadcastTest {
     assertThat(PLANTED.counterexample(again).orElseThrow().wrong()).isEqualTo(found.wrong());
     assertThat(found.diagram())
         .isEqualTo(PLANTED.counterexample(again).orElseThrow().diagram())
-        .contains("agreement is broken", "decides v1", "decides w1");
+        .contains("agreement is broken", "decides v2", "decides v3");
   }
 
   @Test
