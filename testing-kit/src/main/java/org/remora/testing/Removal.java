@@ -63,7 +63,13 @@ final class Removal {
             new Plan.Split.Side(
                 left(side.processes(), below(process)), left(side.memories(), below(memory))));
       }
-      left.add(new Plan.Split(split.kind(), split.nanos(), sides));
+      left.add(
+          new Plan.Split(
+              split.kind(),
+              split.nanos(),
+              sides,
+              left(split.deaf(), below(process)),
+              split.rounds()));
     }
     return left;
   }
@@ -158,6 +164,13 @@ final class Removal {
       return from == 0 || to == 0
           ? null
           : new Fault.SlowLink(from, to, slow.since(), slow.until(), slow.nanos());
+    }
+    if (fault instanceof Fault.UnreliableLinks links) {
+      int p = process.applyAsInt(links.process());
+      return p == 0
+          ? null
+          : new Fault.UnreliableLinks(
+              links.kind(), p, links.perMille(), links.since(), links.until());
     }
     if (fault instanceof Fault.Partition cut) {
       return new Fault.Partition(left(cut.side(), process), cut.since(), cut.until());

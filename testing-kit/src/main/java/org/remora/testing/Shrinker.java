@@ -13,7 +13,7 @@ import org.remora.sim.Choice;
  *       adversary chooses the order of events. Try each simpler plan with the original seed and
  *       with other seeds. If it still breaks the same requirement, keep it and simplify further.
  *   <li>Record the adversary's choices. Remove choices as long as the same requirement breaks
- *       [Zeller 2002, ddmin].
+ *       [Zeller 2002, ddmin]. Do the same with the edits of liars.
  *   <li>Simplify the plan again, now with the recorded choices and without trying other seeds. Stop
  *       when no simpler plan breaks the requirement.
  * </ol>
@@ -37,14 +37,20 @@ final class Shrinker {
   }
 
   Counterexample shrink() {
-    simplify(true);
+    // Plans with edits have many splits, and most of those can go without another seed.
+    double share = found.edits().isEmpty() ? 1 : 0.6;
+    if (share < 1) {
+      simplify(false, share);
+    }
+    simplify(true, share);
     writeDown();
     leaveOut();
     while (foundShorter()) {
       writeDown();
       leaveOut();
     }
-    boolean minimal = simplify(false);
+    leaveOutEdits();
+    boolean minimal = simplify(false, 1);
     return new Counterexample(
         trial,
         best.plan(),
@@ -53,21 +59,24 @@ final class Shrinker {
         best.cause(),
         found.drawn(),
         minimal,
-        runs);
+        runs,
+        best.edits(),
+        null);
   }
 
   /**
-   * Moves to simpler plans as long as one fails. Returns false if the limit on runs was reached.
+   * Moves to simpler plans as long as one fails. Returns false if this share of the limit on runs
+   * was reached.
    */
-  private boolean simplify(boolean withOtherSeeds) {
+  private boolean simplify(boolean withOtherSeeds, double share) {
     SplittableRandom seeds = new SplittableRandom(best.plan().seed());
     for (boolean simplified = true; simplified; ) {
       simplified = false;
-      if (exhausted()) {
+      if (!isWithin(share)) {
         return false;
       }
       for (Plan simpler : trial.simpler(best.plan())) {
-        if (exhausted()) {
+        if (!isWithin(share)) {
           return false;
         }
         if (fails(simpler) || (withOtherSeeds && failsWithAnotherSeed(simpler, seeds))) {
@@ -108,6 +117,19 @@ final class Shrinker {
       List<Choice> choices = new ArrayList<>();
       Run.of(trial, best.plan(), choices::add, null);
       fails(best.plan().withOrder(Order.of(choices)));
+    }
+  }
+
+  /** Lists the liars' edits in the plan, and removes ever shorter sequences of them. */
+  private void leaveOutEdits() {
+    if (best.edits().isEmpty()
+        || !fails(best.plan().withEdits(trial.run(best.plan()).forgery().numbers()))) {
+      return;
+    }
+    for (int length = best.plan().edits().size(); length >= 1; length /= 2) {
+      for (int end = best.plan().edits().size(); end > 0 && !exhausted(); end -= length) {
+        fails(Simpler.withoutEdits(best.plan(), Math.max(0, end - length), end));
+      }
     }
   }
 

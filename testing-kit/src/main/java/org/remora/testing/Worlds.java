@@ -7,11 +7,15 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.sim.Fault;
+import org.remora.sim.WildBehaviour;
 import org.remora.testing.liar.Colluder;
+import org.remora.testing.run.TimeScale;
 import org.remora.testing.search.Splits;
 
 /**
@@ -28,11 +32,11 @@ public final class Worlds {
   /** With more processes the adversary chooses between broadcasts instead of single messages. */
   static final int PROCESSES_MAX = 64;
 
-  /** The length of the unstable period by default. */
-  static final long UNSTABLE_NANOS = 100 * Clock.DELAY_NANOS;
-
   /** The largest extra latency of a slow memory or link. */
   static final long SLOW_NANOS = 20 * Clock.DELAY_NANOS;
+
+  /** The largest number of periods with lost or repeated messages in a plan. */
+  static final int UNRELIABLE_MAX = 4;
 
   /** More faults than a plan has. */
   private static final int COUNT_MAX = Integer.MAX_VALUE;
@@ -49,13 +53,17 @@ public final class Worlds {
   boolean troubledWays;
   IntUnaryOperator restarts = none();
   boolean troubledLinks;
+  boolean lostMessages;
+  boolean repeatedMessages;
+  boolean restartsOverlap = true;
   boolean memoriesComeBack;
   boolean changingLeaders;
   boolean timedInputs;
   boolean tornRegisters;
   boolean rivalLeaders;
   boolean atTheBounds;
-  long unstableNanos = UNSTABLE_NANOS;
+  private Supplier<TimeScale> scale = () -> TimeScale.SHORT;
+  private boolean scaleGiven;
   Predicate<Plan> tolerated = plan -> true;
   List<Fault> given = List.of();
   SortedMap<Integer, Behaviour> givenByzantine = new TreeMap<>();
@@ -244,6 +252,27 @@ public final class Worlds {
   }
 
   /**
+   * Ends the previous run of a process at the moment of its restart, also in {@link #outages}. Code
+   * with a local disk assumes this.
+   */
+  public Worlds restartsWithoutOverlap() {
+    return with(other -> other.restartsOverlap = false);
+  }
+
+  /**
+   * Adds up to four periods in which some or all messages from and to a process are lost. They lie
+   * within the unstable period. The algorithm must resend its messages.
+   */
+  public Worlds lostMessages() {
+    return with(other -> other.lostMessages = true);
+  }
+
+  /** As {@link #lostMessages}, but messages arrive twice. Some copies arrive much later. */
+  public Worlds repeatedMessages() {
+    return with(other -> other.repeatedMessages = true);
+  }
+
+  /**
    * Adds faults of the links: in some worlds a link is slow for a while, or a partition separates
    * the processes.
    */
@@ -308,15 +337,22 @@ public final class Worlds {
   }
 
   /**
-   * Sets the length of the unstable period at the start, in nanoseconds; 100 delays by default.
-   * Crashes and restarts at a time happen in it, slow memories and links recover before its end,
-   * and after it the leader no longer changes. A crash after a number of submissions or effects
-   * comes after at most one for each delay of the period. Algorithms that take many steps need a
-   * longer one. The splits of colluding liars can outlast the period: each may be as long as it.
+   * Sets the length of the unstable period at the start, in nanoseconds. Crashes and restarts at a
+   * time happen in it, slow memories and links recover before its end, and after it the leader no
+   * longer changes. A crash after a number of submissions or effects comes after at most one for
+   * each delay of the period. The splits of colluding liars can outlast the period: each may be as
+   * long as it.
+   *
+   * <p>By default a trial measures a run without faults. The period is 100 delays if that run is
+   * shorter, and otherwise up to twice its length. Splits then also outlast its longest timer.
    */
   public Worlds unstable(long nanos) {
     require(nanos >= 6, "unstable() needs a duration of at least 6 ns");
-    return with(other -> other.unstableNanos = nanos);
+    return with(
+        other -> {
+          other.scale = () -> TimeScale.of(nanos);
+          other.scaleGiven = true;
+        });
   }
 
   /**
@@ -366,13 +402,17 @@ public final class Worlds {
     other.troubledWays = troubledWays;
     other.restarts = restarts;
     other.troubledLinks = troubledLinks;
+    other.lostMessages = lostMessages;
+    other.repeatedMessages = repeatedMessages;
+    other.restartsOverlap = restartsOverlap;
     other.memoriesComeBack = memoriesComeBack;
     other.changingLeaders = changingLeaders;
     other.timedInputs = timedInputs;
     other.tornRegisters = tornRegisters;
     other.rivalLeaders = rivalLeaders;
     other.atTheBounds = atTheBounds;
-    other.unstableNanos = unstableNanos;
+    other.scale = scale;
+    other.scaleGiven = scaleGiven;
     other.tolerated = tolerated;
     other.given = given;
     other.givenByzantine = givenByzantine;
@@ -431,11 +471,27 @@ public final class Worlds {
    * otherwise they would accuse a synchronous algorithm wrongly.
    */
   Splits splits(SplittableRandom random) {
-    return new Splits(random, delaysLinks(), adversarialMax > 0 || troubledWays, unstableNanos);
+    return new Splits(
+        random, delaysLinks(), adversarialMax > 0 || troubledWays, scale().splitNanos());
   }
 
   private boolean delaysLinks() {
     return adversarialMax > 0 || troubledLinks;
+  }
+
+  List<Fault.UnreliableLinks.Kind> unreliable() {
+    return Stream.of(Fault.UnreliableLinks.Kind.values())
+        .filter(kind -> kind == Fault.UnreliableLinks.Kind.LOSE ? lostMessages : repeatedMessages)
+        .toList();
+  }
+
+  /** Removes the overlap from a restart, if these worlds have none. */
+  Fault adjusted(Fault fault) {
+    return !restartsOverlap
+            && fault instanceof Fault.ProcessRestart restart
+            && !given.contains(fault)
+        ? new Fault.ProcessRestart(restart.process(), restart.nanos(), 0)
+        : fault;
   }
 
   int faultyMax(int n) {
@@ -467,12 +523,26 @@ public final class Worlds {
         || fault.restartsMemory();
   }
 
-  /**
-   * The largest count for a crash after so many submissions or effects: one for each delay of the
-   * unstable period.
-   */
-  static int countedMax(long unstableNanos) {
-    return (int) Math.min(Integer.MAX_VALUE, Math.max(1, unstableNanos / Clock.DELAY_NANOS));
+  TimeScale scale() {
+    return scale.get();
+  }
+
+  long unstableNanos() {
+    return scale().unstableNanos();
+  }
+
+  /** These worlds with a time scale that is measured when needed, unless one was set. */
+  Worlds scaledBy(Supplier<TimeScale> measured) {
+    return scaleGiven ? this : with(other -> other.scale = measured);
+  }
+
+  /** Whether the worlds are meant to have a liar that can be heard. */
+  boolean asksForLiars() {
+    boolean drawn =
+        IntStream.rangeClosed(processesMin, PROCESSES_MAX)
+            .anyMatch(n -> byzantine.applyAsInt(n) > 0);
+    return Stream.concat(behaviours.stream().filter(any -> drawn), givenByzantine.values().stream())
+        .anyMatch(behaviour -> !behaviour.name().equals(WildBehaviour.SILENT.commandName()));
   }
 
   /** Whether a plan respects the numbers and bounds of these worlds. */

@@ -21,7 +21,7 @@ import org.remora.memory.Value;
 /**
  * The process as one copy of the algorithm sees it. A copy belongs to one side, and runs under the
  * liar's own number or under that of a correct process. It stops when it throws, and when the
- * network ends; the liar's other copies go on.
+ * network ends unless its {@link Spoiler} goes on; the liar's other copies go on.
  */
 final class Copy extends ForwardingProcess {
   /** Limit on the steps in the role of another process. There may be dozens of such copies. */
@@ -56,12 +56,15 @@ final class Copy extends ForwardingProcess {
 
   /** Runs a step of the algorithm, unless this copy has stopped. */
   void guarded(Runnable step) {
-    if (stepsLeft-- > 0 && !liar.coalition.network.hasEnded()) {
+    if (stepsLeft-- > 0
+        && (!liar.coalition.network.hasEnded()
+            || (liar.forger != null && liar.forger.grantsStep()))) {
       try {
         step.run();
-      } catch (RuntimeException | AssertionError e) {
+      } catch (RuntimeException | Error e) {
         // A liar that throws counts as crashed. Its copies see what no correct process would.
         stepsLeft = 0;
+        liar.coalition.network.threw(liar.self(), e);
       }
     }
   }
@@ -78,8 +81,7 @@ final class Copy extends ForwardingProcess {
   @Override
   public void execute(Runnable task) {
     // Copies of two liars can answer each other without end, with many tasks for each message. Such
-    // a
-    // backlog would use up the events that the correct processes need to terminate.
+    // a backlog would use up the events that the correct processes need to terminate.
     if (queued < QUEUED_MAX) {
       queued++;
       process.execute(
@@ -242,7 +244,7 @@ final class Copy extends ForwardingProcess {
 
     @Override
     public void write(Region region, int register, Value value, Completion completion) {
-      Value changed = liar.written(value);
+      Value changed = liar.written(region, register, value);
       stories.write(
           Copy.this,
           memory,
