@@ -22,7 +22,6 @@ module org.remora.group {
   requires org.snakeyaml.engine.v2;
 
   exports org.remora.group;
-  exports org.remora.group.machines;
   exports org.remora.group.sparse;
   exports org.remora.group.config to
       org.remora.admin,

@@ -60,7 +60,7 @@ public interface Group {
    * This group after changes of its machines, unless it knows later ones. {@link #read} does the
    * same with the file {@code group.machines} beside {@code group.yaml}.
    *
-   * @param text from {@link org.remora.group.machines.Machines#text}
+   * @param text from {@link org.remora.group.Machines#text}
    * @throws GroupException if the text is damaged, or of another group
    */
   default Group withMachines(String text) {

@@ -15,7 +15,6 @@ import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.ReplicaMetrics;
 import org.remora.crash.log.StateMachine;
-import org.remora.group.machines.Machines;
 import org.remora.group.member.LeaderThread;
 import org.remora.group.member.Resources;
 import org.remora.group.service.ServiceKeeper;

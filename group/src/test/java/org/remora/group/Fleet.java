@@ -12,8 +12,6 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.remora.crash.log.ReplicaStatus;
-import org.remora.group.machines.Location;
-import org.remora.group.machines.Machines;
 import org.remora.sim.cluster.SimMachine;
 
 /** A simulated group whose machines change, with a client that counts throughout. */

@@ -19,8 +19,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.crash.log.Configuration;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Roster;
-import org.remora.group.machines.Location;
-import org.remora.group.machines.Machines;
 import org.remora.memory.ProcessSet;
 import org.remora.tests.support.Seeds;
 

@@ -14,9 +14,9 @@ import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.Terminal;
 import org.remora.group.Group;
-import org.remora.group.config.GroupFile;
+import org.remora.group.Location;
+import org.remora.group.config.RosterFiles;
 import org.remora.group.config.Seat;
-import org.remora.group.machines.Location;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -86,7 +86,7 @@ final class Arrival {
       MachineFiles.save(group);
     }
     for (String name : List.of("process-" + number, "memory-" + number)) {
-      Path file = GroupFile.of(group).credentials().certificateFile(name).orElse(null);
+      Path file = RosterFiles.certificate(group, name).orElse(null);
       if (file != null
           && (group.toleratesLies()
               ? Files.notExists(file) || Revocation.isRevoked(group, file)
@@ -95,7 +95,7 @@ final class Arrival {
             "The authority is not here: issue " + file + " yourself, or give --authority.");
       }
     }
-    List<String> files = MachineFiles.of(group, number);
+    List<String> files = RosterFiles.neededBy(group, number);
     String command = MachineFiles.command(group, number);
     notes.println(
         "Machine "

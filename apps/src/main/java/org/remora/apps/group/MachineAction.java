@@ -10,9 +10,9 @@ import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.group.Group;
-import org.remora.group.config.GroupFile;
+import org.remora.group.Location;
+import org.remora.group.config.Roster;
 import org.remora.group.config.Seat;
-import org.remora.group.machines.Location;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -131,13 +131,13 @@ final class MachineAction implements Runnable {
     return parent.answered(
         () -> {
           MachineClient client = new MachineClient(group, parent.admin(group));
-          Optional<Seat> before = GroupFile.of(client.refresh()).roster().seat(number);
+          Optional<Seat> before = Roster.of(client.refresh()).seat(number);
           if (kind == Arrival.Kind.MOVED) {
             client.move(number, location);
           } else {
             client.replace(number, location);
           }
-          arrival.wasThere = before.equals(GroupFile.of(client.group()).roster().seat(number));
+          arrival.wasThere = before.equals(Roster.of(client.group()).seat(number));
           return arrival.await(parent, client.group(), number, kind);
         });
   }

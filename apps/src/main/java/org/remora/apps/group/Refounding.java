@@ -14,7 +14,6 @@ import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.coordination.CoordinationState;
 import org.remora.group.Group;
-import org.remora.group.config.GroupFile;
 import org.remora.group.config.Roster;
 import org.remora.group.config.RosterFiles;
 import org.remora.group.config.Seat;
@@ -30,7 +29,7 @@ final class Refounding {
 
   static int prepare(ClientCommand parent, Path backup, List<Integer> numbers)
       throws AdminException, InterruptedException {
-    GroupFile group = GroupFile.of(parent.group());
+    Group group = parent.group();
     if (group.toleratesLies()) {
       throw new BadInputException("--on: restore a Byzantine group into one from 'remora init'");
     }
@@ -50,15 +49,16 @@ final class Refounding {
     }
     ProcessSet founders = ProcessSet.of(numbers.stream().mapToInt(Integer::intValue).toArray());
     Roster next =
-        group.roster().foundedOn(group, founders, new SecureRandom().nextInt(1, Integer.MAX_VALUE));
+        Roster.of(group)
+            .foundedOn(group, founders, new SecureRandom().nextInt(1, Integer.MAX_VALUE));
     Path file = MachineFiles.save(group);
-    Path kept = Path.of(file + "." + group.roster().version());
+    Path kept = Path.of(file + "." + Roster.of(group).version());
     try {
-      RosterFiles.save(group.roster(), kept);
+      RosterFiles.save(Roster.of(group), kept);
     } catch (IOException e) {
       throw OutputFile.notWritable("the former list", kept, OutputFile.reason(e));
     }
-    MachineFiles.save(group.with(next));
+    MachineFiles.save(group.withMachines(next.text()));
     List<String> lines =
         new ArrayList<>(
             List.of(

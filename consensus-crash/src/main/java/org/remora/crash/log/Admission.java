@@ -1,6 +1,9 @@
 package org.remora.crash.log;
 
+import java.util.function.BiConsumer;
+import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.Messenger;
+import org.remora.crash.log.leader.Leadership;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Quorum;
 import org.remora.memory.Run;
@@ -126,17 +129,23 @@ final class Admission {
   }
 
   /** The replica while it waits for its admission. */
-  record Starting(LogCore core, Messenger messenger) implements Owner {
+  record Starting(
+      LogContext core,
+      Leadership leadership,
+      Messenger messenger,
+      Runnable begin,
+      BiConsumer<String, String> refusal)
+      implements Owner {
     @Override
     public void start() {
-      core.start();
+      begin.run();
     }
 
     @Override
     public void admitted() {
       if (!core.isClosed()) {
-        core.leadership.stand();
-        core.leadership.advance();
+        leadership.stand();
+        leadership.advance();
       }
     }
 
@@ -154,7 +163,7 @@ final class Admission {
 
     @Override
     public void refused(String why) {
-      core.refuse(why, "Correct the settings, and start this replica again");
+      refusal.accept(why, "Correct the settings, and start this replica again");
     }
   }
 }

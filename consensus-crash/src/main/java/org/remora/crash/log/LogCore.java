@@ -171,7 +171,7 @@ final class LogCore
   void hold() {
     Admission waiting =
         new Admission(
-            new Admission.Starting(this, messenger),
+            new Admission.Starting(this, leadership, messenger, this::start, this::refuse),
             process.memories(),
             configuration().memories());
     admission = waiting;

@@ -24,6 +24,7 @@ import org.remora.memory.Calls;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 
@@ -179,6 +180,19 @@ public final class Replica
                     result,
                     () -> core.requests.appends().append(Command.Kind.ADDRESSES, command, result)))
         .thenApply(value -> value.word() == 1);
+  }
+
+  /** Sets the function that applies addresses. No founding waits for the removed memories. */
+  void relocatesBy(ProcessSet removed, Function<Value, String> relocation) {
+    core.relocation = relocation;
+    process.execute(() -> removed.stream().forEach(core.founding::answered));
+  }
+
+  /** Counts an added machine, and returns the present region, which its memory needs. */
+  Region growTo(int machine) {
+    core.state.identity().growTo(machine);
+    core.admission().growTo(machine);
+    return core.layout().region;
   }
 
   /** Sets the function that defines regions, where the process cannot do it. */

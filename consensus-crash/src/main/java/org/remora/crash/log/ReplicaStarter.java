@@ -196,15 +196,15 @@ public final class ReplicaStarter {
   }
 
   private void follow(Replica replica, AddressBook.Follower addresses, List<Region> regions) {
-    LogCore core = replica.core;
-    node.execute(() -> addresses.removed().stream().forEach(core.founding::answered));
+
     // Removed memories may be the majority. A resize checks the members for its region anyway.
     replica.definesBy(
         region -> {
           CompletableFuture<Void> defined = node.defineAtMajority(region);
           return addresses.removed().isEmpty() ? defined : CompletableFuture.completedFuture(null);
         });
-    core.relocation =
+    replica.relocatesBy(
+        addresses.removed(),
         content -> {
           int known = node.memories();
           String why = addresses.follow(content);
@@ -212,15 +212,14 @@ public final class ReplicaStarter {
             prepareAdded(replica, memory, regions);
           }
           return why;
-        };
+        });
   }
 
   /** Does for an added machine what the start does for all. */
   private void prepareAdded(Replica replica, int memory, List<Region> regions) {
-    replica.core.state.identity().growTo(memory);
-    replica.core.admission().growTo(memory);
+
     node.defineEverywhere(HeartbeatOmega.everybody());
-    node.define(memory, replica.core.layout().region);
+    node.define(memory, replica.growTo(memory));
     var unused =
         defineAt(memory, regions)
             .whenComplete(

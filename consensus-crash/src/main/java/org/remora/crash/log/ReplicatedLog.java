@@ -1,6 +1,5 @@
 package org.remora.crash.log;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -17,7 +16,6 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
-import org.remora.memory.disk.StoreCheck;
 
 /**
  * Starts the replicas of a log that tolerates crashes [Mu20]. To survive f_P crashes of processes
@@ -234,15 +232,12 @@ public final class ReplicatedLog {
   }
 
   /**
-   * Applies the store of a stopped replica to a state machine in its initial state, up to any
-   * damage. The store stays unchanged.
+   * A reader that applies the store of a stopped replica to a state machine in its initial state.
+   * It throws if it cannot read the store, or if a recorded outcome differs.
    *
    * @param settings those that the log began with
-   * @throws org.remora.memory.MalformedValueException if the store is not of a crash log that this
-   *     release can read
    */
-  public static void replay(StoreCheck store, StateMachine machine, LogSettings settings)
-      throws IOException {
-    store.read(new StoredState(machine, settings));
+  public static Archive.Recovery replay(StateMachine machine, LogSettings settings) {
+    return new StoredState(machine, settings);
   }
 }

@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.Group;
 import org.remora.memory.ProcessSet;
 
 /**
@@ -50,6 +51,11 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
     changed = changed.stream().sorted(Comparator.comparingInt(Seat::number)).toList();
   }
 
+  /** The roster of a group. */
+  public static Roster of(Group group) {
+    return GroupFile.of(group).roster();
+  }
+
   /** The seat with this number, unless it is as in the group file. */
   public Optional<Seat> seat(int number) {
     return changed.stream().filter(seat -> seat.number() == number).findAny();
@@ -73,7 +79,8 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
    *
    * @throws IllegalArgumentException if the group does not consist of whole machines
    */
-  public List<Seat> seats(GroupFile file) {
+  public List<Seat> seats(Group described) {
+    GroupFile file = GroupFile.of(described);
     int count = file.replicas().size();
     if (file.memories().size() != count
         || !IntStream.rangeClosed(1, count).allMatch(file::hasMemoryBeside)) {
@@ -110,7 +117,7 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
   }
 
   /** A later version, for a new log with this id on these machines alone. */
-  public Roster foundedOn(GroupFile file, ProcessSet founders, int id) {
+  public Roster foundedOn(Group file, ProcessSet founders, int id) {
     List<Seat> seats = seats(file);
     // This copy may be old, and the new one must outrank those at members and clients.
     Roster next =

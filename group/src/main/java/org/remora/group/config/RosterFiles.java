@@ -5,7 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.platform.Platform;
@@ -20,7 +23,8 @@ public final class RosterFiles {
   private RosterFiles() {}
 
   /** {@code group.machines} for {@code group.yaml}; empty for a group that was built in code. */
-  public static Optional<Path> beside(GroupFile group) {
+  public static Optional<Path> beside(Group described) {
+    GroupFile group = GroupFile.of(described);
     String name = String.valueOf(group.file().getFileName()).replaceFirst("[.]ya?ml$", "");
     return group.hasFile() ? Optional.of(group.beside(name + ".machines")) : Optional.empty();
   }
@@ -61,5 +65,44 @@ public final class RosterFiles {
         file.resolveSibling(".machines-%x".formatted(Platform.current().random().nextLong()));
     DurableFiles.replace(
         file.toAbsolutePath(), draft, out -> out.write(roster.text().getBytes(UTF_8)));
+  }
+
+  /**
+   * The files that a new machine needs, relative to the group file. They include no other member's
+   * key.
+   */
+  public static List<String> neededBy(Group group, int number) {
+    GroupFile file = GroupFile.of(group);
+    List<Path> files = new ArrayList<>(List.of(group.file()));
+    List<String> holders = new ArrayList<>(List.of("process-" + number, "memory-" + number));
+    if (group.toleratesLies()) {
+
+      holders.add("client");
+      files.addAll(file.byzantineFiles());
+      files.addAll(ByzantineGroup.of(group).keyFilesOf(number));
+    } else {
+      files.add(beside(file).orElseThrow());
+    }
+    files.addAll(file.credentials().secretFiles());
+    file.credentials()
+        .certificateFile("ca")
+        .ifPresent(
+            ca -> {
+              files.add(ca);
+              for (String name : holders) {
+                files.addAll(
+                    List.of(ca.resolveSibling(name + ".crt"), ca.resolveSibling(name + ".key")));
+              }
+            });
+    Path base = group.file().toAbsolutePath().normalize().resolveSibling("");
+    return files.stream()
+        .map(each -> base.relativize(each.toAbsolutePath().normalize()).toString())
+        .distinct()
+        .toList();
+  }
+
+  /** The PEM file of a certificate, which need not exist; empty without TLS. */
+  public static Optional<Path> certificate(Group group, String name) {
+    return GroupFile.of(group).credentials().certificateFile(name);
   }
 }

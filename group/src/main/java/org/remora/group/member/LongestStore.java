@@ -62,7 +62,7 @@ public final class LongestStore {
       typed.join();
     }
     try {
-      ReplicatedLog.replay(longest, machine, group.settings());
+      longest.read(ReplicatedLog.replay(machine, group.settings()));
     } catch (IOException | RuntimeException e) {
       throw new GroupException("cannot apply the longest store to this service: " + e);
     }

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.remora.group.Group;
+import org.remora.group.Location;
+import org.remora.group.Machines;
 import org.remora.group.config.GroupFile;
-import org.remora.group.machines.Location;
-import org.remora.group.machines.Machines;
 
 /**
  * Changes the {@link Machines} of a crash group through its admin ports, for any service. Each

@@ -8,9 +8,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.remora.crash.log.Reconfigurable;
+import org.remora.group.Location;
+import org.remora.group.Machines;
 import org.remora.group.Member;
-import org.remora.group.machines.Location;
-import org.remora.group.machines.Machines;
 import org.remora.memory.Value;
 
 /**

@@ -34,6 +34,7 @@ import org.remora.memory.remote.LinkOwner;
 import org.remora.memory.remote.LinkRefusals;
 import org.remora.memory.remote.NamedAddress;
 import org.remora.verbs.channel.LinkConnection.Delivery;
+import org.remora.verbs.channel.LinkConnection.LinkPeer;
 import org.remora.verbs.nic.PathOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

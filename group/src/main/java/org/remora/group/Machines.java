@@ -1,8 +1,7 @@
-package org.remora.group.machines;
+package org.remora.group;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.remora.group.Group;
 
 /**
  * Changes the machines of a running crash group, through one of its members. A machine is a replica

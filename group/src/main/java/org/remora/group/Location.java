@@ -1,4 +1,4 @@
-package org.remora.group.machines;
+package org.remora.group;
 
 import java.net.URI;
 import java.net.URISyntaxException;
