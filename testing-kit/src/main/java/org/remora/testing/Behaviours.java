@@ -160,11 +160,6 @@ public final class Behaviours {
     return all;
   }
 
-  /** Whether all that a behaviour says comes from its own runs of the algorithm. */
-  static boolean onlyRunsAlgorithm(Behaviour behaviour) {
-    return List.of(STOPS, TWO_FACED, STALE, GARBLES, TWINS, IMPOSTOR).contains(behaviour);
-  }
-
   private interface Change {
     Value of(Value value);
   }

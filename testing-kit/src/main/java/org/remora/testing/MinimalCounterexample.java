@@ -5,6 +5,7 @@ import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
+import org.remora.testing.run.Tally;
 
 /**
  * A jqwik hook that shrinks a counterexample further than jqwik can. jqwik shrinks only the

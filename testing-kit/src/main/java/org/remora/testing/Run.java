@@ -27,6 +27,7 @@ import org.remora.testing.liar.Colluder;
 import org.remora.testing.liar.Forgery;
 import org.remora.testing.liar.Network;
 import org.remora.testing.run.Commits;
+import org.remora.testing.run.Exploration;
 import org.remora.testing.run.Watchdog;
 
 /** One execution of a plan in the simulator. Requirements check its decisions and final state. */
@@ -298,14 +299,14 @@ public final class Run {
   }
 
   /** A run without events, which is to hold the results of an explored state. */
-  static Run explored(Trial trial, Plan plan) {
+  static Exploration.Blank explored(Trial trial, Plan plan) {
     Run run = new Run(trial, plan, plan.world(), Network.Listener.NONE);
     run.explored = true;
     run.end = SimWorld.End.DONE;
-    return run;
+    return new Exploration.Blank(run, run::participant, run.commits);
   }
 
-  Participant participant(int process) {
+  private Participant participant(int process) {
     return participant(world.process(process), inputs.get(process - 1));
   }
 

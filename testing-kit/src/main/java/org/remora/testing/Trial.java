@@ -23,6 +23,8 @@ import org.remora.memory.Value;
 import org.remora.sim.TraceEvent;
 import org.remora.sim.explore.Explorer;
 import org.remora.testing.edit.Codec;
+import org.remora.testing.run.Exploration;
+import org.remora.testing.run.Tally;
 import org.remora.testing.run.TimeScale;
 import org.remora.testing.run.Watchdog;
 import org.remora.testing.search.Coverage;
@@ -293,14 +295,6 @@ public final class Trial {
     return stepTimeout;
   }
 
-  List<Requirement> requirements() {
-    return requirements;
-  }
-
-  boolean asksForLiars() {
-    return worlds.asksForLiars();
-  }
-
   /**
    * The worlds that it runs in. Unless {@link Worlds#unstable} is set, their first plan costs one
    * run of the algorithm without faults, which gives the time scale.
@@ -366,7 +360,9 @@ public final class Trial {
    *     is not silent
    */
   public Explorer explorer(Plan plan) {
-    return new Exploration(this, plan).explorer();
+    return new Exploration(plan, programs, () -> Run.explored(this, plan))
+        .explorer(requirements)
+        .enforcement(enforcement);
   }
 
   /** Runs a plan. */
@@ -461,8 +457,12 @@ public final class Trial {
   /** Judges and counts a run, and repeats it if it has failed. */
   private @Nullable Counterexample count(Run run, Tally tally) {
     Counterexample found = judge(run);
-    tally.add(this, run);
-    return found == null ? null : found.repeated();
+    return Run.<@Nullable Counterexample>withPlan(
+        run.plan(),
+        () -> {
+          tally.add(run, requirements, worlds.asksForLiars(), run.wasActive());
+          return found == null ? null : found.repeated();
+        });
   }
 
   /**

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.remora.testing.run.Tally;
 
 /**
  * Runs a {@link Trial} (an algorithm, its faults and its requirements) in a JUnit test, once for

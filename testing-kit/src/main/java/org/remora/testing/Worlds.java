@@ -539,8 +539,9 @@ public final class Worlds {
   /** Whether the worlds are meant to have a liar that can be heard. */
   boolean asksForLiars() {
     boolean drawn =
-        IntStream.rangeClosed(processesMin, PROCESSES_MAX)
-            .anyMatch(n -> byzantine.applyAsInt(n) > 0);
+        !behaviours.isEmpty()
+            && IntStream.rangeClosed(processesMin, PROCESSES_MAX)
+                .anyMatch(n -> byzantine.applyAsInt(n) > 0);
     return Stream.concat(behaviours.stream().filter(any -> drawn), givenByzantine.values().stream())
         .anyMatch(behaviour -> !behaviour.name().equals(WildBehaviour.SILENT.commandName()));
   }

@@ -1,4 +1,7 @@
-/** The records and guards of runs: their commits, repetition, time scale and watchdog. Internal. */
+/**
+ * The parts of a trial around its runs: commits, counts, repetition, time scale, watchdog and
+ * exploration. Internal.
+ */
 @NullMarked
 package org.remora.testing.run;
 

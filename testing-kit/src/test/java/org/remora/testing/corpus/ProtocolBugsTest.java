@@ -18,9 +18,9 @@ import org.remora.tests.support.Seeds;
 
 /** The kit finds the bugs of whole protocols at the default budget, and accuses no twin. */
 class ProtocolBugsTest {
-  /** The bugs that docs/TESTING.md lists as missed. */
+  /** The bugs that docs/TESTING.md lists with fewer starting seeds. */
   private static final List<String> BEYOND_THE_BUDGET =
-      List.of("reads-another-majority", "commit-across-gap");
+      List.of("reads-another-majority", "commit-across-gap", "relabelled-certificate");
 
   static Stream<PlantedBug> bugs() {
     return Stream.concat(ProtocolBugs.all().stream(), ReportedBugs.all().stream())

@@ -1,4 +1,4 @@
-package org.remora.testing;
+package org.remora.testing.run;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -9,10 +9,26 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.remora.testing.run.Sometimes;
+import org.remora.testing.Behaviour;
+import org.remora.testing.Behaviours;
+import org.remora.testing.Plan;
+import org.remora.testing.Program;
+import org.remora.testing.Requirement;
+import org.remora.testing.Run;
+import org.remora.testing.Trial;
 
 /** Counts what the runs of a test have seen, and fails a test that has tested nothing. */
-final class Tally {
+public final class Tally {
+  /** The behaviours that say nothing unless they can run the algorithm. */
+  private static final List<Behaviour> ONLY_RUNNING =
+      List.of(
+          Behaviours.STOPS,
+          Behaviours.TWO_FACED,
+          Behaviours.STALE,
+          Behaviours.GARBLES,
+          Behaviours.TWINS,
+          Behaviours.IMPOSTOR);
+
   /** Fewer runs, or appearances of one behaviour, may lack a heard liar by chance. */
   private static final int APPEARANCES_MIN = 10;
 
@@ -32,19 +48,24 @@ final class Tally {
   private boolean liarsAskedFor;
   private boolean active;
 
-  Trial.Seen seen() {
+  /** The counts so far. */
+  public Trial.Seen seen() {
     return seen;
   }
 
-  /** Counts a run, after its requirements were checked. */
-  void add(Trial trial, Run run) {
+  /**
+   * Counts a run, after its requirements were checked.
+   *
+   * @param withLiars whether its worlds are meant to have a liar that can be heard
+   * @param wasActive whether a correct process did anything in it
+   */
+  public void add(Run run, List<Requirement> requirements, boolean withLiars, boolean wasActive) {
     seen = seen.plus(run.seen());
-    liarsAskedFor = liarsAskedFor || trial.asksForLiars();
-    active = active || run.wasActive();
-    for (Requirement requirement : trial.requirements()) {
+    liarsAskedFor |= withLiars;
+    active |= wasActive;
+    for (Requirement requirement : requirements) {
       if (requirement instanceof Sometimes situation && run.thrown() == null) {
-        boolean reached = Run.withPlan(run.plan(), () -> situation.reached().test(run));
-        situations.merge(situation.name(), reached ? 1L : 0L, Long::sum);
+        situations.merge(situation.name(), situation.reached().test(run) ? 1L : 0L, Long::sum);
       }
     }
     run.plan().byzantine().forEach((process, behaviour) -> add(run, process, behaviour));
@@ -53,7 +74,7 @@ final class Tally {
   private void add(Run run, int process, Behaviour behaviour) {
     Count count = behaviours.computeIfAbsent(behaviour.name(), any -> new Count());
     count.mayRunStub =
-        Behaviours.onlyRunsAlgorithm(behaviour)
+        ONLY_RUNNING.contains(behaviour)
             && (count.mayRunStub || (count.appeared == 0 && overridesBothStarts(run.program())));
     count.appeared++;
     count.heard += run.world().audience().hasHeard(process) ? 1 : 0;
@@ -72,7 +93,7 @@ final class Tally {
   }
 
   /** Logs the counts of a test without a counterexample, or fails it. */
-  void report(String test) {
+  public void report(String test) {
     List<String> heard = new ArrayList<>();
     behaviours.forEach(
         (name, count) ->

@@ -1,4 +1,4 @@
-package org.remora.testing;
+package org.remora.testing.run;
 
 import java.net.URLDecoder;
 import java.net.URLEncoder;
@@ -7,42 +7,67 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 import org.remora.sim.WildBehaviour;
 import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Property;
-import org.remora.testing.run.Sometimes;
+import org.remora.testing.Participant;
+import org.remora.testing.Plan;
+import org.remora.testing.Program;
+import org.remora.testing.Requirement;
+import org.remora.testing.Run;
 
 /**
  * Runs the program of a trial under the {@link Explorer}. That keeps one value for each process, so
  * a process reports all its results so far as one text, such as {@code 1=a,2=b,done}.
  */
-final class Exploration {
+public final class Exploration {
   private static final List<String> INVARIANTS = List.of("agreement", "validity");
   private static final String ABORT = "!abort";
   private static final String BOTTOM = "!bottom";
 
-  private final Trial trial;
-  private final Plan plan;
+  /**
+   * A run without events, which takes the results of an explored state.
+   *
+   * @param run the run
+   * @param participants its participants, by their numbers
+   * @param commits its commits
+   */
+  public record Blank(Run run, IntFunction<Participant> participants, Commits commits) {}
 
-  Exploration(Trial trial, Plan plan) {
+  private final Plan plan;
+  private final Supplier<? extends Program> programs;
+  private final Supplier<Blank> blanks;
+  private final List<Participant> models;
+
+  /** Throws {@link IllegalArgumentException} if the explorer would ignore a part of the plan. */
+  public Exploration(Plan plan, Supplier<? extends Program> programs, Supplier<Blank> blanks) {
     String silent = WildBehaviour.SILENT.commandName();
-    Worlds.require(
-        plan.faults().isEmpty()
-            && plan.splits().isEmpty()
-            && plan.tearing() == SimWorld.Tearing.NONE
-            && plan.byzantine().values().stream().allMatch(liar -> liar.name().equals(silent)),
-        "the explorer tries all orders and crashes by itself, so its plan must have no faults, splits or torn registers, and only silent liars: "
-            + plan);
-    this.trial = trial;
+    if (!plan.faults().isEmpty()
+        || !plan.splits().isEmpty()
+        || plan.tearing() != SimWorld.Tearing.NONE
+        || !plan.byzantine().values().stream().allMatch(liar -> liar.name().equals(silent))) {
+      throw new IllegalArgumentException(
+          "the explorer tries all orders and crashes by itself, so its plan must have no faults,"
+              + " splits or torn registers, and only silent liars: "
+              + plan);
+    }
     this.plan = plan;
+    this.programs = programs;
+    this.blanks = blanks;
+    models =
+        IntStream.rangeClosed(1, plan.processes()).mapToObj(blanks.get().participants).toList();
   }
 
-  Explorer explorer() {
+  /** An explorer that checks these requirements. */
+  public Explorer explorer(List<Requirement> requirements) {
     List<Property> properties = new ArrayList<>();
-    for (Requirement requirement : trial.requirements()) {
+    for (Requirement requirement : requirements) {
       String name = requirement.name();
       if (requirement instanceof Sometimes situation) {
         properties.add(Property.sometimes(name, results -> situation.reached().test(run(results))));
@@ -53,10 +78,11 @@ final class Exploration {
             Property.always(
                 name,
                 results -> {
-                  Run run = run(results);
+                  Blank state = filled(results);
+                  Run run = state.run;
                   // A gap in a log may still be filled, but a fork stays.
                   boolean due =
-                      run.isSettled() || (name.equals("prefixes") && run.logs().fork() != null);
+                      run.isSettled() || (name.equals("prefixes") && state.commits.fork() != null);
                   return !due || requirement.broken(run) == null;
                 }));
       }
@@ -64,13 +90,12 @@ final class Exploration {
     properties.add(Property.sometimes("all processes decide", results -> run(results).isSettled()));
     return Explorer.of(plan.processes(), plan.memories(), this::start)
         .regions(defined().regions(plan.processes(), plan.memories()))
-        .enforcement(trial.enforcement())
         .decisionsMax(Integer.MAX_VALUE)
         .properties(properties);
   }
 
   private Program defined() {
-    Program program = trial.newProgram();
+    Program program = programs.get();
     program.define(plan, plan.world().build());
     return program;
   }
@@ -83,8 +108,8 @@ final class Exploration {
           .start(
               new Participant(
                   process,
-                  trial.inputs(plan).get(self - 1),
-                  plan.leadersOf(self),
+                  models.get(self - 1).input(),
+                  models.get(self - 1).leaders(),
                   value -> results.add(text(value)),
                   () -> results.add(ABORT),
                   (slot, value) -> results.add(slot + "=" + text(value))));
@@ -122,13 +147,18 @@ final class Exploration {
   }
 
   private Run run(SortedMap<Integer, Value> results) {
-    Run run = Run.explored(trial, plan);
+    return filled(results).run;
+  }
+
+  private Blank filled(SortedMap<Integer, Value> results) {
+    Blank blank = blanks.get();
     results.forEach(
         (process, text) -> {
-          Worlds.require(
-              process <= plan.processes(),
-              "a trial supports Explorer.restarts, but not Explorer.replaces");
-          Participant participant = run.participant(process);
+          if (process > plan.processes()) {
+            throw new IllegalArgumentException(
+                "a trial supports Explorer.restarts, but not Explorer.replaces");
+          }
+          Participant participant = blank.participants.apply(process);
           for (String result : text.asText().split(",|" + Explorer.NEXT_RUN, -1)) {
             int equals = result.indexOf('=');
             if (result.equals(ABORT)) {
@@ -141,6 +171,6 @@ final class Exploration {
             }
           }
         });
-    return run;
+    return blank;
   }
 }
