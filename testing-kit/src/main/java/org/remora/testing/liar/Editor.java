@@ -97,7 +97,7 @@ final class Editor {
     original =
         overturns && random.nextInt(3) > 0
             ? Original.DROPPED
-            : Original.values()[random.nextInt(3)];
+            : List.of(Original.values()).get(random.nextInt(3));
     agrees = random.nextInt(100) < 85;
     editsOthers = random.nextInt(3) == 0;
     divides = !overturns && random.nextBoolean();

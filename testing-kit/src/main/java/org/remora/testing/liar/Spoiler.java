@@ -1,5 +1,6 @@
 package org.remora.testing.liar;
 
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.remora.memory.Value;
@@ -12,6 +13,7 @@ import org.remora.testing.edit.Part;
  */
 final class Spoiler {
   private static final int ATTEMPTS_MAX = 4;
+  private static final List<Draft.Edit> EDITS = List.of(Draft.Edit.values());
 
   private final int self;
   private final Forgery forgery;
@@ -62,7 +64,7 @@ final class Spoiler {
       if (choosy) {
         draft.spoilProof();
       } else {
-        draft.apply(Draft.Edit.values()[random.nextInt(Draft.Edit.values().length)]);
+        draft.apply(EDITS.get(random.nextInt(EDITS.size())));
       }
       Value bytes =
           draft.message().fingerprint() == parsed.fingerprint() ? null : forgery.write(draft);

@@ -193,8 +193,8 @@ final class Usurper {
           ALL.computeIfAbsent(
               n,
               any ->
-                  IntStream.range(0, 1 << 2 * n)
-                      .mapToObj(bits -> permission(n, p -> bits >> 2 * (p - 1) & 3))
+                  IntStream.range(0, 1 << (2 * n))
+                      .mapToObj(bits -> permission(n, p -> (bits >> (2 * (p - 1))) & 3))
                       .toList()));
     }
     return offers.stream()
