@@ -1,5 +1,6 @@
 package org.remora.crash;
 
+import java.util.Arrays;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.remora.memory.Links;
@@ -18,7 +19,8 @@ import org.remora.memory.ProcessContext;
  *
  * <p><b>Convergence.</b> Once suspicions and connections are stable, all processes compare the same
  * heartbeats. Only the preferred process makes a claim, and only the others withdraw one. Neither
- * step changes the preferred process.
+ * step changes the preferred process. An operator's {@linkplain Omega#bid bid} is one further
+ * claim.
  *
  * <p>While a running process writes plain heartbeats, as earlier releases do, only the number
  * counts. That process knows no other rule, and two rules would name two leaders for ever.
@@ -32,13 +34,13 @@ final class Election {
   private final Links links;
 
   /** By process: its newest heartbeat. */
-  private final long[] words;
+  private long[] words;
 
   /** By process: whether its counter moves, even if it yields. */
-  private final boolean[] runs;
+  private boolean[] runs;
 
   /** By process: when it was last connected, or not running. */
-  private final long[] excusedAt;
+  private long[] excusedAt;
 
   /**
    * The time for which the first leader of a group holds back its claim. Processes that start
@@ -50,6 +52,9 @@ final class Election {
   private long tookOverAt;
   private int claim;
 
+  /** Whether the next heartbeat makes a claim without a takeover. */
+  private boolean bids;
+
   Election(ProcessContext process, Links links, boolean extended, long startNanos) {
     self = process.self();
     this.links = links;
@@ -60,6 +65,12 @@ final class Election {
     excusedAt = new long[words.length];
     runs[self] = true;
     words[self] = extended ? Heartbeat.extended(0, 0) : 0;
+  }
+
+  void grow(int size) {
+    words = Arrays.copyOf(words, size);
+    runs = Arrays.copyOf(runs, size);
+    excusedAt = Arrays.copyOf(excusedAt, size);
   }
 
   void saw(int other, long word) {
@@ -98,6 +109,17 @@ final class Election {
     withdraw();
   }
 
+  void bid() {
+    bids = true;
+  }
+
+  /** Withdraws the claim of a bid that has failed. It would depose a leader at some later time. */
+  void settleBid(boolean isNamed) {
+    if (!isNamed && !hasTakenOver) {
+      claim = 0;
+    }
+  }
+
   void withdraw() {
     claim = 0;
   }
@@ -106,7 +128,7 @@ final class Election {
   long next(long count, boolean yields, long now) {
     long word = count;
     if (extended) {
-      if (claim == 0 && hasTakenOver && !yields && now - tookOverAt >= startNanos) {
+      if (claim == 0 && !yields && (bids || (hasTakenOver && now - tookOverAt >= startNanos))) {
         int highest = IntStream.range(1, words.length).map(this::claimOf).max().orElseThrow();
         claim = Math.min(Heartbeat.CLAIM_MAX, highest + 1);
       }
@@ -117,6 +139,7 @@ final class Election {
         }
       }
     }
+    bids = false;
     words[self] = word;
     return yields ? word | Heartbeat.YIELDS : word;
   }

@@ -48,4 +48,10 @@ public interface Omega {
   default boolean awaits(int memory) {
     return false;
   }
+
+  /** Asks once to be named in place of a leader that works. Implementations may ignore it. */
+  default void bid() {}
+
+  /** Processes and memories were added to the running group. By default they are never named. */
+  default void grow() {}
 }

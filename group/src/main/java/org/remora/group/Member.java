@@ -103,7 +103,22 @@ public class Member implements AutoCloseable {
     return Optional.ofNullable(stateLimit);
   }
 
-  /** The group. */
+  /**
+   * Adds, replaces and removes the machines of the group.
+   *
+   * @throws UnsupportedOperationException on the Byzantine log, where that needs the
+   *     administrator's signature
+   */
+  public final Machines machines() {
+    Machines machines = resources.machines;
+    if (machines == null) {
+      throw new UnsupportedOperationException(
+          "only the administrator changes a Byzantine group: use 'remora client machine'");
+    }
+    return machines;
+  }
+
+  /** The group, as it was at this member's start. */
   public final Group group() {
     return group;
   }

@@ -1,5 +1,9 @@
 package org.remora.crash.log;
 
+import java.util.function.BiConsumer;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.context.Messenger;
+import org.remora.crash.log.leader.Leadership;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Quorum;
 import org.remora.memory.Run;
@@ -43,7 +47,7 @@ final class Admission {
   static final long WAIT_NANOS = Run.SETTLING_NANOS + 1_000_000_000;
 
   private final Owner core;
-  private final int memories;
+  private int memories;
   private final ProcessSet firstMembers;
   private ProcessSet accepted = ProcessSet.none();
   private ProcessSet refused = ProcessSet.none();
@@ -61,6 +65,10 @@ final class Admission {
     this.core = core;
     this.memories = memories;
     this.firstMembers = firstMembers;
+  }
+
+  void growTo(int count) {
+    memories = count;
   }
 
   void accepted(int memory) {
@@ -118,5 +126,44 @@ final class Admission {
   /** The memories whose silence keeps the replica from starting; none once it has started. */
   ProcessSet awaited() {
     return started ? ProcessSet.none() : silent;
+  }
+
+  /** The replica while it waits for its admission. */
+  record Starting(
+      LogContext core,
+      Leadership leadership,
+      Messenger messenger,
+      Runnable begin,
+      BiConsumer<String, String> refusal)
+      implements Owner {
+    @Override
+    public void start() {
+      begin.run();
+    }
+
+    @Override
+    public void admitted() {
+      if (!core.isClosed()) {
+        leadership.stand();
+        leadership.advance();
+      }
+    }
+
+    @Override
+    public void waitsFor(ProcessSet silent) {
+      // From now on messages count as lost. They would pile up while the memories are away.
+      messenger.onReceive((from, message) -> {});
+      silent.stream().forEach(core.listener()::memorySilent);
+    }
+
+    @Override
+    public void answers(int memory) {
+      core.listener().memoryAnswers(memory);
+    }
+
+    @Override
+    public void refused(String why) {
+      refusal.accept(why, "Correct the settings, and start this replica again");
+    }
   }
 }

@@ -4,11 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Omega;
 import org.remora.crash.log.catchup.CatchUp;
 import org.remora.crash.log.client.ChangeGuard;
 import org.remora.crash.log.client.HealthCheck;
+import org.remora.crash.log.client.LeadRequests;
 import org.remora.crash.log.client.Requests;
 import org.remora.crash.log.client.Resizing;
 import org.remora.crash.log.context.LogContext;
@@ -86,6 +88,7 @@ final class LogCore
   final QuorumLossRecovery recovery;
   final Resizing resizing;
   final ChangeGuard guard;
+  final LeadRequests leadRequests;
   final StatusProbe statusProbe;
   final LossSurvey lossSurvey;
   final HealthCheck health;
@@ -93,6 +96,9 @@ final class LogCore
 
   /** Null if the settings are not compared with those of the memories. */
   private @Nullable Admission admission;
+
+  /** Applies new addresses, and returns the reason why the replica must stop, if any. */
+  volatile Function<Value, String> relocation = addresses -> "";
 
   private boolean closed;
 
@@ -130,6 +136,7 @@ final class LogCore
             this, founding, state.keeper(), leadership, catchUp, memories, requests.appends());
     resizing = new Resizing(this, requests, region, messenger, memories, requests.appends());
     guard = new ChangeGuard(this, requests, memories);
+    leadRequests = new LeadRequests(this, requests, leadership);
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
     disks = new DiskComparison(this, leadership, state.keeper());
     health = new HealthCheck(this, requests, leadership, state, () -> status().summary());
@@ -163,7 +170,10 @@ final class LogCore
   /** Leaves the call of {@link #start} to an {@link Admission}. May be called on any thread. */
   void hold() {
     Admission waiting =
-        new Admission(new Starting(), process.memories(), configuration().memories());
+        new Admission(
+            new Admission.Starting(this, leadership, messenger, this::start, this::refuse),
+            process.memories(),
+            configuration().memories());
     admission = waiting;
     process.execute(
         () -> {
@@ -182,40 +192,6 @@ final class LogCore
 
   Admission admission() {
     return Objects.requireNonNull(admission);
-  }
-
-  /** The replica while it waits for its {@link Admission}. */
-  private final class Starting implements Admission.Owner {
-    @Override
-    public void start() {
-      LogCore.this.start();
-    }
-
-    @Override
-    public void admitted() {
-      if (!closed) {
-        leadership.stand();
-        leadership.advance();
-      }
-    }
-
-    @Override
-    public void waitsFor(ProcessSet silent) {
-      // From now on messages count as lost. They would pile up for as long as the memories are
-      // away.
-      messenger.onReceive((from, message) -> {});
-      silent.stream().forEach(listener::memorySilent);
-    }
-
-    @Override
-    public void answers(int memory) {
-      listener.memoryAnswers(memory);
-    }
-
-    @Override
-    public void refused(String why) {
-      leave(why, "Correct the settings, and start this replica again", null);
-    }
   }
 
   // ---- The context of all parts.
@@ -364,6 +340,20 @@ final class LogCore
       process.execute(leadership::advance);
     }
     listener.resized(settings);
+  }
+
+  @Override
+  public void relocated(Value addresses) {
+    String why = relocation.apply(addresses);
+    leadership.grow();
+    comparison.grow();
+    catchUp.grow();
+    recovery.grow();
+    statusProbe.grow();
+    lossSurvey.grow();
+    if (!why.isEmpty()) {
+      refuse(why, "Its stores are kept");
+    }
   }
 
   @Override
@@ -610,6 +600,7 @@ final class LogCore
     requests.fail();
     resizing.fail(closedException());
     guard.fail(closedException());
+    leadRequests.fail(closedException());
     statusProbe.end();
     health.answerAll();
     lossSurvey.fail(closedException());

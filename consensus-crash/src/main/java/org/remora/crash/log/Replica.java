@@ -10,8 +10,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.format.Addresses;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Membership;
+import org.remora.log.AddressBook;
+import org.remora.log.LeadTransfer;
 import org.remora.log.LeadershipListener;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
@@ -21,6 +24,7 @@ import org.remora.memory.Calls;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 
@@ -36,9 +40,16 @@ import org.remora.memory.Value;
  * position in the log.
  */
 public final class Replica
-    implements Log, Reconfigurable, ClientSessions, Backups, LossRecovery, DetailedStatus {
+    implements Log,
+        Reconfigurable,
+        ClientSessions,
+        Backups,
+        LossRecovery,
+        DetailedStatus,
+        LeadTransfer,
+        AddressBook {
   private final ProcessContext process;
-  private final LogCore core;
+  final LogCore core;
   private volatile @Nullable Runnable identification;
   private final Calls calls;
   private final Meters meters;
@@ -153,6 +164,37 @@ public final class Replica
         .thenApply(value -> value.word() == 1);
   }
 
+  @Override
+  public CompletableFuture<Long> catchUp() {
+    return ask(core.requests.reads()::confirm);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> publish(long version, Value addresses, int leaving) {
+    Value command = new Addresses(version, addresses).encode();
+    Arguments.checkCommand(command, commandBytes());
+    return this.<Value>ask(
+            result ->
+                core.guard.checkAbsence(
+                    leaving,
+                    result,
+                    () -> core.requests.appends().append(Command.Kind.ADDRESSES, command, result)))
+        .thenApply(value -> value.word() == 1);
+  }
+
+  /** Sets the function that applies addresses. No founding waits for the removed memories. */
+  void relocatesBy(ProcessSet removed, Function<Value, String> relocation) {
+    core.relocation = relocation;
+    process.execute(() -> removed.stream().forEach(core.founding::answered));
+  }
+
+  /** Counts an added machine, and returns the present region, which its memory needs. */
+  Region growTo(int machine) {
+    core.state.identity().growTo(machine);
+    core.admission().growTo(machine);
+    return core.layout().region;
+  }
+
   /** Sets the function that defines regions, where the process cannot do it. */
   void definesBy(Function<Region, CompletableFuture<Void>> definer) {
     core.state.region().definesBy(definer);
@@ -207,6 +249,11 @@ public final class Replica
   @Override
   public CompletableFuture<CapturedState> capture() {
     return ask(core.requests.reads()::capture);
+  }
+
+  @Override
+  public CompletableFuture<CapturedState> captureStale() {
+    return ask(core.requests.reads()::captureStale);
   }
 
   @Override
@@ -315,6 +362,11 @@ public final class Replica
   public void watchLeadership(LeadershipListener listener) {
     Objects.requireNonNull(listener);
     process.execute(() -> core.leadership.watch(listener));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> takeLead() {
+    return ask(core.leadRequests::ask);
   }
 
   /** The process that leads, as far as this replica knows; 0 for none. */

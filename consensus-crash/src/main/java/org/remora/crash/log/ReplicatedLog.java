@@ -8,6 +8,7 @@ import org.remora.crash.Omega;
 import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.format.Entry;
 import org.remora.crash.log.format.Layout;
+import org.remora.crash.log.state.StoredState;
 import org.remora.memory.Archive;
 import org.remora.memory.Machine;
 import org.remora.memory.Node;
@@ -228,5 +229,15 @@ public final class ReplicatedLog {
       process.execute(core::start);
     }
     return new Replica(process, core);
+  }
+
+  /**
+   * A reader that applies the store of a stopped replica to a state machine in its initial state.
+   * It throws if it cannot read the store, or if a recorded outcome differs.
+   *
+   * @param settings those that the log began with
+   */
+  public static Archive.Recovery replay(StateMachine machine, LogSettings settings) {
+    return new StoredState(machine, settings);
   }
 }

@@ -39,29 +39,26 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.http.BoundedBody;
 import org.remora.admin.http.Upload;
+import org.remora.admin.machines.Ports;
+import org.remora.group.Group;
+import org.remora.group.config.GroupFile;
+import org.remora.memory.ProcessSet;
 
 /**
  * A client of the admin ports of a group, for any service. It sends a request to one replica, and
  * to the next replica if the first does not answer, until the request times out. Replicas are
- * numbered from 1. Thread-safe; there is nothing to close.
+ * numbered from 1. It follows the changes of a crash group's machines. Thread-safe; there is
+ * nothing to close.
  *
  * <p>If replicas may lie, it offers only the statuses, {@link #awaitReady} and {@link #backup}. Its
  * other methods would believe a single replica, so they throw {@link
  * UnsupportedOperationException}.
  */
 public final class AdminClient {
-  private static final long PAUSE_MILLIS = 50;
+  static final long PAUSE_MILLIS = 50;
   private static final int REPORT_BYTES_MAX = 1 << 20;
   private static final int LINE_CHARS_MAX = 500;
   private static final byte[] NO_BODY = {};
-
-  /** The range of entries by which a repeated backup of a Byzantine group aims ahead of the log. */
-  private static final long AHEAD_MIN = 8;
-
-  private static final long AHEAD_MAX = 1 << 15;
-
-  /** The first wait for the other replicas, once one has refused such a backup. */
-  private static final long REFUSED_NANOS = 1_000_000_000;
 
   /**
    * The time-out for one replica. A working replica answers within about 2 seconds, so after this
@@ -70,11 +67,11 @@ public final class AdminClient {
    */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(4);
 
-  private final List<InetSocketAddress> replicas;
+  private volatile Ports ports;
   private final Duration patience;
   private final Access access;
   private final boolean mayLie;
-  private final List<HttpClient> http;
+  private volatile List<HttpClient> http;
 
   /** Connections without a short time-out; null until a request has needed them. */
   private @Nullable List<HttpClient> distant;
@@ -99,12 +96,53 @@ public final class AdminClient {
       Duration patience,
       Access access,
       boolean mayLie) {
-    this.replicas = List.copyOf(replicas);
+    this(new Ports(0, replicas, ProcessSet.none()), first, patience, access, mayLie);
+  }
+
+  /**
+   * A client with a group's credentials, which leaves out its removed machines.
+   *
+   * @param replicas {@link Group#admins}, or for the store {@link Group#clients()}
+   */
+  public static AdminClient of(
+      Group group, List<InetSocketAddress> replicas, int first, Duration patience) {
+    Ports ports = new Ports(GroupFile.of(group).roster().version(), replicas, group.removed());
+    return new AdminClient(
+        ports, ports.after(first - 1), patience, Access.ofClient(group), group.toleratesLies());
+  }
+
+  private AdminClient(Ports ports, int first, Duration patience, Access access, boolean mayLie) {
+    this.ports = ports;
     this.patience = patience;
     this.access = access;
     this.mayLie = mayLie;
     at = first;
-    http = access.connections(replicas.size());
+    http = access.connections(count());
+  }
+
+  Ports ports() {
+    return ports;
+  }
+
+  private int count() {
+    return ports.addresses().size();
+  }
+
+  private Answer received(int replica, HttpResponse<byte[]> answer) {
+    if (!mayLie) {
+      answer.headers().firstValue(Ports.HEADER).ifPresent(header -> follow(replica, header));
+    }
+    return new Answer(
+        replica, answer.statusCode(), new String(answer.body(), StandardCharsets.UTF_8));
+  }
+
+  private synchronized void follow(int replica, String header) {
+    Ports next = ports.following(replica, header);
+    if (next.addresses().size() > count()) {
+      http = access.connections(next.addresses().size());
+      distant = null;
+    }
+    ports = next;
   }
 
   /**
@@ -114,12 +152,7 @@ public final class AdminClient {
    * @param code the HTTP status
    * @param text the body, read as UTF-8
    */
-  public record Answer(int replica, int code, String text) {
-    private static Answer of(int replica, HttpResponse<byte[]> answer) {
-      return new Answer(
-          replica, answer.statusCode(), new String(answer.body(), StandardCharsets.UTF_8));
-    }
-  }
+  public record Answer(int replica, int code, String text) {}
 
   /**
    * What f + 1 of 2f + 1 replicas say about their group, so that at least one of them is correct.
@@ -171,8 +204,9 @@ public final class AdminClient {
    * @throws AdminException if no replica gives a status, and one refuses the request
    */
   public List<Optional<String>> statuses() throws AdminException, InterruptedException {
+    int version = ports.version();
     List<Asked> asked = new ArrayList<>();
-    for (int replica = 1; replica <= replicas.size(); replica++) {
+    for (int replica = 1; replica <= count(); replica++) {
       asked.add(ask(replica, "GET", "/status"));
     }
     List<Optional<String>> statuses = new ArrayList<>();
@@ -188,7 +222,7 @@ public final class AdminClient {
     if (refusal != null && statuses.stream().allMatch(Optional::isEmpty)) {
       throw refusal;
     }
-    return statuses;
+    return ports.version() == version ? statuses : statuses();
   }
 
   /** Why the last request for a status or a report got none from this replica; else empty. */
@@ -237,6 +271,22 @@ public final class AdminClient {
   }
 
   /**
+   * Makes a replica the leader; false if it led already.
+   *
+   * @throws AdminException if it does not answer, or cannot lead
+   */
+  public boolean lead(int replica) throws AdminException, InterruptedException {
+    requireTrust();
+    return ask(replica, "POST", "/lead", patience.plus(ANSWER_MAX))
+        .await()
+        .orElseThrow(
+            () ->
+                new AdminException(
+                    "replica " + replica + " does not answer: " + silences.get(replica)))
+        .equals("changed");
+  }
+
+  /**
    * Changes the settings of the running log.
    *
    * @param settings by their names in the group file: ring, window, entry-bytes
@@ -274,9 +324,10 @@ public final class AdminClient {
   public List<Integer> acceptLoss(long entry) throws InterruptedException {
     requireTrust();
     List<Integer> silent = new ArrayList<>();
-    for (int replica = 1; replica <= replicas.size(); replica++) {
+    for (int replica = 1; replica <= count(); replica++) {
       try {
-        if (ask(replica, "POST", "/accept-loss?entry=" + entry).await().isEmpty()) {
+        if (!ports.removed().contains(replica)
+            && ask(replica, "POST", "/accept-loss?entry=" + entry).await().isEmpty()) {
           silent.add(replica);
         }
       } catch (AdminException refused) {
@@ -302,6 +353,22 @@ public final class AdminClient {
    */
   public void backup(Path file, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
+    download("/backup", file, progress);
+  }
+
+  /**
+   * As {@link #backup}, for a crash log without a majority: copies the state of the replica that
+   * has applied most. Later commands may have been acknowledged.
+   */
+  public void backupOfSurvivor(Path file, LongConsumer progress)
+      throws IOException, AdminException, InterruptedException {
+    requireTrust();
+    at = Readiness.furthest(statuses());
+    download("/backup?stale", file, progress);
+  }
+
+  private void download(String path, Path file, LongConsumer progress)
+      throws IOException, AdminException, InterruptedException {
     try (FileChannel out =
         FileChannel.open(
             file,
@@ -309,7 +376,7 @@ public final class AdminClient {
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
       if (mayLie) {
-        agreedBackup(out, progress);
+        AgreedDownload.backup(this, count(), patience, out, progress);
         return;
       }
       Attempts attempts = new Attempts(code -> code == 200);
@@ -318,9 +385,9 @@ public final class AdminClient {
         Download download = new Download(out, progress);
         int replica = attempts.replica;
         try {
-          HttpRequest request = request(replica, "GET", "/backup", NO_BODY).build();
+          HttpRequest request = request(replica, "GET", path, NO_BODY).build();
           if (attempts.accepts(
-              Answer.of(replica, download.run(attempts.connection(), request, patience)))) {
+              received(replica, download.run(attempts.connection(), request, patience)))) {
             return;
           }
         } catch (IOException e) {
@@ -339,54 +406,13 @@ public final class AdminClient {
     }
   }
 
-  /**
-   * Asks all replicas for the state after one entry. A correct replica refuses an entry that lacks
-   * an answered command, so the choice of the entry affects only progress. Each attempt aims
-   * further ahead, because a busy log may pass the entry before the requests arrive.
-   */
-  private void agreedBackup(FileChannel out, LongConsumer progress)
-      throws IOException, AdminException, InterruptedException {
-    long end = System.nanoTime() + patience.toNanos();
-    long most = 0;
-    long ahead = 0;
-    long before = -1;
-    for (long refusedNanos = REFUSED_NANOS; ; refusedNanos *= 2) {
-      String why = "too few replicas answer: all of them could be Byzantine";
-      Optional<Confirmed> confirmed = Confirmed.by(statuses());
-      if (confirmed.isPresent()) {
-        long applied = confirmed.get().applied();
-        if (before >= 0) {
-          ahead = Math.min(Math.max(2 * ahead + AHEAD_MIN, 2 * (applied - before)), AHEAD_MAX);
-        }
-        before = applied;
-        List<CompletableFuture<HttpResponse<InputStream>>> answers = new ArrayList<>();
-        for (int replica = 1; replica <= replicas.size(); replica++) {
-          HttpRequest request =
-              request(replica, "GET", "/backup?entry=" + (applied + ahead), NO_BODY).build();
-          answers.add(http.get(replica - 1).sendAsync(request, BodyHandlers.ofInputStream()));
-        }
-        AgreedDownload download = new AgreedDownload(answers);
-        refusedNanos = Math.min(refusedNanos, patience.toNanos());
-        if (download.writeTo(out.truncate(0), progress, patience.toNanos(), refusedNanos)) {
-          return;
-        }
-        why = download.why();
-        if (out.size() > most) {
-          most = out.size();
-          end = System.nanoTime() + patience.toNanos();
-        }
-      } else {
-        refusedNanos = REFUSED_NANOS;
-      }
-      if (System.nanoTime() - end > 0) {
-        throw new AdminException(
-            "no backup that f + 1 replicas agree on in " + patience.toSeconds() + " s; " + why);
-      }
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-    }
+  CompletableFuture<HttpResponse<InputStream>> stream(int replica, String path)
+      throws UnknownHostException {
+    return http.get(replica - 1)
+        .sendAsync(request(replica, "GET", path, NO_BODY).build(), BodyHandlers.ofInputStream());
   }
 
-  private Answer post(String path) throws AdminException, InterruptedException {
+  Answer post(String path) throws AdminException, InterruptedException {
     return send("POST", path, NO_BODY, Map.of(), code -> code == 200);
   }
 
@@ -406,7 +432,7 @@ public final class AdminClient {
       try {
         HttpRequest.Builder request = request(replica, method, path, body);
         headers.forEach(request::header);
-        Answer answer = Answer.of(replica, attempts.send(request, body.length));
+        Answer answer = received(replica, attempts.send(request, body.length));
         if (attempts.accepts(answer)) {
           return answer;
         }
@@ -418,7 +444,7 @@ public final class AdminClient {
 
   private synchronized List<HttpClient> distant() {
     if (distant == null) {
-      distant = access.connections(replicas.size(), patience);
+      distant = access.connections(count(), patience);
     }
     return distant;
   }
@@ -434,7 +460,7 @@ public final class AdminClient {
   private final class Attempts {
     private final IntPredicate expected;
     private final BitSet unauthorized = new BitSet();
-    private int replica = at;
+    private int replica = ports.removed().contains(at) ? ports.after(at) : at;
     private long end = System.nanoTime() + patience.toNanos();
     private String why = "";
     private Duration limit = ANSWER_MAX;
@@ -474,7 +500,7 @@ public final class AdminClient {
       failures = 0; // The link is fast enough.
       isAboutCredentials = answer.code == 401;
       unauthorized.set(replica, isAboutCredentials);
-      if (isAboutCredentials ? unauthorized.cardinality() == replicas.size() : answer.code != 503) {
+      if (isAboutCredentials ? unauthorized.cardinality() >= ports.present() : answer.code != 503) {
         throw new AdminException(refusal(answer));
       }
       why = isAboutCredentials ? refusal(answer) : line(answer.text);
@@ -483,7 +509,7 @@ public final class AdminClient {
 
     void failed(IOException failure) {
       hasTimedOut |= failure instanceof HttpTimeoutException;
-      if (++failures >= replicas.size() && hasTimedOut) {
+      if (++failures >= ports.present() && hasTimedOut) {
         limit = limit.multipliedBy(limit.compareTo(patience) < 0 ? 2 : 1);
         failures = 0;
         hasTimedOut = false;
@@ -496,7 +522,7 @@ public final class AdminClient {
     }
 
     void next() throws AdminException, InterruptedException {
-      replica = replica % replicas.size() + 1;
+      replica = ports.after(replica);
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
       if (end - System.nanoTime() <= 0) {
         throw new AdminException("no answer in " + patience.toSeconds() + " s; last error: " + why);
@@ -505,10 +531,17 @@ public final class AdminClient {
   }
 
   private Asked ask(int replica, String method, String path) {
+    return ask(replica, method, path, ANSWER_MAX);
+  }
+
+  private Asked ask(int replica, String method, String path, Duration timeout) {
+    if (ports.removed().contains(replica)) {
+      return new Asked(replica, CompletableFuture.failedFuture(new IOException("it was removed")));
+    }
     try {
       HttpRequest request = request(replica, method, path, NO_BODY).build();
       return new Asked(
-          replica, exchange(http.get(replica - 1), request, REPORT_BYTES_MAX, ANSWER_MAX));
+          replica, exchange(http.get(replica - 1), request, REPORT_BYTES_MAX, timeout));
     } catch (UnknownHostException e) {
       return new Asked(replica, CompletableFuture.failedFuture(e));
     }
@@ -563,7 +596,7 @@ public final class AdminClient {
 
     Optional<String> await() throws AdminException, InterruptedException {
       try {
-        Answer answer = Answer.of(replica, future.get());
+        Answer answer = received(replica, future.get());
         if (answer.code == 200) {
           silences.remove(replica);
           return Optional.of(answer.text);
@@ -595,7 +628,7 @@ public final class AdminClient {
     return "replica "
         + replica
         + " at "
-        + authority(replicas.get(replica - 1))
+        + authority(ports.addresses().get(replica - 1))
         + ": "
         + (reached ? HttpPort.NO_ANSWER_YET : reason(why));
   }
@@ -630,7 +663,8 @@ public final class AdminClient {
 
   private HttpRequest.Builder request(int replica, String method, String path, byte[] body)
       throws UnknownHostException {
-    URI uri = URI.create(access.scheme() + "://" + forUri(replicas.get(replica - 1)) + path);
+    URI uri =
+        URI.create(access.scheme() + "://" + forUri(ports.addresses().get(replica - 1)) + path);
     return access.authorize(
         HttpRequest.newBuilder(uri)
             .method(

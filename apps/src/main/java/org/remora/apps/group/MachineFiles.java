@@ -1,0 +1,47 @@
+package org.remora.apps.group;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.CommandLineText;
+import org.remora.apps.common.OutputFile;
+import org.remora.group.Group;
+import org.remora.group.config.Roster;
+import org.remora.group.config.RosterFiles;
+import org.remora.group.config.Seat;
+
+/** The files and the command that one machine of a group needs. */
+final class MachineFiles {
+  private MachineFiles() {}
+
+  static List<Seat> seats(Group group) {
+    try {
+      return Roster.of(group).seats(group);
+    } catch (IllegalArgumentException e) {
+      throw new BadInputException(group + ": " + e.getMessage());
+    }
+  }
+
+  /** Writes the list of a crash group's machines beside the group file. */
+  static Path save(Group group) {
+    Path file = RosterFiles.beside(group).orElseThrow();
+    try {
+      RosterFiles.save(Roster.of(group), file);
+      return file;
+    } catch (IOException e) {
+      throw OutputFile.notWritable("the list of machines", file, OutputFile.reason(e));
+    }
+  }
+
+  /** The command that starts a machine, in the directory with its files. */
+  static String command(Group group, int number) {
+    return List.of("store", "coordination").contains(group.service().orElse("store"))
+        ? "remora %s --group %s --number %s --with-memory"
+            .formatted(
+                Hosting.commandOf(group),
+                CommandLineText.quoted("" + group.file().getFileName()),
+                number)
+        : "your program, as member " + number;
+  }
+}

@@ -1,0 +1,108 @@
+package org.remora.group.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.remora.group.Group;
+import org.remora.group.GroupException;
+import org.remora.memory.files.DurableFiles;
+import org.remora.memory.platform.Platform;
+
+/**
+ * The copies of a {@link Roster} that a start needs before it reaches the log: one beside the group
+ * file, and one in each replica's store, since that folder may be read-only.
+ */
+public final class RosterFiles {
+  private static final int BYTES_MAX = 1 << 20;
+
+  private RosterFiles() {}
+
+  /** {@code group.machines} for {@code group.yaml}; empty for a group that was built in code. */
+  public static Optional<Path> beside(Group described) {
+    GroupFile group = GroupFile.of(described);
+    String name = String.valueOf(group.file().getFileName()).replaceFirst("[.]ya?ml$", "");
+    return group.hasFile() ? Optional.of(group.beside(name + ".machines")) : Optional.empty();
+  }
+
+  /** The copy in the store of a replica, if that has one. */
+  public static Optional<Path> inStore(GroupFile group, int replica) {
+    return Optional.ofNullable(group.storeOf(replica)).map(store -> store.resolve(".machines"));
+  }
+
+  /** A group with the roster in a file, if that exists and is newer. */
+  public static GroupFile follow(GroupFile group, Optional<Path> file) {
+    if (group.toleratesLies() || file.isEmpty() || !Files.exists(file.get())) {
+      return group;
+    }
+    String text = InputFile.read(file.get(), BYTES_MAX);
+    String cure = ". Replace it by the copy of another machine";
+    try {
+      Roster roster = Roster.parse(text);
+      cure = "";
+      return group.with(roster);
+    } catch (IllegalArgumentException e) {
+      throw new GroupException(file.get() + ": " + e.getMessage() + cure);
+    }
+  }
+
+  /** Writes a roster, unless the file has a version at least as high. It keeps a damaged file. */
+  public static void save(Roster roster, Path file) throws IOException {
+    try {
+      if (Files.exists(file)
+          && Roster.parse(Files.readString(file)).version() >= roster.version()) {
+        return;
+      }
+    } catch (IllegalArgumentException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+    // Several members and clients may share the folder.
+    Path draft =
+        file.resolveSibling(".machines-%x".formatted(Platform.current().random().nextLong()));
+    DurableFiles.replace(
+        file.toAbsolutePath(), draft, out -> out.write(roster.text().getBytes(UTF_8)));
+  }
+
+  /**
+   * The files that a new machine needs, relative to the group file. They include no other member's
+   * key.
+   */
+  public static List<String> neededBy(Group group, int number) {
+    GroupFile file = GroupFile.of(group);
+    List<Path> files = new ArrayList<>(List.of(group.file()));
+    List<String> holders = new ArrayList<>(List.of("process-" + number, "memory-" + number));
+    if (group.toleratesLies()) {
+
+      holders.add("client");
+      files.addAll(file.byzantineFiles());
+      files.addAll(ByzantineGroup.of(group).keyFilesOf(number));
+    } else {
+      files.add(beside(file).orElseThrow());
+    }
+    files.addAll(file.credentials().secretFiles());
+    file.credentials()
+        .certificateFile("ca")
+        .ifPresent(
+            ca -> {
+              files.add(ca);
+              for (String name : holders) {
+                files.addAll(
+                    List.of(ca.resolveSibling(name + ".crt"), ca.resolveSibling(name + ".key")));
+              }
+            });
+    Path base = group.file().toAbsolutePath().normalize().resolveSibling("");
+    return files.stream()
+        .map(each -> base.relativize(each.toAbsolutePath().normalize()).toString())
+        .distinct()
+        .toList();
+  }
+
+  /** The PEM file of a certificate, which need not exist; empty without TLS. */
+  public static Optional<Path> certificate(Group group, String name) {
+    return GroupFile.of(group).credentials().certificateFile(name);
+  }
+}
