@@ -29,7 +29,7 @@ public final class Tally {
           Behaviours.TWINS,
           Behaviours.IMPOSTOR);
 
-  /** Fewer runs, or appearances of one behaviour, may lack a heard liar by chance. */
+  /** Fewer runs, or appearances of one behaviour, may show nothing by chance. */
   private static final int APPEARANCES_MIN = 10;
 
   /** The counts of the processes that had one behaviour. */
@@ -131,7 +131,7 @@ public final class Tally {
       return "no process decided in any run, so the requirements on decisions have checked nothing."
           + " Does the program call decide or commit, and is eventsMax large enough?";
     }
-    if (!active) {
+    if (!active && seen.runs() >= APPEARANCES_MIN) {
       return "no correct process sent a message, used a memory, decided or committed in any run";
     }
     if (liarsAskedFor && seen.liarHeard() == 0 && seen.runs() >= APPEARANCES_MIN) {

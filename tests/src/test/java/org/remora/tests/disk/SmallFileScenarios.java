@@ -80,10 +80,11 @@ final class SmallFileScenarios {
 
   /** The clock stands still, so only the file can make the next epoch larger. */
   static void run(Trial trial) throws Exception {
-    long first = (long) call("group.config.RunFile", "next", trial.disk.path("/"));
+    long first = (long) call("group.config.RunFile", "next", trial.disk.path("/"), 1_000L, 0);
     trial.afterCuts(
         disk ->
-            assertThat(call("group.config.RunFile", "next", disk.path("/"))).isEqualTo(first + 1));
+            assertThat(call("group.config.RunFile", "next", disk.path("/"), 1_000L, 0))
+                .isEqualTo(first + 1));
   }
 
   static void backup(Trial trial) throws Exception {
