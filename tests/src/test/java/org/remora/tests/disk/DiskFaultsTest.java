@@ -27,6 +27,7 @@ final class DiskFaultsTest {
         new Case("incarnation", 20, SmallFileScenarios::incarnation),
         new Case("start", 20, SmallFileScenarios::start),
         new Case("run", 20, SmallFileScenarios::run),
+        new Case("machines", 20, SmallFileScenarios::machines),
         new Case("backup", 20, SmallFileScenarios::backup),
         new Case("saved backup", 10, SmallFileScenarios::savedBackup),
         new Case("succession", 20, SmallFileScenarios::succession),

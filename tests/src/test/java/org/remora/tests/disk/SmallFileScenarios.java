@@ -17,6 +17,8 @@ import org.remora.coordination.state.ReplicatedState;
 import org.remora.crash.Neighbourhoods;
 import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.Roster;
+import org.remora.group.config.RosterFiles;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.memory.Value;
 import org.remora.memory.disk.IdentityFile;
@@ -85,6 +87,11 @@ final class SmallFileScenarios {
         disk ->
             assertThat(call("group.config.RunFile", "next", disk.path("/"), 1_000L, 0))
                 .isEqualTo(first + 1));
+  }
+
+  static void machines(Trial trial) throws Exception {
+    Roster roster = new Roster(1, 1, null, List.of());
+    writes(trial, "/list", roster.text(), disk -> RosterFiles.save(roster, disk.path("/list")));
   }
 
   static void backup(Trial trial) throws Exception {
