@@ -55,6 +55,8 @@ public final class RosterFiles {
     try {
       if (Files.exists(file)
           && Roster.parse(Files.readString(file)).version() >= roster.version()) {
+        // An interrupted call may have renamed the file without forcing its name.
+        DurableFiles.forceName(file.toAbsolutePath());
         return;
       }
     } catch (IllegalArgumentException e) {
