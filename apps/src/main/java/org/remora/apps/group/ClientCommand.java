@@ -426,8 +426,7 @@ public final class ClientCommand implements Runnable {
       footer = {"", "Examples:", "  remora client --group demo/group.yaml lead 2"})
   int lead(@Parameters(paramLabel = "REPLICA") int next) {
     if (group().toleratesLies()) {
-      throw new BadInputException(
-          "no client can choose the leader of a Byzantine group; an orderly stop of the leader hands over");
+      return ByzantineLead.run(this, next);
     }
     return ask(
         client -> {
