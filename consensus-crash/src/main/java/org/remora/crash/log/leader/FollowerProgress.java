@@ -125,13 +125,13 @@ public final class FollowerProgress {
     core.broadcast(new LogMessage.Report(toldLast));
   }
 
-  /** Makes room for the machines that were added. */
+  /** Makes room for added machines, and forgets which replicas keep up. */
   void grow() {
     reported = Arrays.copyOf(reported, core.process().processes() + 1);
     dropped = Arrays.copyOf(dropped, core.process().processes() + 1);
-    // A new machine fetches a snapshot anyway, so appends must not wait for it before it reports.
-    for (int p = 1; p < dropped.length; p++) {
-      dropped[p] |= !core.configuration().replicas().contains(p);
-    }
+    // Appends must not wait for a machine that is new, or has just stopped. The others report at
+    // the beginning of the next term, and the ring is then kept for them again.
+    Arrays.fill(dropped, true);
+    judge();
   }
 }

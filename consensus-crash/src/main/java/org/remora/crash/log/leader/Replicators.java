@@ -39,7 +39,12 @@ final class Replicators {
     Configuration configuration = core.configuration();
     List<Long> answering = new ArrayList<>();
     int known = core.process().memories();
-    for (int m = 1; m <= Math.max(known, configuration.incarnations().size()); m++) {
+    // A longer list would cost an entry and a term, so it grows only for a member.
+    int listed =
+        Membership.isNamed(configuration)
+            ? configuration.memories().stream().filter(m -> m <= known).max().orElse(0)
+            : known;
+    for (int m = 1; m <= Math.max(listed, configuration.incarnations().size()); m++) {
       MemoryReplicator takenOver = m > known ? null : replicators[m];
       if (m > known || !configuration.memories().contains(m)) {
         answering.add(0L);
