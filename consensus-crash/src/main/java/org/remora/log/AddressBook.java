@@ -1,6 +1,7 @@
 package org.remora.log;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
@@ -22,6 +23,15 @@ public interface AddressBook {
 
     /** The numbers that no machine has at present. */
     ProcessSet removed();
+
+    /**
+     * Called each second while the replica is no member, is behind, or knows no leader. The log no
+     * longer reaches a removed machine, so the follower may ask the others.
+     */
+    default void inquire() {}
+
+    /** Gets the means to stop the replica with a reason, before any other call. */
+    default void stopsBy(Consumer<String> stop) {}
   }
 
   /** Completes once this replica has every change that was answered before this call. */

@@ -3,6 +3,8 @@ package org.remora.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -11,15 +13,22 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.remora.crash.log.Configuration;
+import org.remora.crash.log.ReplicaListener;
 import org.remora.crash.log.ReplicaStatus;
+import org.remora.group.config.Roster;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.files.DurableFiles;
 import org.remora.sim.cluster.SimMachine;
 
 /** A simulated group whose machines change, with a client that counts throughout. */
 final class Fleet {
-  private static final int CLIENT = 100;
+  static final int CLIENT = 100;
 
   final Site site;
   final GroupBuilder written;
+  final Roster.Rules rules;
   final SortedMap<Integer, Member> members = new TreeMap<>();
 
   /** By member: its machine. */
@@ -28,6 +37,9 @@ final class Fleet {
   /** By machine: the list that the operator has copied to it, once. */
   final Map<Integer, String> lists = new TreeMap<>();
 
+  /** By member: the last configuration that it has applied. */
+  final Map<Integer, Configuration> configurations = new TreeMap<>();
+
   Duration longestWait = Duration.ZERO;
   private final Client<Counter> client;
   private final boolean snapshots;
@@ -35,9 +47,13 @@ final class Fleet {
   private long counted;
   private long heard;
   private CompletableFuture<Long> pending;
-  private Duration sentAt;
 
   Fleet(long seed, int size) throws Exception {
+    this(seed, size, Roster.Rules.KEPT);
+  }
+
+  Fleet(long seed, int size, Roster.Rules rules) throws Exception {
+    this.rules = rules;
     site = new Site(seed);
     snapshots = seed % 2 == 0;
     written = site.group(size).set("id", "0000000a").set("log.ring", 16).set("log.window", 4);
@@ -63,10 +79,71 @@ final class Fleet {
   }
 
   Member startOn(int host, int number) throws IOException {
-    MemberStarter starter = groupOn(host).member(number);
-    return site.cluster
-        .machine(host)
-        .run(() -> (snapshots ? starter.forTests() : starter).start(Counter.SERVICE));
+    MemberStarter starter =
+        groupOn(host)
+            .member(number)
+            .listener(
+                new ReplicaListener() {
+                  @Override
+                  public void configurationChanged(Configuration next) {
+                    configurations.put(number, next);
+                  }
+                });
+    Member member =
+        site.cluster
+            .machine(host)
+            .run(() -> (snapshots ? starter.forTests() : starter).start(Counter.SERVICE));
+    member.resources.machines.mutate(rules);
+    return member;
+  }
+
+  /** Starts a member with empty stores, for a new log. */
+  Member refound(int number) throws IOException {
+    int host = hosts.get(number);
+    MemberStarter starter =
+        groupOn(host).member(number).directory(site.path(host, "new")).forRestore();
+    return machine(number).run(() -> starter.start(new Sum()));
+  }
+
+  /** Starts an old machine, and returns the reason for its refusal or its stop. */
+  String awaitRefusal(int host, int number) throws Exception {
+    try {
+      Member returned = startOn(host, number);
+      await("the stop of machine " + number, () -> returned.failure().isPresent());
+      return returned.failure().orElseThrow();
+    } catch (GroupException refusal) {
+      return refusal.getMessage();
+    } finally {
+      site.cluster.machine(host).kill();
+    }
+  }
+
+  /** Copies the data of a stopped machine to another. */
+  void copyStores(int from, int to) throws IOException {
+    try (Stream<Path> files = Files.walk(site.path(from, "data"))) {
+      for (Path file : files.toList()) {
+        Path copy = site.path(to, file.toString().substring(1));
+        if (Files.isDirectory(file)) {
+          DurableFiles.createPrivateDirectories(copy);
+        } else {
+          DurableFiles.force(Files.write(copy, Files.readAllBytes(file)));
+        }
+      }
+    }
+  }
+
+  /** Checks that a member still calls each memory that it counts. */
+  void checkCalled(int number) {
+    Member member = members.get(number);
+    ProcessSet removed = member.resources.machines.roster().removed();
+    assertThat(configurations.get(number).memories().stream().filter(removed::contains))
+        .as("removed memories that count")
+        .isEmpty();
+  }
+
+  void awaitList() throws Exception {
+    await(
+        "one list", () -> members.keySet().stream().map(n -> at(n).text()).distinct().count() == 1);
   }
 
   void start(int number) throws IOException {
@@ -89,8 +166,15 @@ final class Fleet {
   }
 
   private void send() {
-    sentAt = site.cluster.elapsed();
-    pending = client.submit(new Counter.Next(counted + 1));
+    Duration sentAt = site.cluster.elapsed();
+    pending =
+        client
+            .submit(new Counter.Next(counted + 1))
+            .whenComplete(
+                (count, failure) ->
+                    longestWait =
+                        Collections.max(
+                            List.of(longestWait, site.cluster.elapsed().minus(sentAt))));
   }
 
   /** The service refuses a number if an earlier one was lost, or applied twice. */
@@ -98,7 +182,6 @@ final class Fleet {
     if (pending.isDone()) {
       counted++;
       assertThat(pending.join()).isEqualTo(counted);
-      longestWait = Collections.max(List.of(longestWait, site.cluster.elapsed().minus(sentAt)));
       send();
     }
   }

@@ -3,23 +3,22 @@ package org.remora.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
-import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.crash.log.Configuration;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Roster;
 import org.remora.memory.ProcessSet;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Machines are added, replaced and removed under load, and no other member restarts. */
@@ -53,66 +52,37 @@ class MachinesTest {
   @ParameterizedTest
   @MethodSource("org.remora.group.Site#seeds")
   void killsAtAnyStepLoseNothing(long seed) throws Exception {
-    Fleet fleet = new Fleet(seed, 3);
-    Random random = new Random(new SplittableRandom(seed).nextLong());
-    for (int round = 0; round < 6; round++) {
-      List<Integer> numbers = new ArrayList<>(fleet.members.keySet());
-      Collections.shuffle(numbers, random);
-      int subject = numbers.get(0);
-      int through = numbers.get(1);
-      int kind = random.nextInt(3);
-      Location location = fleet.next();
-      if (kind == 0 && numbers.size() < 5) {
-        int added = interrupted(fleet, random, through, machines -> machines.add(location));
-        fleet.install(added, fleet.at(through));
-        fleet.start(added);
-        interrupted(fleet, random, through, machines -> machines.admit(added));
-      } else {
-        fleet.members.remove(subject);
-        if (random.nextBoolean()) {
-          fleet.machine(subject).powerCut();
-        }
-        if (kind == 1 && numbers.size() > 3) {
-          interrupted(fleet, random, through, machines -> machines.remove(subject));
-        } else {
-          interrupted(fleet, random, through, machines -> machines.replace(subject, location));
-          fleet.install(subject, fleet.at(through));
-          fleet.start(subject);
-          crashSome(fleet, random);
-        }
-      }
-      fleet.awaitWhole();
-      // Followers then read from other memories, also from added ones.
-      for (int number : fleet.members.keySet()) {
-        fleet.machine(number).hangDisk(Duration.ofMillis(random.nextInt(300)));
-      }
-      fleet.write(random.nextInt(40));
-    }
+    new MachineRun(seed).play();
   }
 
-  /** Begins a change, crashes machines, and repeats the change as an operator would. */
-  private static <T> T interrupted(
-      Fleet fleet, Random random, int through, Function<Machines, CompletableFuture<T>> change)
-      throws Exception {
-    var unused = change.apply(fleet.at(through));
-    crashSome(fleet, random);
-    return fleet.get(change.apply(fleet.at(through)));
-  }
-
-  private static void crashSome(Fleet fleet, Random random) throws IOException {
-    fleet.site.cluster.runFor(Duration.ofNanos(random.nextLong(2_000_000L << random.nextInt(8))));
-    for (int number : List.copyOf(fleet.members.keySet())) {
-      assertThat(fleet.members.get(number).failure()).isEmpty();
-      int fate = random.nextInt(4);
-      if (fate < 2) {
-        if (fate == 0) {
-          fleet.machine(number).kill();
-        } else {
-          fleet.machine(number).powerCut();
-        }
-        fleet.start(number);
-      }
+  @Search
+  @Test
+  @Timeout(value = 3, unit = TimeUnit.HOURS)
+  void campaign() throws Exception {
+    // Each state between two entries of a change, in which no crash has happened yet.
+    Set<String> missing =
+        new TreeSet<>(
+            List.of(
+                "lead",
+                "add",
+                "add address",
+                "admit",
+                "admit replica",
+                "admit replica memory",
+                "replace",
+                "replace address",
+                "move",
+                "move address",
+                "remove",
+                "remove memory",
+                "remove replica memory"));
+    int runs = Integer.getInteger("remora.campaign.schedules", 10_000) / 10;
+    for (int run = 0; run < runs || (run < 200 && !missing.isEmpty()); run++) {
+      MachineRun next = new MachineRun(Seeds.SEED + run);
+      next.play();
+      missing.removeAll(next.interrupted);
     }
+    assertThat(missing).isEmpty();
   }
 
   @Test
@@ -130,7 +100,7 @@ class MachinesTest {
         .set("replicas.2.bind", fleet.site.cluster.machine(2).host())
         .set("memories.2.bind", fleet.site.cluster.machine(2).host());
     fleet.lists.put(2, fleet.at(1).text());
-    assertThatThrownBy(() -> fleet.startOn(2, 2)).hasMessageContaining("was replaced");
+    assertThatThrownBy(() -> fleet.startOn(2, 2)).hasMessageContaining("its former host");
     fleet.awaitWhole();
   }
 
@@ -202,16 +172,33 @@ class MachinesTest {
   }
 
   @Test
-  void aRequestThatHasWaitedUndoesNoLaterChange() throws Exception {
-    Fleet fleet = new Fleet(Seeds.SEED, 5);
-    fleet.machine(5).isolate(true);
-    var late = fleet.at(5).remove(2);
-    fleet.remove(2, 1);
-    assertThat(fleet.add(1)).isEqualTo(2);
-    fleet.site.cluster.runFor(Duration.ofSeconds(6));
-    fleet.machine(5).isolate(false);
-    assertThatThrownBy(() -> fleet.get(late)).hasMessageContaining("while this request waited");
-    fleet.awaitWhole();
+  void writesDoNotWaitForAMachineThatHasLeft() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 3);
+    fleet.get(fleet.at(1).replace(3, fleet.next()));
+    fleet.write(50);
+    assertThat(fleet.longestWait).isLessThan(Duration.ofMillis(10));
+  }
+
+  @Test
+  void aNewAddressCostsOneEntry() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 3);
+    Configuration before = fleet.configurations.get(1);
+    fleet.get(fleet.at(1).add(fleet.next()));
+    fleet.write(20);
+    assertThat(fleet.configurations.get(1)).isEqualTo(before);
+  }
+
+  @Test
+  void aRemovedMachineThatWasCutOffStops() throws Exception {
+    Fleet fleet = new Fleet(Seeds.SEED, 3);
+    Member removed = fleet.members.get(3);
+    fleet.machine(3).isolate(true);
+    fleet.write(50);
+    fleet.remove(3, 1);
+    fleet.site.cluster.runFor(Duration.ofSeconds(30));
+    fleet.machine(3).isolate(false);
+    fleet.await("its stop", () -> removed.failure().isPresent());
+    assertThat(removed.failure().orElseThrow()).contains("machine 3 was removed");
   }
 
   @Test
@@ -224,13 +211,24 @@ class MachinesTest {
     fleet.lists.put(1, fleet.at(1).text());
     List<Member> next = new ArrayList<>();
     for (int number = 1; number <= 3; number++) {
-      int host = fleet.hosts.get(number);
-      MemberStarter starter =
-          fleet.groupOn(host).member(number).directory(fleet.site.path(host, "new")).forRestore();
-      next.add(fleet.machine(number).run(() -> starter.start(new Sum())));
+      next.add(fleet.refound(number));
     }
     fleet.site.await(
         "the list at member 3", () -> next.get(2).machines().text().equals(fleet.at(1).text()));
+  }
+
+  @Test
+  void aListWithoutFormerAddressesOpens() {
+    String text =
+        """
+        remora-machines 1
+        group 0000000a version 1
+        machine 2 1 1 present listen=tcp:192.0.2.4:7200 memory=tcp:192.0.2.4:7100
+        checksum 5d56f055
+        """;
+    Group group = new Site(Seeds.SEED).group(3).set("id", "0000000a").build().withMachines(text);
+    assertThat(group.replicas().get(1).host()).isEqualTo("192.0.2.4");
+    assertThat(Roster.of(group).text()).isEqualTo(text);
   }
 
   @Test
@@ -262,7 +260,7 @@ class MachinesTest {
     Group group = machines.group();
     assertThatThrownBy(() -> group.withMachines(text.replace("version 0", "version 1")))
         .hasMessageContaining("damaged");
-    assertThatThrownBy(() -> group.withMachines(text.replace("machines 1", "machines 2")))
+    assertThatThrownBy(() -> group.withMachines(text.replace("machines 1", "machines 3")))
         .hasMessageContaining("later release");
     assertThatThrownBy(() -> fleet.site.group(3).build().withMachines(text))
         .hasMessageContaining("another group");

@@ -43,6 +43,11 @@ final class GuestCaller implements Network.Ticking {
   private boolean hasWarned;
   private String trouble = "";
 
+  /** Whether any greeting was answered, and whether any connection has ended. For any thread. */
+  volatile boolean wasAnswered;
+
+  volatile boolean hasFailed;
+
   GuestCaller(SocketProcess process, int to, Endpoint endpoint) {
     this.process = process;
     this.to = to;
@@ -85,6 +90,7 @@ final class GuestCaller implements Network.Ticking {
 
   private void retry(String why) {
     trouble = why;
+    hasFailed = true;
     connection = null;
     if (!process.loop().isStopped()) {
       process.loop().after(backoff.next(), this::connect);
@@ -204,6 +210,9 @@ final class GuestCaller implements Network.Ticking {
     }
 
     private boolean greeted(int type, ByteBuffer in, int from, int end) {
+      if (type == Wire.REFUSED || type == Wire.CHALLENGE) {
+        wasAnswered = true;
+      }
       if (type == Wire.REFUSED && end > from) {
         close("it refuses the connection: " + Handshake.reason(in.get(from)), null);
       } else if (type == Wire.CHALLENGE) {

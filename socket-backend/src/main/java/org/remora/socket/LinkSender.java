@@ -64,6 +64,9 @@ final class LinkSender implements Network.Ticking {
       destination = new Destination(endpoint, SILENCE_NANOS);
     }
     if (connection != null) {
+      connection.flush(); // The last message may tell the receiver that it is to stop.
+    }
+    if (connection != null) {
       connection.close("the receiver has left this address", null);
     }
     if (retry == null && process.remotes().hasBegun()) {

@@ -16,6 +16,7 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
 
 /**
  * A process outside a group that calls the group's processes, at the addresses at which they listen
@@ -87,6 +88,23 @@ public final class SocketGuest extends ForwardingProcess implements Node {
     Guests clients = new Guests(process, process::execute, requestBytesMax, answers);
     clients.onlyClients = true;
     process.guests = clients;
+  }
+
+  /**
+   * Whether some process of Remora answers at an address, even with a refusal. The question has no
+   * effect on that process. A proxy that only accepts the connection does not count.
+   *
+   * @param number the process that is expected there
+   * @param nanosMax the longest time to block
+   */
+  public static boolean isTaken(Endpoint address, int number, Security security, long nanosMax)
+      throws IOException {
+    try (SocketGuest guest = start(List.of(), security, null, false)) {
+      GuestCaller caller = new GuestCaller(guest.own, number, address);
+      guest.execute(caller::start);
+      Platform.current().await(() -> caller.wasAnswered || caller.hasFailed, nanosMax);
+      return caller.wasAnswered;
+    }
   }
 
   /** Says for each process that cannot be called now why that is so. On the event loop only. */

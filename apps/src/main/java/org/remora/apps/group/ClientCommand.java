@@ -23,6 +23,7 @@ import org.remora.apps.common.ExitCode;
 import org.remora.crash.log.LossReport;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
+import org.remora.group.config.RosterFiles;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
@@ -128,6 +129,8 @@ public final class ClientCommand implements Runnable {
   @SuppressWarnings("UnusedVariable") // picocli reads it
   private boolean help;
 
+  private boolean hasReadGroup;
+
   ClientCommand() {}
 
   @Override
@@ -149,7 +152,12 @@ public final class ClientCommand implements Runnable {
     if (file == null) {
       throw new BadInputException("--group is needed: client --group FILE.yaml ACTION");
     }
-    return Group.readAsWritten(file, null);
+    Group read = Group.readAsWritten(file, null);
+    if (!hasReadGroup) {
+      hasReadGroup = true;
+      RosterFiles.ignoredEdits(read).forEach(line -> err().println("warning: " + line));
+    }
+    return read;
   }
 
   interface Action {

@@ -95,6 +95,15 @@ class MachineCommandTest {
           .contains("[\"group.yaml\",\"group.machines\",\"group.key\"]", "\"ready\":false");
       start(2);
       succeed("machine replace 2 " + net + 4);
+      String written = Files.readString(file());
+      Files.writeString(file(), written.replace(net + "2:", net + "9:"));
+      assertThat(client("machine list").err())
+          .hasLineCount(1)
+          .contains("ignored", net + "9:7200", "machine 2 is at tcp:" + net + "4:7200");
+      for (String unedited : List.of(written.replace(net + "2:", net + "4:"), written)) {
+        Files.writeString(file(), unedited);
+        assertThat(client("machine list").err()).isEmpty();
+      }
       Future<String> added =
           CompletableFuture.supplyAsync(
               () -> succeed("machine add " + net + "1 --first-port 7600"));

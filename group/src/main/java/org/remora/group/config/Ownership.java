@@ -3,20 +3,38 @@ package org.remora.group.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.UnsupportedAddressTypeException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.remora.group.Group;
+import org.remora.group.GroupException;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DurableFiles;
+import org.remora.memory.platform.Platform;
+import org.remora.socket.Endpoint;
+import org.remora.socket.SocketGuest;
 import org.slf4j.LoggerFactory;
 
-/** Checks which group the files of a member belong to, and records that a group was founded. */
+/**
+ * Checks which group the files of a member belong to, and that its number belongs to this machine.
+ * Records that a group was founded.
+ */
 public final class Ownership {
+  /** The longest delay of a start behind a router that drops the calls of a machine to itself. */
+  private static final long PROBE_NANOS = 2_000_000_000L;
+
   private Ownership() {}
 
   /** Parses the {@code id} of a group file. */
@@ -37,6 +55,7 @@ public final class Ownership {
    */
   public static LogIdentity ofReplica(GroupFile file, int self, Executor background)
       throws IOException {
+    refuseTwin(file, self, Roster.Rules.KEPT);
     long group = LogIdentity.ofGroup(file.id());
     Path store = file.storeOf(self);
     Optional<String> recorded = store == null ? Optional.empty() : IdentityFile.read(store);
@@ -61,6 +80,61 @@ public final class Ownership {
       identity.onChange(() -> recorder.check(background));
     }
     return identity;
+  }
+
+  /**
+   * Refuses the start of an old machine that has got the new list of machines. Its run would be of
+   * the present generation, and would stop the new machine. The check calls no memory, because a
+   * memory would admit that run.
+   *
+   * @throws GroupException if the number evidently belongs to another host
+   */
+  public static void refuseTwin(GroupFile file, int self, Roster.Rules rules) throws IOException {
+    Seat seat = file.roster().seat(self).orElse(null);
+    InetAddress announced = seat == null ? null : resolve(seat.at());
+    if (seat == null || announced == null || isOwn(announced)) {
+      return;
+    }
+    String moved = "machine " + self + " is now at " + seat.addresses().get("listen");
+    Path store = file.storeOf(self);
+    String name = ".machine-" + self + "-" + seat.generation();
+    Path consent = store == null ? file.beside(name) : store.resolve(name);
+    for (String former :
+        rules.refusesFormerHost() && !Files.exists(consent) ? seat.former() : List.<String>of()) {
+      InetAddress left = resolve(Seat.parse(former));
+      if (left != null && !left.isLoopbackAddress() && !left.isAnyLocalAddress() && isOwn(left)) {
+        throw new GroupException(
+            "%s, and this is its former host %s, so switch this one off. If a router leads the new address here, create the file %s"
+                .formatted(moved, left.getHostAddress(), consent));
+      }
+    }
+    if (rules.refusesTakenAddress()
+        && !file.isOverRdma()
+        && SocketGuest.isTaken(
+            Endpoint.tcp(announced.getHostAddress(), seat.at().getPort()),
+            self,
+            file.credentials().ofReplica(self),
+            PROBE_NANOS)) {
+      throw new GroupException(moved + ", and runs there already, so switch this one off");
+    }
+  }
+
+  /** Null for an unknown name, which proves nothing. */
+  private static @Nullable InetAddress resolve(InetSocketAddress address) {
+    try {
+      return Platform.current().resolve(address.getHostString());
+    } catch (UnknownHostException unknown) {
+      return null;
+    }
+  }
+
+  private static boolean isOwn(InetAddress address) throws IOException {
+    try (ServerSocketChannel socket = Platform.current().sockets().openServerSocketChannel()) {
+      socket.bind(new InetSocketAddress(address, 0));
+      return true;
+    } catch (SocketException | UnsupportedAddressTypeException foreign) {
+      return false;
+    }
   }
 
   /** The name that ties a service's own files to this group. A successor has another one. */

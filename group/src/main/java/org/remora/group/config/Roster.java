@@ -22,10 +22,10 @@ import org.remora.memory.ProcessSet;
  * files and clients get it as the same text:
  *
  * <pre>
- * remora-machines 1
+ * remora-machines 2
  * group 3fa2c1d9 version 7
  * restored 5d1f0c8e 4 1,3,4
- * machine 2 1 1 present listen=tcp:d:7200 memory=tcp:d:7100
+ * machine 2 1 1 present listen=tcp:d:7200 memory=tcp:d:7100 was=tcp:b:7200 was=tcp:b:7100
  * checksum 0a1b2c3d
  * </pre>
  *
@@ -35,7 +35,94 @@ import org.remora.memory.ProcessSet;
  * @param changed in the order of their numbers
  */
 public record Roster(int group, int version, @Nullable Restored restored, List<Seat> changed) {
-  private static final String FORMAT = "remora-machines 1";
+  /** The first line. Version 1 lacks the former addresses. */
+  private static final String FORMAT = "remora-machines ";
+
+  private static final String FORMER = "was=";
+
+  /**
+   * The safety rules of the changes of machines. A mutation test breaks one by overriding its
+   * method.
+   */
+  public static class Rules {
+    /** No rule is broken. */
+    public static final Rules KEPT = new Rules();
+
+    /** For mutations. */
+    protected Rules() {}
+
+    /**
+     * Whether only a member that stays may change a machine. It has caught up, so the last copy of
+     * the state cannot leave.
+     */
+    public boolean onlyStayersChange() {
+      return true;
+    }
+
+    /**
+     * Whether a removal takes the address away last. Otherwise an interruption leaves a memory that
+     * counts in each majority, although nobody calls it.
+     */
+    public boolean removesAddressLast() {
+      return true;
+    }
+
+    /**
+     * Whether an old request gives way to later changes. It may have waited for hours at a member
+     * that was cut off, and its caller has long repeated it elsewhere.
+     */
+    public boolean dropsStaleRequests() {
+      return true;
+    }
+
+    /**
+     * Whether a replacement bars the old machine's store. With the new list, that machine would
+     * otherwise stop its successor.
+     */
+    public boolean barsReplacedStores() {
+      return true;
+    }
+
+    /**
+     * Whether a start is refused on a host that its number has left. A moved machine keeps its
+     * stores and keys, so only the address distinguishes the old host from the new one.
+     */
+    public boolean refusesFormerHost() {
+      return true;
+    }
+
+    /**
+     * Whether a start is refused while another process answers at its address. Behind a router,
+     * neither host has that address itself.
+     */
+    public boolean refusesTakenAddress() {
+      return true;
+    }
+
+    /**
+     * Whether an old machine gets the list at its change, and a removed one also when it asks. The
+     * log no longer reaches them.
+     */
+    public boolean dismissesOldMachines() {
+      return true;
+    }
+
+    /**
+     * Whether a log with other founders gets another id. Members without this list count other
+     * majorities, and could decide other entries.
+     */
+    public boolean restoresUnderNewId() {
+      return true;
+    }
+
+    /**
+     * Whether a backup refuses stores of different logs. The longest could be that from before a
+     * restore.
+     */
+    public boolean backsUpOneLog() {
+      return true;
+    }
+  }
 
   /**
    * The beginning of a log that a restore has founded on chosen machines.
@@ -118,10 +205,19 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
 
   /** A later version, for a new log with this id on these machines alone. */
   public Roster foundedOn(Group file, ProcessSet founders, int id) {
+    return foundedOn(file, founders, id, Rules.KEPT);
+  }
+
+  /** As above, under given rules. */
+  public Roster foundedOn(Group file, ProcessSet founders, int id, Rules rules) {
     List<Seat> seats = seats(file);
     // This copy may be old, and the new one must outrank those at members and clients.
     Roster next =
-        new Roster(group, version + 1000, new Restored(id, seats.size(), founders), changed);
+        new Roster(
+            group,
+            version + 1000,
+            new Restored(rules.restoresUnderNewId() ? id : group, seats.size(), founders),
+            changed);
     for (Seat seat : seats) {
       next = founders.contains(seat.number()) ? next : next.with(seat.removed());
     }
@@ -170,8 +266,10 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
 
   /** The text that {@link #parse} reads. */
   public String text() {
+    int format = changed.stream().allMatch(seat -> seat.former().isEmpty()) ? 1 : 2;
     List<String> lines =
-        new ArrayList<>(List.of(FORMAT, "group %08x version %s".formatted(group, version)));
+        new ArrayList<>(
+            List.of(FORMAT + format, "group %08x version %s".formatted(group, version)));
     if (restored != null) {
       lines.add(
           "restored %08x %s %s"
@@ -188,6 +286,7 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
               "machine " + seat.number() + " " + seat.generation() + " " + seat.since());
       line.append(seat.isRemoved() ? " removed" : " present");
       seat.addresses().forEach((key, at) -> line.append(' ').append(key).append('=').append(at));
+      seat.former().forEach(at -> line.append(' ').append(FORMER).append(at));
       lines.add(line.toString());
     }
     return String.join("\n", lines) + "\n" + checksum(lines) + "\n";
@@ -208,8 +307,8 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
     List<String> lines = text.strip().lines().toList();
     int last = lines.size() - 1;
     if (last >= 0
-        && lines.get(0).matches("remora-machines [0-9]+")
-        && !lines.get(0).equals(FORMAT)) {
+        && lines.get(0).matches(FORMAT + "[0-9]+")
+        && !lines.get(0).matches(FORMAT + "[12]")) {
       throw new IllegalArgumentException("the list of machines has the format of a later release");
     } else if (last < 2 || !lines.get(last).equals(checksum(lines.subList(0, last)))) {
       throw new IllegalArgumentException("the list of machines is damaged, or was edited");
@@ -231,6 +330,7 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
         Map<String, String> addresses = new TreeMap<>();
         words.stream()
             .skip(5)
+            .filter(word -> !word.startsWith(FORMER))
             .map(word -> word.split("=", 2))
             .forEach(pair -> addresses.put(pair[0], pair[pair.length - 1]));
         seats.add(
@@ -239,7 +339,11 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
                 Integer.parseInt(words.get(2)),
                 Integer.parseInt(words.get(3)),
                 words.contains("removed"),
-                addresses));
+                addresses,
+                words.stream()
+                    .filter(word -> word.startsWith(FORMER))
+                    .map(word -> word.substring(FORMER.length()))
+                    .toList()));
       }
     }
     return new Roster(

@@ -50,6 +50,39 @@ public final class RosterFiles {
     }
   }
 
+  /**
+   * One line for each machine whose address was edited in the group file, although the roster
+   * overrides it. The present and the former addresses of a machine are no edit.
+   */
+  public static List<String> ignoredEdits(Group group) {
+    GroupFile file = GroupFile.of(group);
+    if (file.roster().changed().isEmpty() || !file.hasFile() || !Files.isRegularFile(file.file())) {
+      return List.of();
+    }
+    GroupFile written =
+        GroupFile.parse(
+            InputFile.read(file.file(), BYTES_MAX), null, false, file.file().getFileSystem());
+    List<String> lines = new ArrayList<>();
+    for (Seat given : written.roster().seats(written)) {
+      Seat seat = file.roster().seat(given.number()).orElse(given);
+      List<String> edited =
+          given.addresses().keySet().stream()
+              .filter(key -> seat.addresses().containsKey(key) && !seat.hasHad(given.at(key)))
+              .map(given.addresses()::get)
+              .toList();
+      if (!edited.isEmpty()) {
+        lines.add(
+            "%s: ignored %s, because machine %d %s. Only 'remora client machine' changes its address"
+                .formatted(
+                    file,
+                    String.join(", ", edited),
+                    seat.number(),
+                    seat.isRemoved() ? "was removed" : "is at " + seat.addresses().get("listen")));
+      }
+    }
+    return lines;
+  }
+
   /** Writes a roster, unless the file has a version at least as high. It keeps a damaged file. */
   public static void save(Roster roster, Path file) throws IOException {
     try {

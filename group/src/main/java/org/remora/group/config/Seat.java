@@ -1,6 +1,7 @@
 package org.remora.group.config;
 
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -15,14 +16,29 @@ import org.remora.socket.Endpoint;
  * @param generation how often the number has got other addresses; 0 for those of the group file
  * @param since the generation in which the present machine has got the number; a move keeps it
  * @param addresses as in the group file, by the {@link #KEYS}
+ * @param former earlier addresses of the number, the oldest first
  */
 public record Seat(
-    int number, int generation, int since, boolean isRemoved, Map<String, String> addresses) {
+    int number,
+    int generation,
+    int since,
+    boolean isRemoved,
+    Map<String, String> addresses,
+    List<String> former) {
   /** The address of the memory, and those of the replica; in the order of consecutive ports. */
   static final List<String> KEYS = List.of("memory", "listen", "clients", "admin", "learners");
 
   /** The epochs of later generations would not fit into a {@link RunFile}. */
   private static final int GENERATION_MAX = 3000;
+
+  /** The most {@link #former} addresses. The list must fit into an entry of the log. */
+  private static final int FORMER_MAX = 20;
+
+  /** A seat without former addresses. */
+  public Seat(
+      int number, int generation, int since, boolean isRemoved, Map<String, String> addresses) {
+    this(number, generation, since, isRemoved, addresses, List.of());
+  }
 
   /** Checks the numbers and the form of the addresses. */
   public Seat {
@@ -38,9 +54,11 @@ public record Seat(
           "machine " + number + " is incomplete, or has moved too often");
     }
     addresses.values().forEach(Seat::parse);
+    former = List.copyOf(former);
+    former.forEach(Seat::parse);
   }
 
-  private static InetSocketAddress parse(String address) {
+  static InetSocketAddress parse(String address) {
     Endpoint at = Endpoint.parse(address.matches("[0-9]+") ? "tcp:127.0.0.1:" + address : address);
     if (at.host() == null) {
       throw new IllegalArgumentException("a group on Unix sockets has only one machine");
@@ -56,7 +74,30 @@ public record Seat(
 
   /** This seat without a machine. */
   public Seat removed() {
-    return new Seat(number, generation, since, true, addresses);
+    return new Seat(number, generation, since, true, addresses, former);
+  }
+
+  /**
+   * The next generation of this seat.
+   *
+   * @param keepsStores whether the new machine may have the stores of the old one
+   */
+  public Seat next(Map<String, String> changed, boolean keepsStores) {
+    List<String> all =
+        new ArrayList<>(
+            Stream.concat(former.stream(), addresses.values().stream()).distinct().toList());
+    while (all.size() > FORMER_MAX) {
+      all.remove(KEYS.size()); // The first ones stay, because unedited group files have them.
+    }
+    return new Seat(
+        number, generation + 1, keepsStores ? since : generation + 1, false, changed, all);
+  }
+
+  /** Whether this number has an address, or has had it. */
+  boolean hasHad(InetSocketAddress address) {
+    return Stream.concat(former.stream(), addresses.values().stream())
+        .map(Seat::parse)
+        .anyMatch(address::equals);
   }
 
   /** Whether two machines would listen at the same address for members. */

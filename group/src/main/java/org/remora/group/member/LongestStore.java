@@ -16,6 +16,7 @@ import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.group.OfflineBackup;
 import org.remora.group.config.Ownership;
+import org.remora.group.config.Roster;
 import org.remora.group.service.ServiceMachine;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.disk.StoreCheck;
@@ -27,6 +28,13 @@ public final class LongestStore {
   /** As {@link OfflineBackup#write}. Each path is a replica's store, or its member's directory. */
   public static OfflineBackup write(
       Group group, StateMachine machine, List<Path> stores, OutputStream out) throws IOException {
+    return write(group, machine, stores, out, Roster.Rules.KEPT);
+  }
+
+  /** As above, under given rules. */
+  public static OfflineBackup write(
+      Group group, StateMachine machine, List<Path> stores, OutputStream out, Roster.Rules rules)
+      throws IOException {
     List<String> notes = new ArrayList<>();
     Map<Path, StoreCheck> usable = new LinkedHashMap<>();
     for (Path path : stores) {
@@ -41,14 +49,13 @@ public final class LongestStore {
         notes.add("skipped " + path + ": " + e.getMessage());
       }
     }
-    // Safety: the length says nothing among two logs, such as those before and after a restore.
     List<String> logs =
         usable.values().stream()
             .map(StoreCheck::log)
             .filter(log -> !log.isEmpty())
             .distinct()
             .toList();
-    if (usable.isEmpty() || logs.size() > 1) {
+    if (usable.isEmpty() || (logs.size() > 1 && rules.backsUpOneLog())) {
       notes.add(
           0,
           usable.isEmpty()

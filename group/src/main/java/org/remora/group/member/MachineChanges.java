@@ -73,6 +73,11 @@ public final class MachineChanges implements Machines {
                 });
   }
 
+  /** Breaks rules from now on, for a mutation test. */
+  public void mutate(Roster.Rules rules) {
+    keeper.rules = rules;
+  }
+
   /** The newest roster. */
   public Roster roster() {
     return keeper.roster();
@@ -106,14 +111,11 @@ public final class MachineChanges implements Machines {
               !keeper.group.lacksDirectory(),
               "the new machine needs 'directory' in the group file");
           Seat free = seats.stream().filter(Seat::isRemoved).findFirst().orElse(null);
-          int generation = free == null ? 1 : free.generation() + 1;
+          Map<String, String> addresses = addresses(seats.get(0), location);
           Seat added =
-              new Seat(
-                  free == null ? seats.size() + 1 : free.number(),
-                  generation,
-                  generation,
-                  false,
-                  addresses(seats.get(0), location));
+              free == null
+                  ? new Seat(seats.size() + 1, 1, 1, false, addresses)
+                  : free.next(addresses, false);
           for (Seat seat : seats) {
             if (!seat.isRemoved() && seat.at().equals(added.at())) {
               require(
@@ -167,14 +169,8 @@ public final class MachineChanges implements Machines {
           require(
               members.replicas().contains(number) && members.memories().contains(number),
               "machine " + number + " is no member: remove it, and add the new one");
-          int generation = old.generation() + 1;
           Seat next =
-              new Seat(
-                  number,
-                  generation,
-                  keepsStores ? old.since() : generation,
-                  false,
-                  addresses(old, location));
+              old.next(addresses(old, location), keepsStores || !keeper.rules.barsReplacedStores());
           boolean isThere =
               old.addresses().keySet().stream().allMatch(key -> old.at(key).equals(next.at(key)));
           return isThere ? null : without(number, members, publish(roster, next, number));
@@ -189,7 +185,9 @@ public final class MachineChanges implements Machines {
   /** Also removes a member that was admitted just before its address went. */
   private @Nullable Step removal(int number, Roster roster, Configuration members) {
     Seat old = roster.seat(number).orElseGet(() -> present(roster, number));
-    if (members.memories().contains(number)) {
+    if (!old.isRemoved() && !keeper.rules.removesAddressLast()) {
+      return without(number, members, publish(roster, old.removed(), 0));
+    } else if (members.memories().contains(number)) {
       require(members.memories().size() > 1, "machine " + number + " has the last memory");
       return without(number, members, change(Change.Kind.REMOVE_MEMORY, number, members));
     } else if (members.replicas().contains(number)) {
@@ -223,10 +221,10 @@ public final class MachineChanges implements Machines {
               if (step == null) {
                 return completedFuture(changed);
               }
-              // Safety: a request may wait for hours at a member that is cut off. Its caller has
-              // long repeated it elsewhere, and it must not undo the changes that came after that.
               require(
-                  roster().version() == version || platform.nanoTime() - since < FRESH_NANOS,
+                  roster().version() == version
+                      || platform.nanoTime() - since < FRESH_NANOS
+                      || !keeper.rules.dropsStaleRequests(),
                   "the machines have changed while this request waited; repeat it if you still want it");
               return step.take().thenCompose(done -> run(plan, version, since, changed || done));
             });
@@ -249,13 +247,11 @@ public final class MachineChanges implements Machines {
     return () -> replica.change(new Change(kind, number), members);
   }
 
-  /**
-   * First takes the lead from a machine that is to leave. Safety: this replica is a member that has
-   * caught up and stays, so the last copy of the state cannot leave.
-   */
+  /** First takes the lead from a machine that is to leave. */
   private Step without(int number, Configuration members, Step step) {
     require(
-        number != replica.process() && members.replicas().contains(replica.process()),
+        (number != replica.process() && members.replicas().contains(replica.process()))
+            || !keeper.rules.onlyStayersChange(),
         "only a member that stays can make this change");
     return () ->
         replica

@@ -5,20 +5,26 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.remora.group.Group;
+import org.remora.group.Location;
 import org.remora.group.Member;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Roster;
 import org.remora.group.config.RosterFiles;
 import org.remora.group.config.Seat;
 import org.remora.log.AddressBook;
+import org.remora.memory.Links;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
+import org.remora.socket.Endpoint;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,12 +35,24 @@ public final class RosterKeeper implements AddressBook.Follower {
   /** A removed machine can still fetch entries for this time, and so learns that it is to stop. */
   private static final long FAREWELL_NANOS = 10_000_000_000L;
 
+  /** A message is a question with the sender's version, or a roster. */
+  private static final int CHANNEL = Integer.MAX_VALUE - 17;
+
+  volatile Roster.Rules rules = Roster.Rules.KEPT;
+
   /** The group at the member's start. */
   final GroupFile group;
 
   private final Node node;
   private final Executor background;
   private final List<Consumer<Group>> listeners = new ArrayList<>();
+  private final Links links;
+
+  /** The removed machines that are still called. */
+  private final Set<Seat> leaving = new HashSet<>();
+
+  private volatile Consumer<String> stop = why -> {};
+
   private volatile Roster roster;
   private volatile int versionInLog;
 
@@ -44,10 +62,38 @@ public final class RosterKeeper implements AddressBook.Follower {
     this.node = node;
     this.background = background;
     roster = group.roster();
+    links = node.links(CHANNEL, Value::asText);
     if (roster.version() > 0) {
       node.execute(() -> group.removed().stream().forEach(node::disconnect));
       background.execute(this::save);
+      RosterFiles.ignoredEdits(group).forEach(LOG::warn);
     }
+    if (!Platform.current().isSimulated()) {
+      background.execute(RosterKeeper::rehearse);
+    }
+  }
+
+  /**
+   * Loads the code of a change. Otherwise the first one holds up the event loop, and all writes.
+   */
+  private static void rehearse() {
+    Group sample =
+        Group.builder()
+            .key(new byte[32])
+            .member(Endpoint.tcp("127.0.0.1", 1), Endpoint.tcp("127.0.0.1", 2))
+            .build();
+    Roster first = Roster.of(sample);
+    Seat old = first.seats(sample).get(0);
+    Location to = Location.of("127.0.0.2");
+    Seat seat = old.next(old.addressesOn(to.host(), to.card(), 0), false);
+    Roster next = Roster.parse(first.with(seat).text());
+    var unused =
+        List.of(
+            next.equals(first),
+            Set.of(seat, old, seat.removed()),
+            seat.collidesWith(old),
+            next.removed(),
+            GroupFile.of(sample).with(next));
   }
 
   /** The newest roster. Any thread may ask. */
@@ -78,20 +124,88 @@ public final class RosterKeeper implements AddressBook.Follower {
     if (next.version() < roster.version() || next.equals(roster)) {
       return "";
     }
-    Seat own = next.seat(node.self()).orElse(null);
     if (next.version() == roster.version()) {
       return "its list of machines differs from the log's; copy that of another machine";
-    } else if (own != null && !roster.changed().contains(own)) {
-      // This version is not saved here. With it, the next start would pass for the new machine.
-      return "machine "
-          + own.number()
-          + (own.isRemoved() ? " was removed" : " is now at " + own.addresses().get("listen"))
-          + ", so switch this one off";
+    } else if (!dismissalIn(next).isEmpty()) {
+      // This version is not saved here. With it, the next start could pass for the new machine.
+      return dismissalIn(next);
     }
-    next.changed().stream().filter(seat -> !roster.changed().contains(seat)).forEach(this::apply);
+    for (Seat seat : next.changed()) {
+      if (!roster.changed().contains(seat)) {
+        // The old machine may never see this entry decided, because nobody calls it from now on.
+        if (seat.number() <= node.processes() && rules.dismissesOldMachines()) {
+          links.send(seat.number(), Value.of(next.text()));
+        }
+        apply(seat);
+      }
+    }
     roster = next;
     background.execute(this::save);
     return "";
+  }
+
+  /** Why a later version stops this machine; empty if it does not. */
+  private String dismissalIn(Roster next) {
+    Seat own = next.seat(node.self()).orElse(null);
+    if (own == null || roster.changed().contains(own)) {
+      return "";
+    }
+    return "machine "
+        + own.number()
+        + (own.isRemoved() ? " was removed" : " is now at " + own.addresses().get("listen"))
+        + ", so switch this one off";
+  }
+
+  @Override
+  public void stopsBy(Consumer<String> ofReplica) {
+    stop = ofReplica;
+    node.execute(() -> links.onReceive(this::received));
+  }
+
+  @Override
+  public void inquire() {
+    for (int other = 1; other <= node.processes(); other++) {
+      // Questions to a dead machine would pile up.
+      if (other != node.self() && links.unreachableNanos(other) == 0) {
+        links.send(other, Value.ofWord(roster.version()));
+      }
+    }
+  }
+
+  private void received(int from, Value message) {
+    if (message.length() == Long.BYTES) {
+      Seat seat = roster.seat(from).filter(Seat::isRemoved).orElse(null);
+      if (seat != null && message.word() < roster.version() && rules.dismissesOldMachines()) {
+        if (!leaving.contains(seat)) {
+          node.relocate(from, seat.at(), seat.at("memory"));
+          disconnectLater(seat);
+        }
+        links.send(from, Value.of(roster.text()));
+      }
+      return;
+    }
+    try {
+      Roster told = Roster.parse(new String(message.toBytes(), UTF_8));
+      // Safety: a late answer to a predecessor must not stop a later machine with this number.
+      if (told.version() > roster.version() && !dismissalIn(told).isEmpty()) {
+        stop.accept(dismissalIn(told));
+      }
+    } catch (IllegalArgumentException e) {
+      LOG.warn("replica {} ignores an answer of replica {}: {}", node.self(), from, e.getMessage());
+    }
+  }
+
+  private void disconnectLater(Seat seat) {
+    leaving.add(seat);
+    node.clock()
+        .after(
+            FAREWELL_NANOS,
+            () -> {
+              leaving.remove(seat);
+              if (roster.changed().contains(seat)) {
+                node.disconnect(seat.number());
+              }
+            });
   }
 
   private void apply(Seat seat) {
@@ -99,14 +213,7 @@ public final class RosterKeeper implements AddressBook.Follower {
       node.relocate(seat.number(), seat.at(), seat.at("memory"));
     }
     if (seat.isRemoved()) {
-      node.clock()
-          .after(
-              FAREWELL_NANOS,
-              () -> {
-                if (roster.changed().contains(seat)) {
-                  node.disconnect(seat.number());
-                }
-              });
+      disconnectLater(seat);
     }
     LOG.info(
         "replica {}: machine {} is {}",

@@ -4,6 +4,7 @@ import java.util.Iterator;
 import java.util.Objects;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.StateMachine;
+import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.format.Command;
 import org.remora.log.Origin;
 import org.remora.log.internal.OutcomeHash;
@@ -19,6 +20,7 @@ import org.remora.memory.ValueWriter;
  */
 public final class StoredState implements Archive.Recovery {
   private final StateMachine machine;
+  private final LogRules rules;
   private final Sessions sessions;
   private final OutcomeHash hash = new OutcomeHash();
 
@@ -27,6 +29,11 @@ public final class StoredState implements Archive.Recovery {
 
   /** Begins with a machine in its initial state, and the settings that the log began with. */
   public StoredState(StateMachine machine, LogSettings settings) {
+    this(machine, settings, LogRules.KEPT);
+  }
+
+  StoredState(StateMachine machine, LogSettings settings, LogRules rules) {
+    this.rules = rules;
     this.machine = machine;
     sessions = new Sessions(settings, IllegalStateException::new);
   }
@@ -48,7 +55,9 @@ public final class StoredState implements Archive.Recovery {
         inSession(number, command);
       }
     }
-    if (stored.hashes().length() > 0 && !stored.hashes().equals(outcomes.toValue())) {
+    if (rules.checksReplay()
+        && stored.hashes().length() > 0
+        && !stored.hashes().equals(outcomes.toValue())) {
       throw new IllegalStateException(
           "entry " + number + " had other results at the replica; use the program that it ran");
     }
@@ -60,7 +69,7 @@ public final class StoredState implements Archive.Recovery {
       return;
     }
     // Safety: the log may hold a command twice, and the replicas have applied it once.
-    if (!session.isDone(command.sequence())) {
+    if (!session.isDone(command.sequence()) || !rules.deduplicates()) {
       apply(index, command, session);
     }
     while (sessions.holdMoreThan(machine.keptResultBytesMax())) {

@@ -8,6 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.StateMachine;
+import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.format.Command;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
@@ -19,6 +20,30 @@ class StoredStateTest {
 
   @Test
   void repeatedCommandsAndThoseWithoutASessionDoNotCount() {
+    replay(LogRules.KEPT);
+  }
+
+  @Test
+  void theMutationsAreCaught() {
+    LogRules appliesAgain =
+        new LogRules() {
+          @Override
+          public boolean deduplicates() {
+            return false;
+          }
+        };
+    assertThatThrownBy(() -> replay(appliesAgain)).hasMessageContaining("[\"a\", \"a\", \"c\"]");
+    LogRules trustsProgram =
+        new LogRules() {
+          @Override
+          public boolean checksReplay() {
+            return false;
+          }
+        };
+    assertThatThrownBy(() -> replay(trustsProgram)).hasMessageContaining("to raise a throwable");
+  }
+
+  private static void replay(LogRules rules) {
     List<String> applied = new ArrayList<>();
     StateMachine failing =
         new StateMachine() {
@@ -41,7 +66,7 @@ class StoredStateTest {
           @Override
           public void restore(Value snapshot) {}
         };
-    StoredState state = new StoredState(failing, LogSettings.of(1));
+    StoredState state = new StoredState(failing, LogSettings.of(1), rules);
     state.record(
         1,
         Command.encodeAll(
