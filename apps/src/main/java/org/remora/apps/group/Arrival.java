@@ -3,6 +3,7 @@ package org.remora.apps.group;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -95,7 +96,9 @@ final class Arrival {
             "The authority is not here: issue " + file + " yourself, or give --authority.");
       }
     }
-    List<String> files = RosterFiles.neededBy(group, number);
+    OrderingLimits.Steps ordering = OrderingLimits.stepsFor(group, number);
+    List<String> files = new ArrayList<>(RosterFiles.neededBy(group, number));
+    files.addAll(ordering.files());
     String command = MachineFiles.command(group, number);
     notes.println(
         "Machine "
@@ -111,6 +114,7 @@ final class Arrival {
     }
     notes.println("  copy: " + String.join(" ", files));
     notes.println("  run:  " + command);
+    ordering.lines().forEach(notes::println);
     notes.flush();
     Optional<String> lack = watch(parent, group, number, kind == Kind.ADDED);
     parent.print(

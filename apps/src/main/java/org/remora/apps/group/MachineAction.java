@@ -171,6 +171,7 @@ final class MachineAction implements Runnable {
       footer = {"", "Examples:", "  remora client --group shop/group.yaml machine remove 4"})
   int remove(@Parameters(paramLabel = "NUMBER") int number) {
     Group group = resizable();
+    OrderingLimits.checkWithout(parent, group, number);
     return parent.answered(
         () -> {
           MachineClient client = new MachineClient(group, parent.admin(group));
@@ -199,16 +200,12 @@ final class MachineAction implements Runnable {
   }
 
   private Group changeable() {
-    if (OrderingLimits.appliesTo(parent.group())) {
-      throw new BadInputException(
-          "each channel's configuration names the machines of the ordering service; see ORDERING.md");
-    }
     var unused = MachineFiles.seats(parent.group()); // refuses other layouts
     return parent.newest();
   }
 
   private Group resizable() {
-    if (parent.group().toleratesLies() && !OrderingLimits.appliesTo(parent.group())) {
+    if (parent.group().toleratesLies()) {
       throw new BadInputException("a Byzantine group grows and shrinks by 'hand-over'");
     }
     return changeable();

@@ -36,7 +36,7 @@ final class MachineFiles {
 
   /** The command that starts a machine, in the directory with its files. */
   static String command(Group group, int number) {
-    return List.of("store", "coordination").contains(group.service().orElse("store"))
+    return List.of("store", "coordination", "ordering").contains(group.service().orElse("store"))
         ? "remora %s --group %s --number %s --with-memory"
             .formatted(
                 Hosting.commandOf(group),

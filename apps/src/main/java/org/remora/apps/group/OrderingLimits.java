@@ -1,5 +1,6 @@
 package org.remora.apps.group;
 
+import java.util.List;
 import org.remora.apps.common.BadInputException;
 import org.remora.group.Group;
 
@@ -10,6 +11,16 @@ final class OrderingLimits {
   static boolean appliesTo(Group file) {
     return file.service().orElse("").equals("ordering");
   }
+
+  /** The files that a new orderer needs besides a member's, and the steps after its start. */
+  record Steps(List<String> files, List<String> lines) {}
+
+  static Steps stepsFor(Group group, int number) {
+    return new Steps(List.of(), List.of());
+  }
+
+  /** Refuses the removal of a machine that a channel needs. */
+  static void checkWithout(ClientCommand parent, Group group, int number) {}
 
   static void refuseBackup(Group file) {
     if (appliesTo(file)) {

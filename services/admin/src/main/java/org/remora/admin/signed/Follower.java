@@ -108,10 +108,9 @@ public final class Follower {
     return atClients ? group.clients() : group.admins();
   }
 
-  /** Whether the replicas of a Byzantine group can be replaced. Orderers cannot. */
+  /** Whether the replicas of a Byzantine group can be replaced. */
   public static boolean mayMove(Group group) {
-    return !group.service().orElse("").equals("ordering")
-        && ByzantineGroup.of(group).log().administrator() > 0;
+    return ByzantineGroup.of(group).log().administrator() > 0;
   }
 
   /** Whether a learner's log has ended with a successor, which f + 1 replicas will pass on. */
