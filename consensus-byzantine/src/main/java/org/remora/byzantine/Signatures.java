@@ -1,5 +1,6 @@
 package org.remora.byzantine;
 
+import org.remora.memory.ProcessSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.remora.byzantine.common.ByzantineRules;
@@ -26,6 +27,7 @@ public final class Signatures {
   private final int instance;
   private final Value domain;
   private final ByzantineRules rules;
+  private ProcessSet refused = ProcessSet.none();
 
   @Forgettable
   private final Map<Value, Boolean> checked =
@@ -56,6 +58,11 @@ public final class Signatures {
     this.rules = rules;
   }
 
+  /** Lets {@link #verify} refuse all signatures of these processes. */
+  public void refuse(ProcessSet processes) {
+    refused = processes;
+  }
+
   /** This process's signature over a statement. */
   public Value sign(Statement.Kind kind, int subject, long round, Value content) {
     Value statement = statement(kind, subject, round, content);
@@ -71,7 +78,7 @@ public final class Signatures {
    */
   public boolean verify(
       int process, Statement.Kind kind, int subject, long round, Value content, Value signature) {
-    if (signature.length() > Certificate.SIGNATURE_BYTES_MAX) {
+    if (signature.length() > Certificate.SIGNATURE_BYTES_MAX || refused.contains(process)) {
       return false;
     }
     boolean isShort = isShort(content);

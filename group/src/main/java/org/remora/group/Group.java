@@ -1,5 +1,6 @@
 package org.remora.group;
 
+import org.remora.group.config.Successions;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -65,7 +66,8 @@ public interface Group {
    */
   default Group withMachines(String text) {
     try {
-      return GroupFile.of(this).with(Roster.parse(text));
+      GroupFile file = GroupFile.of(this);
+      return toleratesLies() ? Successions.with(file, text) : file.with(Roster.parse(text));
     } catch (IllegalArgumentException e) {
       throw new GroupException(String.valueOf(e.getMessage()));
     }
@@ -73,7 +75,8 @@ public interface Group {
 
   /** The numbers of the machines that were removed. The lists keep their last addresses. */
   default ProcessSet removed() {
-    return GroupFile.of(this).roster().removed();
+    GroupFile file = GroupFile.of(this);
+    return toleratesLies() ? Successions.removed(file) : file.roster().removed();
   }
 
   /** Prepares the start of the member that has this replica. */

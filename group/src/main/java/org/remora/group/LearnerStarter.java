@@ -70,7 +70,7 @@ public final class LearnerStarter {
     held.add(guest);
     held.watch(() -> guest.failure().map(Throwable::toString));
     try {
-      StateLimit.amongLiars(machine, group.replicas().size());
+      StateLimit.amongLiars(machine, byzantine.log().replicas());
       Log log = byzantine.learn(client, guest, machine, held::watch);
       return LimitKeeper.start(
           new Member(group, guest, log, null, held, machine, null),

@@ -4,7 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Changes the machines of a running crash group, through one of its members. A machine is a replica
+ * Changes the machines of a running group, through one of its members. A machine is a replica
  * and the memory with its number. No other member restarts. Thread-safe; programs do not implement
  * it.
  *
@@ -17,6 +17,12 @@ import java.util.function.Consumer;
  * <p>Each change may be repeated, also at another member. A refusal fails its future with an {@link
  * IllegalArgumentException}. Upgrade all members before the first change: those of earlier releases
  * stop at it.
+ *
+ * <p>On the Byzantine log a change ends the log, and each {@code ServiceHost} starts its member
+ * again in the successor. This object outlives that. It signs with the administrator's key, which
+ * must be among the group's keys on this machine: so the group trusts this machine. It writes the
+ * new machine's keys there too, and revokes the old machine's certificates, which it must find
+ * beside its own. {@code MachineClient} does the same on a machine that is no member.
  */
 public interface Machines {
   /** The changes that this member knows, for {@link Group#withMachines}. It has no secrets. */
@@ -30,7 +36,7 @@ public interface Machines {
 
   /**
    * Gives a further machine the lowest free number, which is the result. Start it, and then {@link
-   * #admit} it. Until then it does not count.
+   * #admit} it. Until then it does not count; on the Byzantine log it counts at once.
    */
   CompletableFuture<Integer> add(Location location);
 
@@ -45,7 +51,7 @@ public interface Machines {
 
   /**
    * As {@link #replace}, but the new machine may have the stores that the old one leaves at that
-   * stop.
+   * stop. On the Byzantine log it starts empty.
    */
   CompletableFuture<Boolean> move(int number, Location location);
 

@@ -54,6 +54,9 @@ public class Member implements AutoCloseable {
   /** Null unless the state machine is that of a {@link Service}. */
   final @Nullable ServiceKeeper keeper;
 
+  /** The machines of a Byzantine group; null unless a host runs this member. */
+  volatile @Nullable Machines administered;
+
   Member(
       Group group,
       Node node,
@@ -91,6 +94,7 @@ public class Member implements AutoCloseable {
     aborted = same.aborted;
     stateLimit = same.stateLimit;
     keeper = same.keeper;
+    administered = same.administered;
   }
 
   /** The number of this member's replica, from 1. */
@@ -106,14 +110,14 @@ public class Member implements AutoCloseable {
   /**
    * Adds, replaces and removes the machines of the group.
    *
-   * @throws UnsupportedOperationException on the Byzantine log, where that needs the
-   *     administrator's signature
+   * @throws UnsupportedOperationException at a learner, and on the Byzantine log unless a {@code
+   *     ServiceHost} runs this member
    */
   public final Machines machines() {
-    Machines machines = resources.machines;
+    Machines machines = resources.machines == null ? administered : resources.machines;
     if (machines == null) {
       throw new UnsupportedOperationException(
-          "only the administrator changes a Byzantine group: use 'remora client machine'");
+          "a Byzantine group changes its machines only if its replicas run in a ServiceHost. Ask one of those, or use MachineClient");
     }
     return machines;
   }

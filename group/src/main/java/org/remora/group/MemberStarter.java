@@ -63,6 +63,7 @@ public final class MemberStarter {
   private long heartbeatNanos;
   private long heapBytes = Runtime.getRuntime().maxMemory();
   private @Nullable Function<Group, ByzantineGroup.Joiner> liar;
+  private @Nullable Function<Group, Machines> machines;
 
   MemberStarter(GroupFile group, int number) {
     this.group = group;
@@ -88,6 +89,7 @@ public final class MemberStarter {
     next.listener = listener;
     next.heartbeatNanos = heartbeatNanos;
     next.liar = liar;
+    next.machines = machines;
     next.heapBytes = heapBytes;
     return next;
   }
@@ -209,7 +211,16 @@ public final class MemberStarter {
         in ->
             ByzantineGroup.of(in)
                 .joiner(
-                    behaviour, () -> StateLimit.amongLiars(twin.apply(in), in.replicas().size()));
+                    behaviour, () -> StateLimit.amongLiars(twin.apply(in), ByzantineGroup.of(in).log().replicas()));
+    return this;
+  }
+
+  /**
+   * Supplies {@link Member#machines} on the Byzantine log. Only a host that follows successors
+   * calls this, as {@code ServiceHost} does.
+   */
+  public MemberStarter byzantineMachines(Function<Group, Machines> ofGroup) {
+    machines = Objects.requireNonNull(ofGroup);
     return this;
   }
 
@@ -334,9 +345,9 @@ public final class MemberStarter {
             .listener(listener == null ? listeners : listeners.and(listener));
     Replica replica =
         (forTests || held.platform.isSimulated() ? starter : starter.rehearseTakeovers()).start();
-    MachineChanges machines = new MachineChanges(roster, replica);
-    held.machines = machines;
-    machines.shareRoster();
+    MachineChanges changes = new MachineChanges(roster, replica);
+    held.machines = changes;
+    changes.shareRoster();
     if (metrics != null) {
       metrics.observe(replica, ReplicaMetrics.PERIOD_NANOS);
     }
@@ -350,9 +361,7 @@ public final class MemberStarter {
         || group.roster().restored().equals(stored.roster().restored())) {
       group = stored;
     }
-    if (group.removed().contains(self)) {
-      throw new GroupException("machine " + self + " was removed from " + group);
-    }
+    Starts.requirePresent(group, self);
     ProcessSet present = ProcessSet.all(group.memories().size()).without(group.removed());
     if (restores
         && (group.settings().processes() > 0 || !present.equals(group.members().memories()))) {
@@ -369,6 +378,7 @@ public final class MemberStarter {
       @Nullable ServiceMachine restored,
       Resources held)
       throws IOException {
+    Starts.requirePresent(group, self);
     if (listener != null) {
       LOG.warn("replica {}: the Byzantine log does not notify a ReplicaListener", self);
     }
@@ -393,11 +403,13 @@ public final class MemberStarter {
     startMemory(held, archive);
     Node node = held.add(Starts.process(group, self, signer, false, null, archive));
     held.watch(() -> node.failure().map(Throwable::toString));
-    StateLimit.amongLiars(machine, group.replicas().size());
+    StateLimit.amongLiars(machine, byzantine.log().replicas());
     ByzantineGroup.Joined joined = joiner.join(node, machine, archive, held::watch);
     Log log = joined.log();
     FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
-    return serve(new Member(group, node, log, null, held, machine, restored), joined.answers());
+    Member member = new Member(group, node, log, null, held, machine, restored);
+    member.administered = machines == null ? null : machines.apply(group);
+    return serve(member, joined.answers());
   }
 
   /**
@@ -407,8 +419,8 @@ public final class MemberStarter {
    */
   private Member serve(Member member, @Nullable Function<Value, CompletableFuture<Value>> signed)
       throws IOException {
-    MachineChanges machines = member.resources.machines;
-    Supplier<Roster> roster = machines == null ? group::roster : machines::roster;
+    MachineChanges changes = member.resources.machines;
+    Supplier<Roster> roster = changes == null ? group::roster : changes::roster;
     Function<Value, CompletableFuture<Value>> answers =
         member.keeper == null
             ? signed

@@ -1,5 +1,6 @@
 package org.remora.group;
 
+import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -53,6 +54,7 @@ public record OfflineBackup(long entry, boolean hasMore, int unread, List<String
     List<Path> named =
         stores.isEmpty()
             ? IntStream.rangeClosed(1, group.replicas().size())
+                .filter(number -> !group.toleratesLies() || !group.removed().contains(number))
                 .mapToObj(group::storeOf)
                 .filter(Objects::nonNull)
                 .toList()
@@ -61,7 +63,7 @@ public record OfflineBackup(long entry, boolean hasMore, int unread, List<String
       return LongestStore.write(group, machine, named, out);
     }
     ByzantineGroup keys = ByzantineGroup.of(group);
-    int replicas = group.replicas().size();
+    ProcessSet replicas = keys.log().replicas();
     SharedHistory history = new SharedHistory(keys.log(), keys.verifier());
     List<String> notes = new ArrayList<>();
     List<Read> used = new ArrayList<>();
@@ -94,8 +96,8 @@ public record OfflineBackup(long entry, boolean hasMore, int unread, List<String
   private record Read(Path store, boolean isIntact) {}
 
   private static OfflineBackup report(
-      SharedHistory.Result result, List<Read> used, int replicas, List<String> notes) {
-    Set<Integer> unread = new TreeSet<>(IntStream.rangeClosed(1, replicas).boxed().toList());
+      SharedHistory.Result result, List<Read> used, ProcessSet replicas, List<String> notes) {
+    Set<Integer> unread = new TreeSet<>(replicas.stream().boxed().toList());
     boolean hasMore = false;
     for (int i = 0; i < used.size(); i++) {
       SharedHistory.Holding held = result.holdings().get(i);

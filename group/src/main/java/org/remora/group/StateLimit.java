@@ -1,6 +1,7 @@
 package org.remora.group;
 
-import java.util.Collection;
+import org.remora.memory.ProcessSet;
+import java.util.List;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -35,8 +36,8 @@ public final class StateLimit {
 
   private final NavigableMap<Integer, Vote> votes = new TreeMap<>();
 
-  /** The number of replicas of a Byzantine log; otherwise 0. */
-  private int replicas;
+  /** The replicas of a Byzantine log; otherwise empty. */
+  private ProcessSet replicas = ProcessSet.none();
 
   private volatile long size;
   private volatile long limit = NONE;
@@ -86,6 +87,11 @@ public final class StateLimit {
    * any replica of its group votes: otherwise it rejects the votes, and its state differs.
    */
   public static StateMachine amongLiars(StateMachine machine, int replicas) {
+    return amongLiars(machine, ProcessSet.all(Math.max(0, replicas)));
+  }
+
+  /** As above, with the replicas' numbers. These have gaps where machines were removed. */
+  public static StateMachine amongLiars(StateMachine machine, ProcessSet replicas) {
     if (machine instanceof Machine limited) {
       limited.stateLimit().replicas = replicas;
     }
@@ -138,7 +144,7 @@ public final class StateLimit {
     int replica = reader.takeInt();
     // A liar must not vote for another replica.
     if (sender.kind() == Origin.Kind.REPLICA
-        && (replica != sender.number() || replica > replicas)) {
+        && (replica != sender.number() || !replicas.contains(replica))) {
       return false;
     }
     Vote vote = Vote.take(reader);
@@ -152,16 +158,20 @@ public final class StateLimit {
   }
 
   private void count() {
-    // After a hand-over to fewer replicas, the state has votes that nobody could withdraw.
-    Collection<Vote> valid = (replicas == 0 ? votes : votes.headMap(replicas, true)).values();
+    // After the removal of a replica, the state has a vote that nobody could withdraw.
+    List<Vote> valid =
+        votes.entrySet().stream()
+            .filter(vote -> replicas.isEmpty() || replicas.contains(vote.getKey()))
+            .map(Map.Entry::getValue)
+            .toList();
     long least = valid.stream().mapToLong(Vote::bytes).min().orElse(NONE);
-    if (replicas > 0) {
+    if (!replicas.isEmpty()) {
       // One of the f + 1 highest floors is a correct replica's.
       long floor =
           valid.stream()
               .map(Vote::floor)
               .sorted(Comparator.reverseOrder())
-              .skip((replicas - 1) / 2)
+              .skip((replicas.size() - 1) / 2)
               .findFirst()
               .orElse(NONE);
       least = Math.max(least, floor);

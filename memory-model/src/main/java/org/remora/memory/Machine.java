@@ -70,12 +70,18 @@ public interface Machine {
    *     liars cannot make a later one fail. Between these bounds it does not complete
    */
   default CompletableFuture<Void> defineAtQuorum(Region region, int lying) {
+    return defineAtQuorum(region, lying, ProcessSet.none());
+  }
+
+  /** As above, if the memories in {@code removed} are not asked, and are not among the m. */
+  default CompletableFuture<Void> defineAtQuorum(Region region, int lying, ProcessSet removed) {
     CompletableFuture<Void> defined = new CompletableFuture<>();
-    int needed = memories() == 0 ? 0 : (memories() + lying) / 2 + 1;
+    int[] asked = ProcessSet.all(memories()).without(removed).stream().toArray();
+    int needed = asked.length == 0 ? 0 : (asked.length + lying) / 2 + 1;
     AtomicInteger missing = new AtomicInteger(needed);
-    AtomicInteger spare = new AtomicInteger(memories() - needed + lying);
+    AtomicInteger spare = new AtomicInteger(asked.length - needed + lying);
     AtomicReference<@Nullable Throwable> first = new AtomicReference<>();
-    for (int memory = 1; memory <= memories(); memory++) {
+    for (int memory : asked) {
       var unused =
           defineAt(memory, region)
               .whenComplete(

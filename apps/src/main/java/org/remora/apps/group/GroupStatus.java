@@ -41,14 +41,14 @@ record GroupStatus(
               .get(replica - 1)
               .orElseGet(() -> noAnswer(replica, client.silence(replica).orElse(""))));
     }
-    Optional<Confirmed> confirmed = mayLie ? Confirmed.by(statuses) : Optional.empty();
+    Optional<Confirmed> confirmed = mayLie ? Confirmed.by(statuses, removed) : Optional.empty();
     Optional<String> lack = Optional.empty();
     if (statuses.stream().allMatch(Optional::isEmpty)) {
       lack = Optional.of("no replica answers");
     } else if (mayLie && confirmed.isEmpty()) {
       lack = Optional.of("too few replicas answer: all of them could be Byzantine");
     }
-    return new GroupStatus(group, all, confirmed, Confirmed.liars(statuses), lack);
+    return new GroupStatus(group, all, confirmed, Confirmed.liars(statuses, removed), lack);
   }
 
   private static String noAnswer(int replica, String why) {

@@ -117,6 +117,6 @@ public record LearnerFile(
     ByzantineGroup keys = ByzantineGroup.of(group);
     ByzantineLog log = keys.log();
     return new CoordinationState(
-        log.processes(), log.administrator(), log.number(), keys.limitsServers());
+        log.replicas().size(), log.administrator(), log.number(), keys.limitsServers());
   }
 }

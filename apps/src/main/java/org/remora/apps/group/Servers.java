@@ -346,7 +346,7 @@ public final class Servers {
       Map<Origin, List<String>> named =
           new LinkedHashMap<>(ServerRights.parse(administrator.read(ServerRights.QUESTION)));
       Map<String, List<String>> all = new LinkedHashMap<>();
-      for (int replica = 1; replica <= keys.log().processes(); replica++) {
+      for (int replica : keys.log().replicas().stream().toArray()) {
         all.put("replica-" + replica, named.getOrDefault(Origin.replica(replica), List.of()));
       }
       Map<Integer, String> names = new LinkedHashMap<>();

@@ -1,5 +1,6 @@
 package org.remora.byzantine.log;
 
+import org.remora.memory.ProcessSet;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -70,6 +71,7 @@ import org.remora.memory.ValueWriter;
  *     #withGroup}
  * @param lyingMemories b, how many of m ≥ 3·b + 1 memories may lie; 0 if every memory's host is
  *     trusted. See {@link #withLyingMemories}
+ * @param removed the numbers whose replica and memory are gone. See {@link #withRemoved}
  */
 public record ByzantineLog(
     int number,
@@ -87,7 +89,8 @@ public record ByzantineLog(
     int administrator,
     Value predecessor,
     Value group,
-    int lyingMemories) {
+    int lyingMemories,
+    ProcessSet removed) {
   /** The most replicas of a log. */
   public static final int PROCESSES_MAX = 15;
 
@@ -122,14 +125,17 @@ public record ByzantineLog(
               + ", faults="
               + faults);
     }
-    if (processes < 2 * faults + 1) {
+    if (!removed.without(ProcessSet.all(processes)).isEmpty()) {
+      throw new IllegalArgumentException("the log has no machines " + removed + " to remove");
+    }
+    if (processes - removed.size() < 2 * faults + 1) {
       throw new IllegalArgumentException(
           "tolerating f = "
               + faults
               + " Byzantine processes needs at least "
               + (2 * faults + 1)
               + " processes (2f + 1), but the group has only "
-              + processes);
+              + (processes - removed.size()));
     }
     if (ring < 2 || entryBytes < 2 * Config.REQUEST_BYTES || patienceNanos < 1 || run.isBottom()) {
       throw new IllegalArgumentException(
@@ -181,6 +187,11 @@ public record ByzantineLog(
     }
     Objects.requireNonNull(predecessor);
     Objects.requireNonNull(group);
+  }
+
+  /** A log without removed machines. */
+  public ByzantineLog(int number, int processes, int faults, int ring, int entryBytes, long patienceNanos, Value run, int checkpointEvery, int entriesMax, int checkpointBytes, int chunkBytes, int clients, int administrator, Value predecessor, Value group, int lyingMemories) {
+    this(number, processes, faults, ring, entryBytes, patienceNanos, run, checkpointEvery, entriesMax, checkpointBytes, chunkBytes, clients, administrator, predecessor, group, lyingMemories, ProcessSet.none());
   }
 
   /** A log that trusts every memory. */
@@ -362,8 +373,27 @@ public record ByzantineLog(
   }
 
   /**
+   * This log without the replicas and memories that have these numbers. The others keep theirs. All
+   * bounds and quorums are those of the remaining machines, and f falls if it must. The set is part
+   * of the log's identity, so only a successor can have another one. The memories' hosts must refuse
+   * the removed replicas, or their wishes could end epochs beside those of the f liars.
+   */
+  public ByzantineLog withRemoved(ProcessSet machines) {
+    return with(
+        draft -> {
+          draft.removed = machines;
+          draft.faults = Math.min(faults, (processes - machines.size() - 1) / 2);
+        });
+  }
+
+  /** The numbers of the replicas: 1 to n, without the {@link #removed} ones. */
+  public ProcessSet replicas() {
+    return ProcessSet.all(processes).without(removed);
+  }
+
+  /**
    * How many of m memories must answer: ⌈(m + b + 1) / 2⌉, so that two quorums share a correct
-   * memory. With trusted memories that is a majority.
+   * memory. With trusted memories that is a majority. The argument includes removed ones.
    */
   public int quorum(int memories) {
     return config().quorum(memories);
@@ -371,6 +401,7 @@ public record ByzantineLog(
 
   /** The components that a {@code with…} method may change. */
   private final class Draft {
+    int faults = faults();
     int ring = ring();
     int entryBytes = entryBytes();
     long patienceNanos = patienceNanos();
@@ -384,6 +415,7 @@ public record ByzantineLog(
     Value predecessor = predecessor();
     Value group = group();
     int lyingMemories = lyingMemories();
+    ProcessSet removed = removed();
   }
 
   private ByzantineLog with(Consumer<Draft> change) {
@@ -392,7 +424,7 @@ public record ByzantineLog(
     return new ByzantineLog(
         number,
         processes,
-        faults,
+        draft.faults,
         draft.ring,
         draft.entryBytes,
         draft.patienceNanos,
@@ -405,7 +437,7 @@ public record ByzantineLog(
         draft.administrator,
         draft.predecessor,
         draft.group,
-        draft.lyingMemories);
+        draft.lyingMemories, draft.removed);
   }
 
   Config config() {
@@ -425,7 +457,7 @@ public record ByzantineLog(
         lyingMemories,
         group.length() == 0
             ? "byzantine-log"
-            : "byzantine-log-" + HexFormat.of().formatHex(identity(group).toBytes(), 0, 8));
+            : "byzantine-log-" + HexFormat.of().formatHex(identity(group).toBytes(), 0, 8), removed);
   }
 
   /** The most bytes of a command. */
@@ -496,8 +528,9 @@ public record ByzantineLog(
             .putValue(group)
             .putValue(run)
             .putValue(predecessor);
-    if (lyingMemories > 0) {
+    if (lyingMemories > 0 || !removed.isEmpty()) {
       settings.putInt(lyingMemories); // Replicas that count other quorums must share no signature.
+      removed.stream().forEach(settings::putInt);
     }
     return Statement.digest(settings.toValue());
   }
@@ -569,56 +602,13 @@ public record ByzantineLog(
       ByzantineLogRules rules,
       @Nullable FinalState beginning,
       Archive archive) {
-    if (process.processes() != processes) {
-      throw new IllegalArgumentException(
-          "the log is configured for "
-              + processes
-              + " replicas, but the group has "
-              + process.processes()
-              + " processes");
-    }
-    if (process.memories() == 0 || !process.memory(1).supportsFences()) {
-      throw new IllegalArgumentException(
-          "a Byzantine log needs shared memories that can fence off (lock out) replaced leaders,"
-              + " but this backend provides none");
-    }
-    if (process.memories() > Roster.MEMORIES_MAX) {
-      throw new IllegalArgumentException(
-          "a Byzantine log has at most "
-              + Roster.MEMORIES_MAX
-              + " memories, not "
-              + process.memories());
-    }
-    if (process.memories() <= 3 * lyingMemories) {
-      throw new IllegalArgumentException(
-          "tolerating b = %d lying memories needs at least %d memories (3b + 1), but the group has only %d"
-              .formatted(lyingMemories, 3 * lyingMemories + 1, process.memories()));
-    }
-    if (group.length() > 0 && !group.equals(process.signer().group())) {
-      throw new IllegalArgumentException(
-          "the signer belongs to another group than the one given to withGroup");
-    }
-    Value before = beginning == null ? Value.EMPTY : beginning.name();
-    if (!before.equals(predecessor)) {
-      throw new IllegalArgumentException(
-          predecessor.length() == 0
-              ? "an initial state was given, but this log has no predecessor log to continue"
-              : "this log has a predecessor, and must start from the predecessor's final state");
-    }
-    Value identity = identity(process.signer().group());
-    if (beginning != null
-        && rules.beginsWhereNamed()
-        && !beginning.names(name(process.signer().group()))) {
-      throw new IllegalArgumentException(
-          "cannot start this log from the given state: the old log that produced the state named"
-              + " a different log as its successor");
-    }
+    ReplicaBuilder.check(this, process, rules, beginning);
     RequestExecutor.Predecessor state = beginning == null ? null : beginning.state();
     return new ByzantineReplica(
         process,
         new Core(
             config(),
-            identity,
+            identity(process.signer().group()),
             process,
             rules,
             machine,
@@ -631,14 +621,12 @@ public record ByzantineLog(
    * Defines the region at every memory of a machine and starts the replica of every process.
    *
    * @param machines the state machines of processes 1, 2, …
-   * @return the replicas of processes 1, 2, …
+   * @return the replicas of processes 1, 2, …, without the removed ones
    */
   public List<ByzantineReplica> install(Machine machine, List<? extends StateMachine> machines) {
     machine.defineEverywhere(region());
     List<ByzantineReplica> replicas = new ArrayList<>();
-    for (int p = 1; p <= processes; p++) {
-      replicas.add(join(machine.process(p), machines.get(p - 1)));
-    }
+    replicas().stream().forEach(p -> replicas.add(join(machine.process(p), machines.get(p - 1))));
     return replicas;
   }
 }

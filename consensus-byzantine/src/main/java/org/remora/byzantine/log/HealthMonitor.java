@@ -199,7 +199,7 @@ final class HealthMonitor {
     Value hash = core.history.decided().hash;
     Message ping =
         new Message(Message.Kind.WANT, 0, Long.MAX_VALUE, hash, Value.EMPTY, Value.EMPTY);
-    for (int p = 1; p <= config.processes(); p++) {
+    for (int p : config.replicas().stream().toArray()) {
       expected[p] = hasAnswered(p);
       arrivedBefore[p] = core.arrivedFrom(p);
       if (p != process.self()) {
@@ -315,17 +315,11 @@ final class HealthMonitor {
   }
 
   private List<Integer> silent() {
-    List<Integer> silent = new ArrayList<>();
-    for (int p = 1; p <= config.processes(); p++) {
-      if (!hasAnswered(p)) {
-        silent.add(p);
-      }
-    }
-    return silent;
+    return config.replicas().stream().filter(p -> !hasAnswered(p)).boxed().toList();
   }
 
   private List<Integer> silentMemories() {
-    return IntStream.range(1, pinged.length).filter(m -> !memoryAnswered[m]).boxed().toList();
+    return IntStream.range(1, pinged.length).filter(m -> !memoryAnswered[m] && !config.removed().contains(m)).boxed().toList();
   }
 
   private boolean awaitsAnswers() {
@@ -361,7 +355,7 @@ final class HealthMonitor {
   }
 
   private boolean hasSigners() {
-    return config.processes() - silent().size() > config.faults();
+    return config.replicas().size() - silent().size() > config.faults();
   }
 
   private boolean isLeaderUp() {

@@ -1,5 +1,8 @@
 package org.remora.byzantine.log;
 
+import org.remora.memory.Value;
+import org.remora.memory.ProcessSet;
+import org.remora.byzantine.log.format.Roster;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
@@ -57,5 +60,56 @@ public final class ReplicaBuilder {
    */
   public ByzantineReplica start() {
     return log.join(process, machine, rules, beginning, archive);
+  }
+
+  /** Refuses a process or a state that does not fit the log. */
+  static void check(ByzantineLog log, ProcessContext process, ByzantineLogRules rules, @Nullable FinalState beginning) {
+    if (process.processes() != log.processes()) {
+      throw new IllegalArgumentException(
+          "the log is configured for "
+              + log.processes()
+              + " replicas, but the group has "
+              + process.processes()
+              + " processes");
+    }
+    ProcessSet memories = ProcessSet.all(process.memories()).without(log.removed());
+    if (memories.size() + log.removed().size() > process.memories()) {
+      throw new IllegalArgumentException("the group lacks the memories of " + log.removed());
+    }
+    if (memories.stream().noneMatch(memory -> process.memory(memory).supportsFences())) {
+      throw new IllegalArgumentException(
+          "a Byzantine log needs shared memories that can fence off (lock out) replaced leaders,"
+              + " but this backend provides none");
+    }
+    if (process.memories() > Roster.MEMORIES_MAX) {
+      throw new IllegalArgumentException(
+          "a Byzantine log has at most "
+              + Roster.MEMORIES_MAX
+              + " memories, not "
+              + process.memories());
+    }
+    if (memories.size() <= 3 * log.lyingMemories()) {
+      throw new IllegalArgumentException(
+          "tolerating b = %d lying memories needs at least %d memories (3b + 1), but the group has only %d"
+              .formatted(log.lyingMemories(), 3 * log.lyingMemories() + 1, memories.size()));
+    }
+    if (log.group().length() > 0 && !log.group().equals(process.signer().group())) {
+      throw new IllegalArgumentException(
+          "the signer belongs to another group than the one given to withGroup");
+    }
+    Value before = beginning == null ? Value.EMPTY : beginning.name();
+    if (!before.equals(log.predecessor())) {
+      throw new IllegalArgumentException(
+          log.predecessor().length() == 0
+              ? "an initial state was given, but this log has no predecessor log to continue"
+              : "this log has a predecessor, and must start from the predecessor's final state");
+    }
+    if (beginning != null
+        && rules.beginsWhereNamed()
+        && !beginning.names(log.name(process.signer().group()))) {
+      throw new IllegalArgumentException(
+          "cannot start this log from the given state: the old log that produced the state named"
+              + " a different log as its successor");
+    }
   }
 }

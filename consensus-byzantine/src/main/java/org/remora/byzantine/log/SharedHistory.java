@@ -96,7 +96,7 @@ public final class SharedHistory {
   public void add(Consumer<Archive.Recovery> archive) {
     StoredHistories stored = new StoredHistories(proofs, chunk -> {}, (link, entry) -> {});
     archive.accept(stored);
-    if (stored.replica() < 1 || stored.replica() > log.processes()) {
+    if (!log.replicas().contains(stored.replica())) {
       throw new MalformedValueException("it is empty, or names no replica of this log");
     }
     List<Link> possible = stored.possible();

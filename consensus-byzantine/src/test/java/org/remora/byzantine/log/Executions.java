@@ -41,6 +41,7 @@ final class Executions {
   private int memories;
 
   private boolean wholeMachines;
+  private boolean hasRemoved;
 
   Executions(int replicas, ByzantineLogRules rules) {
     this.replicas = replicas;
@@ -68,6 +69,13 @@ final class Executions {
     return withLyingMemories(3 * f + 1);
   }
 
+  /** Removes one of the machines from every plan's log. It goes on as one liar more. */
+  Executions withRemovedMachine() {
+    wholeMachines = true;
+    hasRemoved = true;
+    return withLyingMemories(replicas);
+  }
+
   /** Generates the plan of a seed. */
   Plan draw(long seed) {
     SplittableRandom random = new SplittableRandom(~seed);
@@ -84,7 +92,17 @@ final class Executions {
       worlds = worlds.setting("lost-checkpoints", 1, 1);
     }
     int f = Math.min((replicas - 1) / 2, (memories - 1) / 3);
-    if (memories > 0) {
+    if (hasRemoved) {
+      int liars = (memories - 2) / 3 + 1;
+      worlds =
+          worlds
+              .memories(memories, memories)
+              .setting(LyingMemories.SETTING, liars, liars)
+              .setting(ReplicasProgram.REMOVED, 1, 1)
+              .memoryCrashes(Worlds.none())
+              .faulty(n -> liars)
+              .atTheBounds();
+    } else if (memories > 0) {
       worlds =
           worlds
               .memories(memories, memories)
@@ -95,7 +113,7 @@ final class Executions {
               ? worlds.faulty(n -> f).atTheBounds()
               : worlds.setting(LyingMemories.APART, 1, 1);
     }
-    Plan plan = atTheMemories(worlds, seed, memories == 0 || memories >= 3 * f + 3);
+    Plan plan = atTheMemories(worlds, seed, memories == 0 || (memories >= 3 * f + 3 && !hasRemoved));
     return random.nextBoolean() ? RandomDisks.add(plan, replicas, random) : plan;
   }
 

@@ -28,6 +28,24 @@ class LyingMachineRunsTest {
     assertThat(onMachines(replicas).run(Seeds.SEED, runs, System.out)).isEmpty();
   }
 
+  /** The removed machine keeps its keys, and lies beside as many others as the rest tolerates. */
+  @ParameterizedTest(name = "{0} machines")
+  @CsvSource({"5, 8", "6, 2", "8, 1"})
+  void aRemovedMachineIsNoFurtherLiar(int machines, int runs) {
+    assertThat(
+            executions(machines)
+                .withRemovedMachine()
+                .run(Seeds.SEED, Integer.getInteger("remora.runs", runs), System.out))
+        .isEmpty();
+  }
+
+  @Search
+  @Test
+  void countingARemovedMachineIsFound() {
+    Executions mutated = new Executions(5, Mutants.COUNTS_REMOVED).withRemovedMachine();
+    assertThat(mutated.findsViolation(1, 300, 20_000)).isTrue();
+  }
+
   /** With six memories, correct ones also crash and restart empty. */
   @Search
   @ParameterizedTest(name = "{0} memories")

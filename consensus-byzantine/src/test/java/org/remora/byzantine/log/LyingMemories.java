@@ -184,6 +184,10 @@ final class LyingMemories {
       return liar;
     }
     Wrapped wrapped = new Wrapped(liar, replica -> Face.FORGETFUL);
+    if (config.removed().contains(liar.self())) {
+      wrapped.wishes = false; // The hosts refuse a removed replica.
+      return wrapped;
+    }
     int kind = random.nextInt(4);
     if (kind < 2) {
       Memory pushed = liar.memory(1 + random.nextInt(liar.memories()));

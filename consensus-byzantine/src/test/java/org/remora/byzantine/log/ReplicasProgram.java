@@ -1,5 +1,6 @@
 package org.remora.byzantine.log;
 
+import org.remora.memory.ProcessSet;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -53,6 +54,9 @@ final class ReplicasProgram implements Program {
 
   private static final int LARGE_BYTES = 1_000;
 
+  /** With this setting, the log has removed one of the lying machines. */
+  static final String REMOVED = "removed";
+
   /**
    * The settings that a plan may have or lack. With {@code clients}, the last processes are {@link
    * ChangingClients}. With {@code large}, bytes limit the log, and not only numbers of entries.
@@ -66,6 +70,7 @@ final class ReplicasProgram implements Program {
           "learners",
           "large",
           "lost-checkpoints",
+          REMOVED,
           LyingMemories.SETTING,
           LyingMemories.APART,
           RandomDisks.SETTING,
@@ -184,6 +189,11 @@ final class ReplicasProgram implements Program {
     }
     Set<Integer> lying = LyingMemories.of(plan);
     log = LogWorlds.configured(log, plan).withLyingMemories(lying.size());
+    if (plan.settings().containsKey(REMOVED)) {
+      List<Integer> machines = lying.stream().filter(plan.byzantine()::containsKey).toList();
+      int removed = machines.get(Math.floorMod(plan.seed(), machines.size()));
+      log = log.withRemoved(ProcessSet.of(removed)).withLyingMemories(lying.size() - 1);
+    }
     if (large) {
       int every = 4 * log.checkpointEvery();
       log =
@@ -340,7 +350,11 @@ final class ReplicasProgram implements Program {
     Coin coin = process.coin();
     int face = 0;
     List<ByzantineReplica> faces =
-        liar.replicas(log, memories.assist(member(process)), Journal::new, () -> lawless(coin));
+        liar.replicas(
+            log,
+            memories.assist(member(process)),
+            Journal::new,
+            () -> log.removed().contains(process.self()) ? Mutants.COUNTS_REMOVED : lawless(coin));
     if (log.clients() > 0) {
       var answers = liar.answers(process, faces);
       LyingMouth mouth = new LyingMouth(coin);

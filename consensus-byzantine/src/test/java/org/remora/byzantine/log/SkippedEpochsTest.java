@@ -2,6 +2,7 @@ package org.remora.byzantine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.remora.memory.ProcessSet;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -108,7 +109,7 @@ class SkippedEpochsTest {
   @ValueSource(ints = {3, 5, 7, 9, 11})
   void eachFurtherCrashCostsTwoTimeouts(int replicas) {
     start(replicas, ByzantineLogRules.KEPT, process -> process);
-    ActiveSets sets = new ActiveSets(replicas, replicas / 2);
+    ActiveSets sets = new ActiveSets(ProcessSet.all(replicas), replicas / 2);
     Core survivor = scene.replicas.get(0).core;
     timeouts(client.append(Value.EMPTY));
     Random random = new Random(Seeds.SEED);
@@ -141,7 +142,7 @@ class SkippedEpochsTest {
                     process, (to, kind) -> kind == Kind.WISH && (deceived >> to & 1) == 0));
     scene.replicas.get(1).core.votes.want(1_000);
     scene.replicas.get(3).core.votes.want(1_000);
-    ActiveSets sets = new ActiveSets(5, 2);
+    ActiveSets sets = new ActiveSets(ProcessSet.all(5), 2);
     assertThat(timeouts(client.append(Value.EMPTY))).isLessThan((double) sets.cycle());
     assertThat(scene.replicas.get(0).core.status.epoch()).isEqualTo(sets.next(1, p -> p % 2 == 1));
   }

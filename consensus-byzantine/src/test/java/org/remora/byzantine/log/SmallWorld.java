@@ -5,6 +5,7 @@ import static org.remora.byzantine.log.SmallHistories.extended;
 import static org.remora.byzantine.log.SmallHistories.isAbove;
 import static org.remora.byzantine.log.SmallHistories.length;
 
+import org.remora.memory.ProcessSet;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -55,7 +56,7 @@ final class SmallWorld {
   private final int entries;
   private final ByzantineLogRules rules;
   private final int needed;
-  private final ActiveSets sets = new ActiveSets(PROCESSES, 1);
+  private final ActiveSets sets = new ActiveSets(ProcessSet.all(PROCESSES), 1);
 
   /** By epoch, from 1, its two actives. */
   private final int[][] actives;

@@ -1,5 +1,6 @@
 package org.remora.crash.log;
 
+import org.remora.memory.ProcessSet;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.SortedMap;
@@ -26,6 +27,11 @@ public interface CheckedMachine extends StateMachine {
    * The last call counts.
    */
   default void amongLiars(int replicas) {}
+
+  /** As above, with their numbers. These have gaps where machines were removed. */
+  default void amongLiars(ProcessSet replicas) {
+    amongLiars(replicas.size());
+  }
 
   /** Called when a Byzantine log has restored the final state of the log that it succeeds. */
   default void beginSuccessor() {}

@@ -46,11 +46,7 @@ final class Replicas implements AutoCloseable {
     needed = liars + 1;
     guest = Starts.guest(group, signer, false);
     roster = group.toleratesLies() ? null : group.roster();
-    guest.execute(
-        () -> {
-          group.removed().stream().forEach(guest::disconnect);
-          noteTroubles();
-        });
+    guest.execute(this::noteTroubles);
     guest.onEnd(why -> loop.execute(() -> ended(why)));
   }
 

@@ -139,6 +139,12 @@ public final class ByzantineGroup {
               + e.getMessage());
     }
     made = ByzantineSettings.apply(settings, made, memories);
+    if (step != null && predecessor != null) {
+      Replacement.Resize resize = step.replacement().resize();
+      made =
+          made.withRemoved(Successions.removed(step))
+              .withLyingMemories(resize == null ? predecessor.log.lyingMemories() : resize.lyingMemories());
+    }
     if (settings.has("administrator")) {
       int client = settings.number("administrator", 0);
       if (client < 1 || client > made.clients()) {
@@ -244,6 +250,8 @@ public final class ByzantineGroup {
     Replacement.Memory memory = step.replacement().memory();
     if (memory != null && memory.key() != null && memory.number() <= keys.size()) {
       keys.set(memory.number() - 1, memory.key());
+    } else if (memory != null && memory.key() != null && step.replacement().adds()) {
+      keys.add(memory.key());
     }
     return keys;
   }
@@ -253,7 +261,11 @@ public final class ByzantineGroup {
       return members;
     }
     List<PublicKey> keys = new ArrayList<>(members.keys());
-    keys.set(replacement.replica() - 1, replacement.key());
+    if (replacement.replica() > log.processes()) {
+      keys.add(log.processes(), replacement.key()); // before those of the clients
+    } else {
+      keys.set(replacement.replica() - 1, replacement.key());
+    }
     try {
       return new Membership(keys);
     } catch (IllegalArgumentException e) {
@@ -329,7 +341,7 @@ public final class ByzantineGroup {
 
   /** Whether this machine has the private key of a replica. */
   public boolean hasKeyOf(int replica) {
-    return isKeyOf(members.key(replica), keyName(replica));
+    return log.replicas().contains(replica) && isKeyOf(members.key(replica), keyName(replica));
   }
 
   private boolean isKeyOf(PublicKey key, String name) {

@@ -288,7 +288,7 @@ public final class GroupFile implements Group {
 
   GroupFile after(Successions.Step next, Successions.Edit edit) {
     YamlMap text =
-        edit.apply(edit.apply(top, "memories", memoryEntries), "replicas", replicaEntries);
+        edit.apply(edit.apply(top, "memories", memoryEntries, next.replacement()), "replicas", replicaEntries, next.replacement());
     return copy(text, directory, next);
   }
 

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.keys.PublicKey;
 
 /**
- * The replacement of one machine of a Byzantine group: of its replica, its memory, or both. The
+ * The replacement of one machine of a Byzantine group: of its replica, its memory, or both. An
+ * added machine replaces none, and a removed one gets keys that nobody has. The
  * administrator ends the log with this as its note. Everything else about the successor follows
  * from the group that ends.
  *
@@ -23,6 +24,7 @@ import org.remora.byzantine.keys.PublicKey;
  * @param addresses those of {@link #ADDRESSES} that change, as a group file writes them
  * @param memory null if all memories stay
  * @param revoked the hashes of the TLS keys that count no more
+ * @param resize null if the number of machines stays
  */
 @SuppressWarnings("exports") // the command requires the Byzantine log
 public record Replacement(
@@ -30,7 +32,8 @@ public record Replacement(
     @Nullable PublicKey key,
     Map<String, String> addresses,
     @Nullable Memory memory,
-    Set<String> revoked) {
+    Set<String> revoked,
+    @Nullable Resize resize) {
   /** The keys of a replica's addresses in the group file. */
   public static final List<String> ADDRESSES = List.of("listen", "clients", "admin", "learners");
 
@@ -39,9 +42,19 @@ public record Replacement(
 
   private static final String REVOKED = "key revoked ";
 
-  private static final String BEGINNING = "a successor with a new ";
+  private static final String LYING = "lying-memories";
+
+  /** Earlier releases know only "with a new", and treat the others as a hand-over. */
   private static final Pattern TITLE =
-      Pattern.compile(BEGINNING + "(?:replica ([0-9]+))?(?: and )?(?:memory ([0-9]+))?");
+      Pattern.compile(
+          "a successor (with a new|with a further|without) (?:replica ([0-9]+))?(?: and )?(?:memory ([0-9]+))?");
+
+  /**
+   * The addition or removal of a machine.
+   *
+   * @param lyingMemories how many memories of the successor may lie
+   */
+  public record Resize(boolean adds, int lyingMemories) {}
 
   /**
    * A new memory.
@@ -66,6 +79,34 @@ public record Replacement(
     if (key == null && (replica != 0 || memory == null)) {
       throw new IllegalArgumentException("a new replica needs a key");
     }
+    if (resize != null && (memory == null || memory.number != replica)) {
+      throw new IllegalArgumentException("only a whole machine can be added or removed");
+    }
+  }
+
+  /** A replacement that keeps the number of machines. */
+  public Replacement(int replica, @Nullable PublicKey key, Map<String, String> addresses, @Nullable Memory memory, Set<String> revoked) {
+    this(replica, key, addresses, memory, revoked, null);
+  }
+
+  /** This replacement, with these hashes of revoked keys. */
+  public Replacement revoking(Set<String> hashes) {
+    return new Replacement(replica, key, addresses, memory, hashes, resize);
+  }
+
+  /** Whether a machine is added. */
+  public boolean adds() {
+    return resize != null && resize.adds;
+  }
+
+  /** Whether a machine is removed. */
+  public boolean removes() {
+    return resize != null && !resize.adds;
+  }
+
+  /** The change for people, such as "the removal of replica 3 and memory 3". */
+  public String describe() {
+    return "the " + (adds() ? "addition" : removes() ? "removal" : "replacement") + " of " + members();
   }
 
   /** The replacement of a replica's key and addresses alone. */
@@ -90,7 +131,10 @@ public record Replacement(
 
   /** The note. Its first line is for people too, and each further one has a name and a value. */
   public String note() {
-    List<String> lines = new ArrayList<>(List.of(BEGINNING + members()));
+    List<String> lines = new ArrayList<>(List.of("a successor " + (adds() ? "with a further " : removes() ? "without " : "with a new ") + members()));
+    if (resize != null) {
+      lines.add(LYING + " " + resize.lyingMemories);
+    }
     revoked.stream().sorted().forEach(hash -> lines.add(REVOKED + hash));
     if (key != null) {
       lines.add("key " + HexFormat.of().formatHex(key.toBytes()));
@@ -122,16 +166,20 @@ public record Replacement(
       }
     }
     try {
-      int replica = title.group(1) == null ? 0 : Integer.parseInt(title.group(1));
+      int replica = title.group(2) == null ? 0 : Integer.parseInt(title.group(2));
+      Resize resize =
+          title.group(1).equals("with a new")
+              ? null
+              : new Resize(!title.group(1).equals("without"), Integer.parseInt("" + values.remove(LYING)));
       Memory memory =
-          title.group(2) == null
+          title.group(3) == null
               ? null
               : new Memory(
-                  Integer.parseInt(title.group(2)),
+                  Integer.parseInt(title.group(3)),
                   parseKey(values.remove("memory-key")),
                   values.remove("memory-listen"));
       return Optional.of(
-          new Replacement(replica, parseKey(values.remove("key")), values, memory, revoked));
+          new Replacement(replica, parseKey(values.remove("key")), values, memory, revoked, resize));
     } catch (IllegalArgumentException otherNote) {
       return Optional.empty();
     }

@@ -47,6 +47,19 @@ public final class Starts {
 
   private Starts() {}
 
+  /** Refuses the start of a machine that was removed. */
+  public static void requirePresent(GroupFile file, int number) {
+    if (file.removed().contains(number)) {
+      throw new GroupException("machine " + number + " was removed from " + file);
+    }
+  }
+
+  /** The memories that a replica connects to. A crash log may take a removed number up again. */
+  static ProcessSet usedMemories(GroupFile file) {
+    ProcessSet all = ProcessSet.all(file.memories().size());
+    return file.toleratesLies() ? all.without(file.removed()) : all;
+  }
+
   /**
    * Starts a memory.
    *
@@ -181,6 +194,21 @@ public final class Starts {
       @Nullable LogIdentity identity,
       Archive store)
       throws IOException {
+    Node node = connect(file, self, signer, callerRuns, identity, store);
+    if (signer != null) {
+      node.execute(() -> file.removed().stream().forEach(node::disconnect));
+    }
+    return node;
+  }
+
+  private static Node connect(
+      GroupFile file,
+      int self,
+      @Nullable Signer signer,
+      boolean callerRuns,
+      @Nullable LogIdentity identity,
+      Archive store)
+      throws IOException {
     int generation = file.roster().seat(self).map(Seat::generation).orElse(0);
     int since = file.roster().seat(self).map(Seat::since).orElse(0);
     long byClock = Run.firstEpochOf(generation) + Platform.current().currentTimeMillis();
@@ -206,6 +234,7 @@ public final class Starts {
     if (signer != null) {
       settings
           .signer(signer)
+          .onlyMemories(usedMemories(file))
           .messageBytesMax(BYZANTINE_MESSAGE_BYTES_MAX)
           .linkBytesMax(BYZANTINE_LINK_BYTES_MAX);
     } else if (file.stateLimit().isOn()) {
@@ -224,7 +253,9 @@ public final class Starts {
       throws IOException {
     Credentials own = file.credentials();
     Security security = signer == null ? own.ofTypedClient() : own.ofClient();
-    return SocketGuest.start(file.learners(), current(file, security), signer, callerRuns);
+    SocketGuest guest = SocketGuest.start(file.learners(), current(file, security), signer, callerRuns);
+    guest.execute(() -> file.removed().stream().forEach(guest::disconnect));
+    return guest;
   }
 
   /** Starts an event loop without connections. */

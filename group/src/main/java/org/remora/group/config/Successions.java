@@ -1,5 +1,7 @@
 package org.remora.group.config;
 
+import java.util.HexFormat;
+import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +39,7 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("exports") // the command requires the Byzantine log
 public final class Successions {
   private static final String FOLDER = "successions";
+  private static final String FORMAT = "remora-successions 1";
   private static final long PROBE_SECONDS = 2;
   private static final long PROBE_SECONDS_MAX = 6;
 
@@ -47,8 +50,9 @@ public final class Successions {
    *
    * @param generation the number of replacements since the group file began
    * @param signer as {@link NoteSignatures#signer}
+   * @param note the signed note; empty while the replacement is only planned
    */
-  record Step(GroupFile before, Replacement replacement, int generation, String signer) {}
+  record Step(GroupFile before, Replacement replacement, int generation, String signer, Value note) {}
 
   /** The group after all replacements whose notes are on this machine. */
   static GroupFile follow(GroupFile first) {
@@ -130,7 +134,7 @@ public final class Successions {
                 Replacement.ofNote(note.note().asText())
                     .map(
                         replacement ->
-                            after(group, replacement, NoteSignatures.signer(note.note().asText())))
+                            after(group, replacement, NoteSignatures.signer(note.note().asText()), signedNote))
                     .filter(next -> note.names(keys(next).log(), keys(next).verifier().group())));
   }
 
@@ -141,18 +145,24 @@ public final class Successions {
    * @throws GroupException if the replica, its key or an address is impossible
    */
   public static GroupFile after(Group ending, Replacement replacement) {
-    return after(GroupFile.of(ending), replacement, "");
+    return after(GroupFile.of(ending), replacement, "", Value.EMPTY);
   }
 
-  private static GroupFile after(GroupFile group, Replacement replacement, String signer) {
+  private static GroupFile after(GroupFile group, Replacement replacement, String signer, Value note) {
     Replacement.Memory memory = replacement.memory();
+    int further = replacement.adds() ? 1 : 0;
     if (memory != null) {
-      group.number("the number of the memory", memory.number(), group.memories().size());
+      group.number("the number of the memory", memory.number(), group.memories().size() + further);
     }
     if (replacement.key() != null) {
-      group.number("the number of the replica", replacement.replica(), group.replicas().size());
+      group.number("the number of the replica", replacement.replica(), group.replicas().size() + further);
     }
-    Step step = new Step(group, replacement, generation(group) + 1, signer);
+    int machine = memory == null ? replacement.replica() : memory.number();
+    boolean isFree = (replacement.adds() && machine > group.memories().size()) || removed(group).contains(machine);
+    if (isFree != replacement.adds()) {
+      throw new GroupException("machine " + machine + (isFree ? " was removed" : " exists already"));
+    }
+    Step step = new Step(group, replacement, generation(group) + 1, signer, note);
     GroupFile next =
         group.after(
             step,
@@ -185,10 +195,65 @@ public final class Successions {
   interface Edit {
     YamlMap apply(String list, int number, YamlMap entry);
 
-    default YamlMap apply(YamlMap top, String list, List<YamlMap> entries) {
+    /** A further machine has the settings of memory 1, except for those of one host. */
+    default YamlMap apply(YamlMap top, String list, List<YamlMap> entries, Replacement change) {
       List<YamlMap> changed = new ArrayList<>();
       entries.forEach(entry -> changed.add(apply(list, changed.size() + 1, entry)));
+      if (change.adds() && change.replica() > entries.size()) {
+        YamlMap shared =
+            entries.get(0).only(key -> list.equals("memories") && !Set.of("store", "bind", "metrics").contains(key));
+        changed.add(apply(list, change.replica(), shared));
+      }
       return top.with(list, changed);
+    }
+  }
+
+  /** The numbers of the removed machines. */
+  public static ProcessSet removed(GroupFile group) {
+    Step step = group.step();
+    return step == null ? ProcessSet.none() : removed(step);
+  }
+
+  static ProcessSet removed(Step step) {
+    ProcessSet before = removed(step.before);
+    ProcessSet machine = step.replacement.resize() == null ? ProcessSet.none() : ProcessSet.of(step.replacement.replica());
+    return step.replacement.adds() ? before.without(machine) : before.union(machine);
+  }
+
+  /** The notes that lead from its file to this group, as text for {@link #with}. */
+  public static String text(Group group) {
+    StringBuilder text = new StringBuilder();
+    for (Step step = GroupFile.of(group).step(); step != null; step = step.before.step()) {
+      text.insert(0, HexFormat.of().formatHex(step.note.toBytes()) + "\n");
+    }
+    return FORMAT + "\n" + text;
+  }
+
+  /**
+   * A group after the notes of a {@link #text} that it lacks. Their signatures are checked.
+   *
+   * @throws IllegalArgumentException if the text is damaged, or of another group
+   */
+  public static GroupFile with(GroupFile known, String text) {
+    List<String> lines = text.strip().lines().toList();
+    if (lines.isEmpty() || !lines.get(0).equals(FORMAT)) {
+      throw new IllegalArgumentException("this is no list of a Byzantine group's machines");
+    }
+    GroupFile group = known;
+    for (String line : lines.stream().skip(1L + generation(known)).toList()) {
+      group =
+          accept(group, Value.of(HexFormat.of().parseHex(line)))
+              .orElseThrow(() -> new IllegalArgumentException("the list of machines is damaged, or belongs to another group"));
+    }
+    return group;
+  }
+
+  /** Keeps the notes that lead to a member's group, unless this machine has them. */
+  public static void keepNotes(GroupFile group) throws IOException {
+    for (Step step = group.step(); step != null; step = step.before.step()) {
+      if (note(step.before).isEmpty()) {
+        keepNote(step.before, step.note);
+      }
     }
   }
 
@@ -234,7 +299,7 @@ public final class Successions {
     Map<String, Value> notes = new TreeMap<>();
     for (Step step = GroupFile.of(group).step(); step != null; step = step.before.step()) {
       notes.put(
-          FOLDER + "/" + file(step.before, ".note").getFileName(), note(step.before).orElseThrow());
+          FOLDER + "/" + file(step.before, ".note").getFileName(), step.note);
     }
     return notes;
   }
@@ -296,8 +361,8 @@ public final class Successions {
     try (Node probe = Starts.process(group, replica, keys.verifier(), false)) {
       int lying = keys.log().lyingMemories();
       probe.distrustMemories(lying);
-      probe.defineAtQuorum(keys.region(), lying).get(seconds, TimeUnit.SECONDS);
-      for (int memory = 1; all && memory <= probe.memories(); memory++) {
+      probe.defineAtQuorum(keys.region(), lying, group.removed()).get(seconds, TimeUnit.SECONDS);
+      for (int memory : all ? Starts.usedMemories(group).stream().toArray() : new int[0]) {
         probe
             .defineAt(memory, keys.region())
             .completeOnTimeout(null, PROBE_SECONDS, TimeUnit.SECONDS)

@@ -1,5 +1,6 @@
 package org.remora.group.config;
 
+import java.util.stream.IntStream;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -20,7 +21,14 @@ public record Trust(
   /** The trust of a group. */
   public static Trust of(Group group) {
     return new Trust(
-        group.toleratesLies(), group.replicas(), group.memories(), group.lyingMemories());
+        group.toleratesLies(), present(group, group.replicas()), present(group, group.memories()), group.lyingMemories());
+  }
+
+  private static List<Endpoint> present(Group group, List<Endpoint> members) {
+    return IntStream.range(0, members.size())
+        .filter(at -> !group.removed().contains(at + 1))
+        .mapToObj(members::get)
+        .toList();
   }
 
   /** See {@link Group#trusts}. */

@@ -36,10 +36,10 @@ final class AgreedTime {
   Value seed = Value.EMPTY;
   final Map<Integer, Long> clocks = new TreeMap<>();
 
-  /** Adds a report. {@code replicas} is their number on a Byzantine log, else 0. */
-  void add(int from, Report report, int replicas) {
+  /** Adds a report. {@code replicas} are those of a Byzantine log, else none. */
+  void add(int from, Report report, ProcessSet replicas) {
     // Of a liar's report only the clock counts, as one of n.
-    ProcessSet members = replicas > 0 ? ProcessSet.all(replicas) : report.members;
+    ProcessSet members = replicas.isEmpty() ? report.members : replicas;
     clocks.put(from, report.clock);
     clocks.keySet().removeIf(replica -> !members.contains(replica));
     long reached =
@@ -48,7 +48,7 @@ final class AgreedTime {
             .skip(members.size() / 2)
             .findFirst()
             .orElse(0L);
-    now = Math.max(now, Math.max(reached, replicas > 0 ? 0 : report.estimate));
+    now = Math.max(now, Math.max(reached, replicas.isEmpty() ? report.estimate : 0));
     seed = Control.hash(new ValueWriter().putValue(seed).putLong(report.random).toValue());
   }
 

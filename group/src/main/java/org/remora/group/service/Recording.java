@@ -103,7 +103,7 @@ final class Recording {
 
   private ServiceMachine copy() {
     ServiceMachine copy = machine.sibling();
-    copy.amongLiars(machine.replicas);
+    copy.amongLiars(machine.numbers);
     copy.restore(first);
     return copy;
   }

@@ -117,7 +117,7 @@ public final class ServiceKeeper implements AutoCloseable {
         log.origin().kind() == Origin.Kind.CLIENT
             ? null
             : new Voter(machine, restored == null ? machine : restored, node, log);
-    members = ProcessSet.all(node.processes());
+    members = machine.replicas > 0 ? machine.numbers : ProcessSet.all(node.processes());
     ready = new Gate(node);
     settled = new Gate(node);
     timely = new Gate(node);

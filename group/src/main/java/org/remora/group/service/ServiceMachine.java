@@ -58,6 +58,9 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
   /** The number of replicas of a Byzantine log; otherwise 0. */
   int replicas;
 
+  /** The numbers of those replicas. */
+  ProcessSet numbers = ProcessSet.none();
+
   /** The snapshot of this machine when it joined its group; empty once nobody needs it. */
   Value start = Value.EMPTY;
 
@@ -120,7 +123,13 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
 
   @Override
   public void amongLiars(int count) {
-    replicas = count;
+    amongLiars(ProcessSet.all(count));
+  }
+
+  @Override
+  public void amongLiars(ProcessSet all) {
+    numbers = all;
+    replicas = all.size();
     join();
   }
 
@@ -309,7 +318,7 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
       // A liar must not speak for another replica, and a client has no vote.
       if (from < 1
           || !(origin.equals(Origin.TRUSTED)
-              || (origin.equals(Origin.replica(from)) && from <= replicas))
+              || (origin.equals(Origin.replica(from)) && numbers.contains(from)))
           || (kind != Control.BEGIN && !frame.begun)) {
         throw new MalformedValueException("the sender may not give it");
       }
@@ -323,7 +332,7 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
         case Control.COMPARE -> compare(from);
         case Control.PART -> result = switchTo(frame.ballot.add(in.takeValue(), replicas));
         default -> {
-          frame.time.add(from, AgreedTime.Report.take(in), replicas);
+          frame.time.add(from, AgreedTime.Report.take(in), numbers);
           result = fireTimers(index);
         }
       }
@@ -335,7 +344,7 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
   }
 
   private void compare(int from) {
-    if (from <= replicas && frame.position != frame.compared) {
+    if (numbers.contains(from) && frame.position != frame.compared) {
       frame.comparing = frame.comparing.union(ProcessSet.of(from));
       // Liars alone must not cause a snapshot after each command.
       if (frame.comparing.size() > (replicas - 1) / 2) {

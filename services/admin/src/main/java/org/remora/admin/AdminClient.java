@@ -68,7 +68,7 @@ public final class AdminClient {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(4);
 
   private volatile Ports ports;
-  private final Duration patience;
+  final Duration patience;
   private final Access access;
   private final boolean mayLie;
   private volatile List<HttpClient> http;
@@ -166,12 +166,22 @@ public final class AdminClient {
      * Evaluates a result of {@link #statuses}; empty if fewer than f + 1 replicas have answered.
      */
     public static Optional<Confirmed> by(List<Optional<String>> statuses) {
-      return ByzantineStatus.confirmed(statuses);
+      return by(statuses, ProcessSet.none());
+    }
+
+    /** As above, for a group with {@linkplain Group#removed removed} machines. */
+    public static Optional<Confirmed> by(List<Optional<String>> statuses, ProcessSet removed) {
+      return new ByzantineStatus(removed).confirmed(statuses);
     }
 
     /** The replicas that f + 1 of these statuses name as proven Byzantine, in ascending order. */
     public static List<Integer> liars(List<Optional<String>> statuses) {
-      return ByzantineStatus.liars(statuses);
+      return liars(statuses, ProcessSet.none());
+    }
+
+    /** As above, for a group with removed machines. */
+    public static List<Integer> liars(List<Optional<String>> statuses, ProcessSet removed) {
+      return new ByzantineStatus(removed).liars(statuses);
     }
   }
 
@@ -244,7 +254,7 @@ public final class AdminClient {
     long end = System.nanoTime() + patience.toNanos();
     Function<List<Optional<String>>, @Nullable String> check =
         mayLie
-            ? new ByzantineStatus()::missing
+            ? new ByzantineStatus(ports.removed())::missing
             : new Readiness(post("/sessions").replica - 1)::missing;
     while (true) {
       String missing = check.apply(statuses());
@@ -376,7 +386,7 @@ public final class AdminClient {
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
       if (mayLie) {
-        AgreedDownload.backup(this, count(), patience, out, progress);
+        AgreedDownload.backup(this, patience, out, progress);
         return;
       }
       Attempts attempts = new Attempts(code -> code == 200);

@@ -1,5 +1,6 @@
 package org.remora.admin;
 
+import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpResponse;
@@ -190,15 +191,17 @@ final class AgreedDownload {
    * further ahead, because a busy log may pass the entry before the requests arrive.
    */
   static void backup(
-      AdminClient client, int replicas, Duration patience, FileChannel out, LongConsumer progress)
+      AdminClient client, Duration patience, FileChannel out, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
     long end = System.nanoTime() + patience.toNanos();
+    ProcessSet removed = client.ports().removed();
+    int[] replicas = ProcessSet.all(client.ports().addresses().size()).without(removed).stream().toArray();
     long most = 0;
     long ahead = 0;
     long before = -1;
     for (long refusedNanos = REFUSED_NANOS; ; refusedNanos *= 2) {
       String why = "too few replicas answer: all of them could be Byzantine";
-      Optional<Confirmed> confirmed = Confirmed.by(client.statuses());
+      Optional<Confirmed> confirmed = Confirmed.by(client.statuses(), removed);
       if (confirmed.isPresent()) {
         long applied = confirmed.get().applied();
         if (before >= 0) {
@@ -206,7 +209,7 @@ final class AgreedDownload {
         }
         before = applied;
         List<CompletableFuture<HttpResponse<InputStream>>> answers = new ArrayList<>();
-        for (int replica = 1; replica <= replicas; replica++) {
+        for (int replica : replicas) {
           answers.add(client.stream(replica, "/backup?entry=" + (applied + ahead)));
         }
         AgreedDownload download = new AgreedDownload(answers);

@@ -2,6 +2,8 @@ package org.remora.admin;
 
 import static org.remora.admin.Json.number;
 
+import java.util.ArrayList;
+import org.remora.memory.ProcessSet;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +19,16 @@ import org.remora.admin.text.JsonText;
 final class ByzantineStatus {
   /** The highest entry in the first complete set of statuses; −1 before that. */
   private long entry = -1;
+
+  private final ProcessSet removed;
+
+  ByzantineStatus(ProcessSet removed) {
+    this.removed = removed;
+  }
+
+  private int faults(List<Optional<String>> statuses) {
+    return (statuses.size() - removed.size() - 1) / 2;
+  }
 
   /**
    * A status as it is safe to show: one line of valid JSON, which names the replica that was asked.
@@ -34,8 +46,8 @@ final class ByzantineStatus {
   }
 
   /** What f + 1 replicas confirm; empty if fewer have answered. */
-  static Optional<AdminClient.Confirmed> confirmed(List<Optional<String>> statuses) {
-    int needed = (statuses.size() - 1) / 2 + 1;
+  Optional<AdminClient.Confirmed> confirmed(List<Optional<String>> statuses) {
+    int needed = faults(statuses) + 1;
     List<Map<String, Object>> all =
         statuses.stream().flatMap(Optional::stream).map(Json::parse).toList();
     if (all.size() < needed) {
@@ -58,13 +70,13 @@ final class ByzantineStatus {
   }
 
   /** The replicas that f + 1 replicas report as proven Byzantine. Each accuser counts once. */
-  static List<Integer> liars(List<Optional<String>> statuses) {
+  List<Integer> liars(List<Optional<String>> statuses) {
     List<List<Long>> accusations =
         statuses.stream()
             .flatMap(Optional::stream)
             .map(status -> Json.numbers(Json.parse(status), "liars"))
             .toList();
-    int faults = (statuses.size() - 1) / 2;
+    int faults = faults(statuses);
     return IntStream.rangeClosed(1, statuses.size())
         .filter(p -> accusations.stream().filter(all -> all.contains((long) p)).count() > faults)
         .boxed()
@@ -77,17 +89,18 @@ final class ByzantineStatus {
    * silence, but cannot hide a correct replica that is behind.
    */
   @Nullable String missing(List<Optional<String>> statuses) {
-    int silent = statuses.indexOf(Optional.empty());
-    if (silent >= 0) {
-      return "replica " + (silent + 1) + " does not answer";
+    List<Map<String, Object>> all = new ArrayList<>();
+    for (int replica : ProcessSet.all(statuses.size()).without(removed).stream().toArray()) {
+      if (statuses.get(replica - 1).isEmpty()) {
+        return "replica " + replica + " does not answer";
+      }
+      all.add(Json.parse(statuses.get(replica - 1).orElseThrow()));
     }
-    List<Map<String, Object>> all =
-        statuses.stream().map(status -> Json.parse(status.orElseThrow())).toList();
     if (entry < 0) {
       entry = all.stream().mapToLong(each -> number(each, "applied")).max().orElseThrow();
     }
-    for (int replica = 1; replica <= all.size(); replica++) {
-      Map<String, Object> status = all.get(replica - 1);
+    for (Map<String, Object> status : all) {
+      long replica = number(status, "replica");
       if (!"UP".equals(status.get("health"))) {
         String detail = status.containsKey("detail") ? ": " + status.get("detail") : "";
         return "replica " + replica + " is " + AdminClient.line(status.get("health") + detail);

@@ -1,5 +1,6 @@
 package org.remora.admin;
 
+import org.remora.admin.signed.SignedMachines;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -53,6 +54,9 @@ abstract class Role {
   /** Catches up with the replacements that happened while this member was down. */
   void begin(LongPredicate pause) throws IOException, InterruptedException {
     stops = pause;
+    if (first != null && first.toleratesLies()) {
+      Successions.keepNotes(GroupFile.of(first)); // They may come from Group.withMachines.
+    }
     connect(true);
     follow(null);
   }
@@ -84,7 +88,7 @@ abstract class Role {
   final boolean follow(@Nullable Member member) throws IOException, InterruptedException {
     boolean moved = poll(member);
     if (moved) {
-      say("follows the replacement of " + Successions.replacement(group()).orElseThrow().members());
+      say("follows " + Successions.replacement(group()).orElseThrow().describe());
     }
     return moved;
   }
@@ -153,7 +157,7 @@ abstract class Role {
 
     OfReplica(MemberStarter starter, HostedService service) {
       super("replica " + starter.number(), starter.group(), Objects.requireNonNull(service));
-      this.starter = starter;
+      this.starter = starter.byzantineMachines(SignedMachines::of);
       self = starter.number();
     }
 
@@ -172,7 +176,10 @@ abstract class Role {
       if (!succeeds() || ByzantineGroup.of(group()).hasKeyOf(self)) {
         return false;
       }
-      String replaced = "was replaced, and this machine lacks the new replica's key";
+      String replaced =
+          group().removed().contains(self)
+              ? "was removed"
+              : "was replaced, and this machine lacks the new replica's key";
       if (!hasRun) {
         throw new GroupException(name + " " + replaced);
       }

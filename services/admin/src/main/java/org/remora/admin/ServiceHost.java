@@ -97,6 +97,15 @@ public final class ServiceHost implements AutoCloseable {
           Host startMemory() throws IOException {
             return memory.start(group());
           }
+
+          @Override
+          boolean isReplaced() {
+            boolean isRemoved = group().toleratesLies() && group().removed().contains(number);
+            if (isRemoved) {
+              say("was removed; it stops");
+            }
+            return isRemoved;
+          }
         }.withMetricsAt(metrics));
   }
 

@@ -1,5 +1,7 @@
 package org.remora.admin;
 
+import org.remora.byzantine.log.LeadRequest;
+import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -155,7 +157,9 @@ public final class SignedClient implements AutoCloseable {
     http = security.connections(replicas.size(), ANSWER_MAX);
     first = log;
     commandBytes = log.clientBytes() - signer.key().length(); // a request may carry the key
-    replicas.forEach(replica -> exchanges.add(ConcurrentHashMap.newKeySet()));
+    while (exchanges.size() < Math.max(replicas.size(), ByzantineLog.PROCESSES_MAX)) {
+      exchanges.add(ConcurrentHashMap.newKeySet()); // A successor may have more replicas.
+    }
     SessionSeed seed = new SessionSeed(new SecureRandom().nextLong(), System.currentTimeMillis());
     client = new ByzantineClient(log, number, signer, seed, thread, this::ask);
     var unused = client.ended().thenAcceptAsync(this::ended, thread);
@@ -209,7 +213,7 @@ public final class SignedClient implements AutoCloseable {
         ByzantineGroup keys = ByzantineGroup.of(next);
         Signer signer = keys.ofClient(number);
         // Replies are not signed, so only the revocation keeps a replaced replica from answering.
-        http = Access.ofClient(next).connections(replicas.size(), ANSWER_MAX);
+        http = Access.ofClient(next).connections(next.replicas().size(), ANSWER_MAX);
         thread.execute(() -> continueIn(keys.log(), signer, Follower.ports(next)));
         return;
       }
@@ -266,6 +270,15 @@ public final class SignedClient implements AutoCloseable {
     handsOver = true;
     return CompletableFuture.completedFuture(Value.of(note))
         .thenComposeAsync(text -> client.end(next, group, text), thread);
+  }
+
+  /**
+   * Asks the replicas to make one of them the leader, as the administrator; see {@link
+   * LeadRequest#sign}. It returns at once.
+   */
+  public void requestLead(Signer administrator, long epoch, int leader, ProcessSet answering) {
+    Value request = LeadRequest.sign(first, administrator, epoch, leader, answering);
+    thread.execute(() -> answering.stream().forEach(replica -> ask(replica, request, any -> {})));
   }
 
   /**

@@ -37,6 +37,7 @@ final class StatusJson {
     fields.put("silentReplicas", report.silentReplicas());
     fields.put("silentMemories", report.silentMemories());
     fields.put("emptiedMemories", report.emptiedMemories());
+    fields.put("followsMachines", true);
     return of(report.summary(), health, fields);
   }
 

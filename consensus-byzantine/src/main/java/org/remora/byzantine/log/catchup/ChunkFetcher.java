@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.catchup;
 
+import org.remora.memory.ProcessSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -48,7 +49,7 @@ public abstract class ChunkFetcher {
     default void abandon() {}
   }
 
-  private final int replicas;
+  private ProcessSet replicas;
   private final long pauseNanos;
   private final Clock clock;
   private final int self;
@@ -67,12 +68,13 @@ public abstract class ChunkFetcher {
    */
   protected ChunkFetcher(Config config, Clock clock, int self, boolean checks) {
     this(config.processes(), config.patienceNanos(), config.chunkBytes(), clock, self, checks);
+    replicas = config.replicas();
   }
 
   /** As the other constructor, for another protocol. */
   protected ChunkFetcher(
       int replicas, long timeoutNanos, int chunkBytes, Clock clock, int self, boolean checks) {
-    this.replicas = replicas;
+    this.replicas = ProcessSet.all(replicas);
     pauseNanos = Math.max(1, timeoutNanos >> DOUBLINGS_MAX);
     this.clock = clock;
     this.self = self;
@@ -96,12 +98,7 @@ public abstract class ChunkFetcher {
   /** Starts to fetch, unless it has started. */
   protected final void start() {
     if (sources.isEmpty()) {
-
-      for (int replica = 1; replica <= replicas; replica++) {
-        if (replica != self) {
-          sources.put(replica, new Source(replica));
-        }
-      }
+      replicas.stream().filter(p -> p != self).forEach(p -> sources.put(p, new Source(p)));
       List.copyOf(sources.values()).forEach(Source::proceed);
     }
   }

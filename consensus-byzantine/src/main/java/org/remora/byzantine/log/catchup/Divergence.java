@@ -376,7 +376,7 @@ public final class Divergence {
         show(found, nanos, context.rules().leavesEvidence() ? ROUNDS : 0);
       }
     }
-    if (found != null && !found.fields.isBottom() && informed.cardinality() == config.processes()) {
+    if (found != null && !found.fields.isBottom() && config.replicas().stream().allMatch(informed::get)) {
       conclude();
     }
   }
@@ -454,7 +454,7 @@ public final class Divergence {
   }
 
   private boolean isMajority(List<Integer> group) {
-    return group.size() >= config.processes() - config.faults();
+    return group.size() >= config.correct();
   }
 
   /** Whether this replica is about to stop because it differs. */

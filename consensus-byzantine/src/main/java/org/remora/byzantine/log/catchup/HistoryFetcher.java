@@ -338,7 +338,7 @@ public final class HistoryFetcher {
       this.head = head;
       this.after = after;
       missing = head.hash();
-      IntStream.rangeClosed(1, config.processes())
+      config.replicas().stream()
           .filter(p -> p != self)
           .forEach(p -> sources.put(p, new Turns()));
     }

@@ -111,7 +111,7 @@ public final class Exchanges {
     this.rules = rules;
     needed = rules.equalAnswers(config.faults());
     this.commandBytes = commandBytes;
-    all = (1 << (config.processes() + 1)) - 2;
+    all = config.replicas().stream().map(replica -> 1 << replica).sum();
     first = all;
     took = new long[config.processes()];
     Arrays.fill(took, Long.MAX_VALUE);
@@ -309,7 +309,7 @@ public final class Exchanges {
       long sent = clock.now();
       for (int replica = 1; replica <= config.processes() && open > 0; replica++) {
         int from = replica;
-        if ((replicas & (1 << from)) != 0) {
+        if ((replicas & all & (1 << from)) != 0) {
           carrier.ask(
               from,
               request,
@@ -331,7 +331,7 @@ public final class Exchanges {
         if (isHere(call) && !ordered) {
           call.giveUp();
         } else if (isHere(call)) {
-          boolean disagree = call.replied() >= config.processes() - config.faults();
+          boolean disagree = call.replied() >= config.correct();
           for (int replica = 1; replica <= config.processes(); replica++) {
             missing |= disagree || !call.hasReplied(replica) ? 1 << replica : 0;
           }
@@ -370,7 +370,7 @@ public final class Exchanges {
           && !ordered
           && asked == all
           && disputedUntil == Long.MIN_VALUE
-          && Integer.bitCount(heard) >= config.processes() - config.faults()
+          && Integer.bitCount(heard) >= config.correct()
           && rules.ordersDisputedReads()) {
         disputed();
       }

@@ -160,7 +160,9 @@ public final class SessionNumbers {
       timer = clock.after(config.turnNanos() << Math.min(attempts++, DOUBLINGS_MAX), this::send);
       for (int replica = 1; replica <= config.processes() && timer != null; replica++) {
         int from = replica;
-        carrier.ask(from, request, bytes -> received(from, Reply.decode(bytes)));
+        if (!config.removed().contains(from)) {
+          carrier.ask(from, request, bytes -> received(from, Reply.decode(bytes)));
+        }
       }
     }
 

@@ -35,7 +35,7 @@ public record Context(
       ByzantineLogRules rules,
       History history,
       Consumer<Throwable> stopped) {
-    ActiveSets sets = new ActiveSets(config.processes(), config.faults());
+    ActiveSets sets = new ActiveSets(config.replicas(), config.faults());
     Proofs proofs = new Proofs(config, process.self(), process.signer(), history, rules);
     Status status = new Status(process.self(), sets, stopped);
     return new Context(
@@ -46,7 +46,7 @@ public record Context(
         sets,
         proofs,
         status,
-        new Peers(config, process, status),
+        new Peers(config, process, status, rules.ignored(config.removed())),
         new Memories(config, process, rules, sets, proofs, status, history));
   }
 
@@ -64,6 +64,6 @@ public record Context(
   public int quorum() {
     return rules.countsQuorums()
         ? config.quorum(process.memories())
-        : Quorum.majority(process.memories());
+        : Quorum.majority(process.memories() - config.removed().size());
   }
 }

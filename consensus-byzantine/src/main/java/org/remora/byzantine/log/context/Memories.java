@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.context;
 
+import org.remora.memory.ProcessSet;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -105,7 +106,8 @@ public final class Memories {
     this.history = history;
     for (int memory = 1; memory <= process.memories(); memory++) {
       budgets.add(new SeatBudget(process.clock(), config.patienceNanos(), sets.cycle()));
-      Memory first = process.memory(memory);
+      Memory first =
+ rules.ignored(config.removed()).contains(memory) ? new RemovedMemory(memory) : process.memory(memory);
       if (first.connection() != 0 && rules.checksRestartedMemories()) {
         first = new WatchedMemory(config, process, first);
       }
@@ -134,7 +136,7 @@ public final class Memories {
     if (config.isNamed() && process instanceof Machine machine) {
       var unused =
           machine
-              .defineAtQuorum(config.region(), config.lyingMemories())
+              .defineAtQuorum(config.region(), config.lyingMemories(), config.removed())
               .exceptionally(
                   refusal -> {
                     // Other failures report the end of the process, which stops the replica anyway.
@@ -350,7 +352,7 @@ public final class Memories {
   /** Describes the loss of a quorum of the memories, for an operator; null if there is none. */
   public @Nullable String loss() {
     List<Integer> lost = those(memory -> client(memory).answeredIn() >= 0 && !counts(memory));
-    int spare = clients.size() - config.quorum(clients.size());
+    int spare = clients.size() - config.removed().size() - config.quorum(clients.size());
     // Until a certificate is read, a replica with entries counts no memory, not even an intact one.
     List<Integer> restarted =
         lost.stream().filter(memory -> client(memory).hasRestarted()).toList();

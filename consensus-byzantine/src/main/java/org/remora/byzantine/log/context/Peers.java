@@ -19,6 +19,7 @@ public final class Peers {
   private final Links links;
   private final Status status;
   private final int self;
+  private final ProcessSet removed;
   private final Clock clock;
 
   /** For how long nothing is held back from a process that waits. */
@@ -38,7 +39,8 @@ public final class Peers {
   /** The time from which {@link #await} sends another message. */
   private long awaitsAgain;
 
-  Peers(Config config, ProcessContext process, Status status) {
+  Peers(Config config, ProcessContext process, Status status, ProcessSet removed) {
+    this.removed = removed;
     this.status = status;
     self = process.self();
     clock = process.clock();
@@ -50,7 +52,14 @@ public final class Peers {
 
   /** Sets the receiver of all messages, which gets them unchecked. */
   public void onReceive(Links.Receiver receiver) {
-    links.onReceive(receiver);
+    links.onReceive(
+        removed.isEmpty()
+            ? receiver
+            : (from, message) -> {
+              if (!removed.contains(from)) {
+                receiver.received(from, message);
+              }
+            });
   }
 
   /** Sends a message to all replicas, including this one. */
@@ -73,6 +82,9 @@ public final class Peers {
   }
 
   private boolean skips(int to, Message message, Value encoded) {
+    if (removed.contains(to)) {
+      return true;
+    }
     return switch (message.kind()) {
       case PROPOSE, SIGNED, REQUEST -> to != self && !outboxes[to].admits(encoded);
       default -> false;

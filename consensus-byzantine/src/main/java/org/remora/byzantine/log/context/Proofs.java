@@ -57,8 +57,9 @@ public final class Proofs {
     this.history = history;
     this.rules = rules;
     identity = history.identity();
-    sets = new ActiveSets(config.processes(), config.faults());
+    sets = new ActiveSets(config.replicas(), config.faults());
     signatures = new Signatures(self, signer, config.number(), identity);
+    signatures.refuse(rules.ignored(config.removed()));
     boolean isFounder = self <= config.founders() && signer.key().equals(signer.key(self));
     key = self <= config.processes() || isFounder ? Value.EMPTY : signer.key();
   }
@@ -190,7 +191,7 @@ public final class Proofs {
 
   /** How many processes must sign a checkpoint before it is stable. */
   public int checkpointSigners() {
-    return rules.checkpointSigners(config.processes() - config.faults());
+    return rules.checkpointSigners(config.correct());
   }
 
   /** This process's report for an epoch. */

@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.format;
 
+import org.remora.memory.ProcessSet;
 import org.remora.byzantine.Certificate;
 import org.remora.memory.OwnSlot;
 import org.remora.memory.Region;
@@ -22,7 +23,8 @@ public record Config(
     int clients,
     int administrator,
     int lyingMemories,
-    String regionName) {
+    String regionName,
+    ProcessSet removed) {
   /** Upper bound for the numbers of a request and a signature of its own. */
   public static final int REQUEST_BYTES = 128;
 
@@ -43,9 +45,22 @@ public record Config(
     return lyingMemories == 0;
   }
 
-  /** The size of a quorum of so many memories. Two quorums share a memory that does not lie. */
+  /** The replicas, without the removed ones. */
+  public ProcessSet replicas() {
+    return ProcessSet.all(processes).without(removed);
+  }
+
+  /** n − f: the fewest replicas that are correct. */
+  public int correct() {
+    return processes - removed.size() - faults;
+  }
+
+  /**
+   * The size of a quorum of the memories up to this number. Two quorums share a memory that does
+   * not lie.
+   */
   public int quorum(int memories) {
-    return (memories + lyingMemories) / 2 + 1;
+    return (memories - removed.size() + lyingMemories) / 2 + 1;
   }
 
   /** The bytes of waiting requests from one replica or client at which a replica refuses more. */

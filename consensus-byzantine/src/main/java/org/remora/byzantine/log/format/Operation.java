@@ -33,6 +33,11 @@ public record Operation(Kind kind, Value content) {
      * Only for that client and the administrator, and not ordered in the log.
      */
     SESSIONS(5),
+    /**
+     * Asks the replica to wish for the epoch that is the word in {@code content}. Only for the
+     * administrator, and not ordered in the log.
+     */
+    LEAD(6),
     /** Several commands or questions; see {@link Batch}. */
     BATCH(9);
 

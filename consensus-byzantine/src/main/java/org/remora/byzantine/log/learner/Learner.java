@@ -227,11 +227,11 @@ public final class Learner {
   }
 
   private IntStream replicas() {
-    return IntStream.rangeClosed(1, config.processes());
+    return config.replicas().stream();
   }
 
   private void pollAll() {
-    for (int replica = 1; replica <= config.processes(); replica++) {
+    for (int replica : replicas().toArray()) {
       reported[replica] = 0;
       poll(replica);
     }
@@ -451,7 +451,7 @@ public final class Learner {
     Health health;
     if (passed) {
       health = faults.isEmpty() ? Health.UP : Health.DEGRADED;
-    } else if (config.processes() - silent.size() <= config.faults()) {
+    } else if (config.replicas().size() - silent.size() <= config.faults()) {
       health = Health.CUT_OFF;
     } else if (!hasState || states.isAhead() || states.replaces() || reports.decided() != null) {
       health = Health.BEHIND;

@@ -148,8 +148,7 @@ final class Sources {
   }
 
   List<Integer> silent() {
-
-    return IntStream.range(1, heard.length)
+    return config.replicas().stream()
         .filter(p -> heard[p] < silentBefore(p))
         .boxed()
         .toList();

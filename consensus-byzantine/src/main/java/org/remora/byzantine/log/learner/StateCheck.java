@@ -89,7 +89,9 @@ final class StateCheck {
   private void poll() {
     timer = null;
     if (!own.isEmpty()) {
-      asked = asked % config.processes() + 1; // in turns, because a liar may withhold the proof
+      do {
+        asked = asked % config.processes() + 1; // in turns, because a liar may withhold the proof
+      } while (config.removed().contains(asked));
       askForProof.accept(asked);
       pollLater();
     }

@@ -281,7 +281,7 @@ public final class EpochVotes {
   public void timedOut(long validNanos) {
     if (status.epoch() > 0
         && !status.isActive()
-        && config.processes() == 2 * config.faults() + 1
+        && config.correct() == config.faults() + 1
         && highestOf(1, told) <= status.epoch()) {
       heldUntil = clock.now() + validNanos;
       want(told[self]); // The answers show whether the epoch has ended.
@@ -311,6 +311,16 @@ public final class EpochVotes {
         && told[self] <= epoch
         && (sets.actives(epoch).contains(from) || !rules.letsOnlyActivesResign())) {
       want(sets.next(epoch, process -> process != from));
+    }
+  }
+
+  /**
+   * The administrator asks for an epoch. A liar that repeats the request later achieves nothing,
+   * because that epoch has passed. One cycle has every leader, so a farther epoch is a mistake.
+   */
+  public void chosen(long epoch) {
+    if (epoch > status.epoch() && epoch - status.epoch() <= sets.cycle()) {
+      want(epoch);
     }
   }
 

@@ -60,9 +60,12 @@ final class HeldWrites {
     peers = context.peers();
     quorum = context.quorum();
     distrusts = !config.trustsMemories() && context.rules().avoidsStallingMemories();
-    for (int memory = 0; memory < context.process().memories(); memory++) {
-      connections.add(new Connection());
-      connections.get(memory).spare = memory >= quorum;
+    for (int memory = 1, present = 0; memory <= context.process().memories(); memory++) {
+      Connection connection = new Connection();
+      boolean isRemoved = config.removed().contains(memory);
+      connection.spare = isRemoved || ++present > quorum;
+      connection.took = isRemoved ? Long.MAX_VALUE / 2 : 0; // never among the fastest
+      connections.add(connection);
     }
   }
 

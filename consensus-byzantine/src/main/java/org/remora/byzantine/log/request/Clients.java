@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.request;
 
+import java.util.function.LongConsumer;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +35,7 @@ public final class Clients {
   private final RequestPool requests;
   private final Reads reads;
   private final IntFunction<Value> finalParts;
+  private final LongConsumer chosen;
   private final RequestExecutor executor;
   private final ByzantineLogRules rules;
   private final Strangers strangers;
@@ -47,6 +49,7 @@ public final class Clients {
    *
    * @param finalParts supplies the parts of the final state by number; empty if there is no such
    *     part
+   * @param chosen gets an epoch that the administrator asks for
    */
   public Clients(
       Context context,
@@ -54,7 +57,8 @@ public final class Clients {
       RequestPool requests,
       Reads reads,
       LearnerFeed feed,
-      IntFunction<Value> finalParts) {
+      IntFunction<Value> finalParts, LongConsumer chosen) {
+    this.chosen = chosen;
     config = context.config();
     proofs = context.proofs();
     status = context.status();
@@ -147,6 +151,7 @@ public final class Clients {
       case QUESTION -> true;
       case COMMAND, END, CLIENTS -> number > 0;
       case FETCH -> number == 0;
+      case LEAD -> number == 0 && operation.content().length() == Long.BYTES;
       case SESSIONS -> {
         int client = request.client() - config.processes();
         yield number == 0
@@ -183,6 +188,10 @@ public final class Clients {
       reply.complete(new Reply(Reply.Kind.RESULT, part).encode());
       return;
     }
+    if (operation.kind() == Kind.LEAD) {
+      reply.complete(lead(client - config.processes(), operation.content().word()).encode());
+      return;
+    }
     int bytes = reading.cost(request);
     reading.add(client, bytes);
     CompletableFuture<Value> found = new CompletableFuture<>();
@@ -204,6 +213,14 @@ public final class Clients {
               reply.complete(answers ? answer(request).encode() : Reply.LATER.encode());
             });
     reads.barrier(found);
+  }
+
+  private Reply lead(int client, long epoch) {
+    if (client != config.administrator() && rules.letsOnlyTheAdministratorChoose()) {
+      return Reply.refused("only the administrator may choose the leader");
+    }
+    chosen.accept(epoch);
+    return new Reply(Reply.Kind.RESULT, Value.EMPTY);
   }
 
   /** Answers questions from the current state, as many as fit. */

@@ -19,6 +19,9 @@ import org.remora.memory.ProcessSet;
 public final class ActiveSets {
   private final int processes;
 
+  /** The numbers of the processes, ascending. */
+  private final int[] numbers;
+
   /**
    * One bit mask for all sets that are rotations of each other. Bit d stands for the process at
    * distance d from the leader, so the lowest bit is the leader.
@@ -26,8 +29,9 @@ public final class ActiveSets {
   private final List<Integer> patterns = new ArrayList<>();
 
   /** The cycle for n processes, of which f may be Byzantine. */
-  public ActiveSets(int processes, int faults) {
-    this.processes = processes;
+  public ActiveSets(ProcessSet members, int faults) {
+    numbers = members.stream().toArray();
+    processes = numbers.length;
     for (int pattern = 1; pattern < 1 << processes; pattern += 2) {
       if (Integer.bitCount(pattern) == faults + 1 && isLowestRotation(pattern)) {
         patterns.add(pattern);
@@ -53,7 +57,7 @@ public final class ActiveSets {
 
   /** The leader of an epoch, from epoch 1 on. */
   public int leader(long epoch) {
-    return 1 + (int) ((epoch - 1) % processes);
+    return epoch < 1 ? 0 : numbers[(int) ((epoch - 1) % processes)];
   }
 
   /** The actives of an epoch, from epoch 1 on. */
@@ -63,7 +67,7 @@ public final class ActiveSets {
     int count = 0;
     for (int distance = 0; distance < processes; distance++) {
       if (((pattern >> distance) & 1) == 1) {
-        members[count++] = 1 + (leader(epoch) - 1 + distance) % processes;
+        members[count++] = numbers[(int) ((epoch - 1) % processes + distance) % processes];
       }
     }
     return ProcessSet.of(members);

@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.rules;
 
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Memory;
 
 /**
@@ -591,6 +592,19 @@ public class ByzantineLogRules extends ClientRules {
 
   /** Whether only an active can end its epoch by resigning. Otherwise one liar ends every epoch. */
   public boolean letsOnlyActivesResign() {
+    return true;
+  }
+
+  /**
+   * The machines whose signatures, messages and memories never count. The quorums are those of the
+   * remaining machines, so a removed one could complete a quorum beside the liars.
+   */
+  public ProcessSet ignored(ProcessSet removed) {
+    return removed;
+  }
+
+  /** Whether only the administrator chooses a leader. Otherwise any client ends every epoch. */
+  public boolean letsOnlyTheAdministratorChoose() {
     return true;
   }
 }

@@ -44,10 +44,10 @@ public final class MachineChecks {
     return machine != null;
   }
 
-  /** Gives the machine the number of replicas, before anything is applied or restored. */
+  /** Gives the machine the replicas, before anything is applied or restored. */
   public void amongLiars() {
     if (machine != null) {
-      machine.amongLiars(config.processes());
+      machine.amongLiars(config.replicas());
     }
   }
 

@@ -594,7 +594,7 @@ public final class RequestExecutor {
       case END -> end(index, client, operation.content());
       case CLIENTS -> change(client, operation.content());
       case BATCH -> throw new MalformedValueException("a client has signed a malformed batch");
-      case FETCH, SESSIONS ->
+      case FETCH, SESSIONS, LEAD ->
           throw new MalformedValueException(
               "invalid log entry: it contains a "
                   + operation.kind()

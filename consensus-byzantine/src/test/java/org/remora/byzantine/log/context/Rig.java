@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.context;
 
+import org.remora.memory.ProcessSet;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
@@ -14,7 +15,7 @@ public final class Rig {
 
   /** Three replicas, of which one may lie, with chunks of 4 bytes. */
   public static final Config CONFIG =
-      new Config(0, 3, 1, 4, 1024, TIMEOUT, 5, 10, 4096, 4, 0, 0, 0, "log");
+      new Config(0, 3, 1, 4, 1024, TIMEOUT, 5, 10, 4096, 4, 0, 0, 0, "log", ProcessSet.none());
 
   public final SimWorld world = SimWorld.of(3, 3).build();
   public final History history = new History(Statement.digest(Value.EMPTY));

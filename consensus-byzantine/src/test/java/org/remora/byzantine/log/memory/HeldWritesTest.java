@@ -2,6 +2,7 @@ package org.remora.byzantine.log.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.remora.memory.ProcessSet;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -20,7 +21,7 @@ import org.remora.sim.SimWorld;
 class HeldWritesTest {
   private static final long D = Clock.DELAY_NANOS;
   private static final Config CONFIG =
-      new Config(0, 3, 1, 16, 1024, 2_048 * D, 5, 10, 4096, 4, 0, 0, 1, "log");
+      new Config(0, 3, 1, 16, 1024, 2_048 * D, 5, 10, 4096, 4, 0, 0, 1, "log", ProcessSet.none());
 
   /** How many of 200 writes take more than a round trip to reach a quorum. */
   private static int delayed(ByzantineLogRules rules) {

@@ -34,7 +34,7 @@ import org.remora.log.Log;
 import org.remora.memory.Value;
 
 /**
- * Finds out whether a replica of a Byzantine group was replaced, and moves a member or a client on
+ * Finds out whether a machine of a Byzantine group was replaced, added or removed, and moves a member or a client on
  * to the successor. It asks at the replicas' {@link #ports}, and believes only what n − f replicas
  * have signed, and the administrator if the group demands that. Not thread-safe.
  *
@@ -60,7 +60,7 @@ public final class Follower {
   private static final long POLL_MILLIS = 200;
 
   private final Access access;
-  private List<HttpClient> http;
+  private volatile List<HttpClient> http;
   private final boolean isMember;
   private volatile GroupFile group;
   private ByzantineGroup keys;
@@ -260,7 +260,7 @@ public final class Follower {
     }
     group = found.next;
     // The successor may refuse more certificates.
-    http = Access.ofClient(group).connections(http.size(), PART_SILENCE);
+    http = Access.ofClient(group).connections(group.replicas().size(), PART_SILENCE);
     keys = ByzantineGroup.of(group);
     label = Successions.label(group);
   }
@@ -295,15 +295,17 @@ public final class Follower {
   private boolean isHeld(GroupFile next, int except) throws InterruptedException {
     List<CompletableFuture<Value>> answers = ask(next, label);
     int holders = 0;
-    for (int replica = 1; replica <= answers.size() && holders <= keys.log().faults(); replica++) {
+    // The successor's bound counts, because its replicas are asked.
+    int faults = ByzantineGroup.of(next).log().faults();
+    for (int replica = 1; replica <= answers.size() && holders <= faults; replica++) {
       holders += replica != except && proven(await(answers.get(replica - 1))) != null ? 1 : 0;
     }
-    return holders > keys.log().faults();
+    return holders > faults;
   }
 
   private List<CompletableFuture<Value>> ask(GroupFile among, String path) {
     List<CompletableFuture<Value>> answers = new ArrayList<>();
-    for (int replica = 1; replica <= http.size(); replica++) {
+    for (int replica = 1; replica <= among.replicas().size(); replica++) {
       answers.add(get(among, replica, path, ""));
     }
     return answers;
@@ -311,6 +313,12 @@ public final class Follower {
 
   /** The body of an answer; empty if the replica has none. */
   private CompletableFuture<Value> get(GroupFile among, int replica, String path, String claim) {
+    if (among.removed().contains(replica)) {
+      return CompletableFuture.completedFuture(Value.EMPTY);
+    }
+    if (replica > http.size()) {
+      http = Access.ofClient(group).connections(among.replicas().size(), PART_SILENCE);
+    }
     HttpRequest.Builder request = HttpRequest.newBuilder();
     try {
       String authority = AdminClient.forUri(ports(among).get(replica - 1));
