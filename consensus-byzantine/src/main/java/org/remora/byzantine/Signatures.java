@@ -1,10 +1,10 @@
 package org.remora.byzantine;
 
-import org.remora.memory.ProcessSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.memory.Forgettable;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;

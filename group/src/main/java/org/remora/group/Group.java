@@ -1,6 +1,5 @@
 package org.remora.group;
 
-import org.remora.group.config.Successions;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -14,6 +13,7 @@ import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Roster;
 import org.remora.group.config.Starts;
+import org.remora.group.config.Successions;
 import org.remora.group.config.Transport;
 import org.remora.group.config.Trust;
 import org.remora.memory.Host;

@@ -4,9 +4,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Changes the machines of a running group, through one of its members. A machine is a replica
- * and the memory with its number. No other member restarts. Thread-safe; programs do not implement
- * it.
+ * Changes the machines of a running group, through one of its members. A machine is a replica and
+ * the memory with its number. No other member restarts. Thread-safe; programs do not implement it.
  *
  * <pre>{@code
  * member.machines().replace(2, Location.of("d.example")).join();
@@ -22,7 +21,8 @@ import java.util.function.Consumer;
  * again in the successor. This object outlives that. It signs with the administrator's key, which
  * must be among the group's keys on this machine: so the group trusts this machine. It writes the
  * new machine's keys there too, and revokes the old machine's certificates, which it must find
- * beside its own. {@code MachineClient} does the same on a machine that is no member.
+ * beside its own. {@code MachineClient} does the same on a machine that is no member. If too few
+ * machines answer, the future fails with its {@code AdminException}.
  */
 public interface Machines {
   /** The changes that this member knows, for {@link Group#withMachines}. It has no secrets. */

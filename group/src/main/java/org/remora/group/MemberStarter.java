@@ -211,7 +211,10 @@ public final class MemberStarter {
         in ->
             ByzantineGroup.of(in)
                 .joiner(
-                    behaviour, () -> StateLimit.amongLiars(twin.apply(in), ByzantineGroup.of(in).log().replicas()));
+                    behaviour,
+                    () ->
+                        StateLimit.amongLiars(
+                            twin.apply(in), ByzantineGroup.of(in).log().replicas()));
     return this;
   }
 

@@ -1,6 +1,5 @@
 package org.remora.group;
 
-import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -16,6 +15,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.member.LongestStore;
 import org.remora.memory.MalformedValueException;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.disk.StoreCheck;
 

@@ -1,8 +1,7 @@
 package org.remora.group;
 
-import org.remora.memory.ProcessSet;
-import java.util.List;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.OptionalLong;
@@ -11,6 +10,7 @@ import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.LimitSetting;
 import org.remora.log.Origin;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;

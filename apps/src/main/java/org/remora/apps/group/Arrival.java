@@ -1,7 +1,6 @@
 package org.remora.apps.group;
 
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,10 +87,7 @@ final class Arrival {
     }
     for (String name : List.of("process-" + number, "memory-" + number)) {
       Path file = RosterFiles.certificate(group, name).orElse(null);
-      if (file != null
-          && (group.toleratesLies()
-              ? Files.notExists(file) || Revocation.isRevoked(group, file)
-              : !certificates.issueFor(group, name, host, kind == Kind.MOVED))) {
+      if (file != null && !certificates.issueFor(group, name, host, kind == Kind.MOVED)) {
         notes.println(
             "The authority is not here: issue " + file + " yourself, or give --authority.");
       }

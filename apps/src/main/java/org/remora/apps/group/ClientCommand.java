@@ -425,15 +425,8 @@ public final class ClientCommand implements Runnable {
       description = "Hands the lead over to a replica, once that has caught up.",
       footer = {"", "Examples:", "  remora client --group demo/group.yaml lead 2"})
   int lead(@Parameters(paramLabel = "REPLICA") int next) {
-    if (group().toleratesLies()) {
-      return ByzantineLead.run(this, next);
-    }
-    return ask(
-        client -> {
-          Group file = new MachineClient(group(), client).refresh();
-          file.number("REPLICA", next, file.replicas().size());
-          return told(admin(file).lead(next));
-        });
+    Group file = newest();
+    return ask(file, client -> told(new MachineClient(file, client).lead(next)));
   }
 
   private int told(boolean changed) {

@@ -3,15 +3,12 @@ package org.remora.apps.group;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.remora.admin.MachineClient;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
-import org.remora.apps.common.ExitCode;
 import org.remora.group.Group;
 import org.remora.group.Location;
-import org.remora.group.config.Roster;
 import org.remora.group.config.Seat;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -78,12 +75,12 @@ final class MachineAction implements Runnable {
       sortOptions = false,
       footer = {"", "Examples:", "  remora client --group shop/group.yaml machine add e.example"})
   int add(@Parameters(paramLabel = "HOST") String host, @Mixin Arrival arrival) {
-    Group group = resizable();
+    Group group = changeable();
     Location location = arrival.location(spec, group, host);
     refuseOtherName(group, 0, location);
     return parent.answered(
         () -> {
-          MachineClient client = new MachineClient(group, parent.admin(group));
+          MachineClient client = client(group, arrival.certificates);
           int number = client.add(location);
           return arrival.await(parent, client.group(), number, Arrival.Kind.ADDED);
         });
@@ -125,43 +122,25 @@ final class MachineAction implements Runnable {
     Group group = changeable();
     Location location = arrival.location(spec, group, host);
     refuseOtherName(group, number, location);
-    if (group.toleratesLies()) {
-      return bySuccession(group, number, location, arrival);
-    }
     return parent.answered(
         () -> {
-          MachineClient client = new MachineClient(group, parent.admin(group));
-          Optional<Seat> before = Roster.of(client.refresh()).seat(number);
+          MachineClient client = client(group, arrival.certificates);
+          List<Seat> before = MachineFiles.seats(client.refresh());
           if (kind == Arrival.Kind.MOVED) {
             client.move(number, location);
           } else {
             client.replace(number, location);
           }
-          arrival.wasThere = before.equals(Roster.of(client.group()).seat(number));
-          return arrival.await(parent, client.group(), number, kind);
+          Group next = client.group();
+          arrival.wasThere = before.contains(MachineFiles.seats(next).get(number - 1));
+          // A successor has new stores, so a machine that moves starts empty too.
+          return arrival.await(
+              parent, next, number, next.toleratesLies() ? Arrival.Kind.REPLACED : kind);
         });
   }
 
-  /** A successor has new stores, so a machine that moves starts empty too. */
-  private int bySuccession(Group group, int number, Location to, Arrival arrival) {
-    List<Seat> seats = MachineFiles.seats(group);
-    Seat old = seats.get(group.number("NUMBER", number, seats.size()) - 1);
-    Seat next =
-        new Seat(number, 0, 0, false, old.addressesOn(to.host(), to.card(), to.firstPort()));
-    for (Seat other : seats) {
-      if (other.number() != number && other.collidesWith(next)) {
-        throw new BadInputException("machine " + other.number() + " has that address");
-      }
-    }
-    boolean isThere = old.at().equals(next.at());
-    arrival.wasThere = isThere;
-    int code =
-        ReplaceReplica.to(number, next.addresses())
-            .runFor(parent, arrival.certificates, group, isThere);
-    return code != ExitCode.HOLDS
-        ? code
-        : parent.answered(
-            () -> arrival.await(parent, parent.group(), number, Arrival.Kind.REPLACED));
+  private MachineClient client(Group group, Revocation certificates) {
+    return new MachineClient(group, parent.admin(group)).revoking(certificates::hashes);
   }
 
   @Command(
@@ -169,14 +148,18 @@ final class MachineAction implements Runnable {
       description = "Removes a dead or running machine.",
       sortOptions = false,
       footer = {"", "Examples:", "  remora client --group shop/group.yaml machine remove 4"})
-  int remove(@Parameters(paramLabel = "NUMBER") int number) {
-    Group group = resizable();
+  int remove(@Parameters(paramLabel = "NUMBER") int number, @Mixin Revocation certificates) {
+    Group group = changeable();
+    certificates.within(spec);
+    certificates.check(group);
     OrderingLimits.checkWithout(parent, group, number);
     return parent.answered(
         () -> {
-          MachineClient client = new MachineClient(group, parent.admin(group));
+          MachineClient client = client(group, certificates);
           client.remove(number);
-          MachineFiles.save(client.group());
+          if (!group.toleratesLies()) {
+            MachineFiles.save(client.group());
+          }
           return parent.print(
               object -> object.writeNumberField("removed", number),
               "Machine " + number + " is removed. Switch it off.");
@@ -202,12 +185,5 @@ final class MachineAction implements Runnable {
   private Group changeable() {
     var unused = MachineFiles.seats(parent.group()); // refuses other layouts
     return parent.newest();
-  }
-
-  private Group resizable() {
-    if (parent.group().toleratesLies()) {
-      throw new BadInputException("a Byzantine group grows and shrinks by 'hand-over'");
-    }
-    return changeable();
   }
 }

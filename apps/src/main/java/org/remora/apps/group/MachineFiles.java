@@ -3,7 +3,7 @@ package org.remora.apps.group;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.remora.apps.common.BadInputException;
+import org.remora.admin.signed.Succession;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.OutputFile;
 import org.remora.group.Group;
@@ -16,11 +16,7 @@ final class MachineFiles {
   private MachineFiles() {}
 
   static List<Seat> seats(Group group) {
-    try {
-      return Roster.of(group).seats(group);
-    } catch (IllegalArgumentException e) {
-      throw new BadInputException(group + ": " + e.getMessage());
-    }
+    return Succession.seats(group);
   }
 
   /** Writes the list of a crash group's machines beside the group file. */

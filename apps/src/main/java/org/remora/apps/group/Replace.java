@@ -6,53 +6,28 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.remora.admin.AdminClient;
 import org.remora.admin.AdminException;
 import org.remora.admin.SignedClient;
-import org.remora.admin.signed.Follower;
+import org.remora.admin.signed.Succession;
 import org.remora.apps.common.BadInputException;
-import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
-import org.remora.byzantine.log.SignedNote;
 import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.NoteSignatures;
 import org.remora.group.config.Replacement;
 import org.remora.group.config.Successions;
-import org.remora.memory.Value;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.ParentCommand;
 
 /** The steps that {@code replace-replica} and {@code replace-memory} share. */
 abstract class Replace implements Callable<Integer> {
-  private static final long POLL_MILLIS = 200;
-
   @ParentCommand private ClientCommand parent;
   @Mixin private Revocation revocation;
-
-  private boolean isQuiet;
-
-  /**
-   * Runs as a step of another command, which prints the result. If {@code isThere}, it only
-   * completes an unconfirmed run.
-   */
-  final int runFor(ClientCommand client, Revocation options, Group newest, boolean isThere) {
-    parent = client;
-    revocation = options;
-    isQuiet = true;
-    boolean isPending =
-        Successions.predecessor(newest)
-            .filter(old -> Files.exists(marker(ByzantineGroup.of(old))))
-            .isPresent();
-    return isThere && !isPending ? ExitCode.HOLDS : call();
-  }
 
   /** The name of the member's key and certificate. */
   abstract String member();
@@ -79,20 +54,11 @@ abstract class Replace implements Callable<Integer> {
 
   /** A Byzantine group after all replacements that its replicas report now. */
   static Group newest(Group file) {
-    Follower follower = Follower.ofClient(file);
     try {
-      poll(follower);
+      return Succession.newest(file);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // ends the next wait of the command
-    }
-    return follower.group();
-  }
-
-  private static boolean poll(Follower follower) throws InterruptedException {
-    try {
-      return follower.poll();
-    } catch (IOException e) {
-      throw new BadInputException(String.valueOf(e.getMessage()));
+      return file;
     }
   }
 
@@ -105,34 +71,23 @@ abstract class Replace implements Callable<Integer> {
     boolean isDone = isUnconfirmed(file);
     ByzantineGroup old =
         isDone ? ByzantineGroup.of(Successions.predecessor(file).orElseThrow()) : now;
-    Function<String, PublicKey> keys = name -> newKey(old, name);
+    Function<String, PublicKey> keys = name -> Succession.newKey(old, name);
     Replacement replacement =
         isDone
             ? Successions.replacement(file).orElseThrow()
             : checked(file, keys, revocation.hashes(file, checked(file, keys, Set.of())));
-    Group next = isDone ? file : Successions.after(file, replacement);
-    String note = isDone ? "" : NoteSignatures.sign(file, replacement);
-    if (Value.of(note).length() > SignedNote.noteBytes(old.log())) {
-      throw new BadInputException(
-          "the group's 'chunk-bytes' is too small for a replacement; use 'hand-over'");
+    if (!isDone) { // Both refuse a mistake before the marker is written.
+      var unusedGroup = Successions.after(file, replacement);
+      var unusedNote = Succession.note(file, replacement);
     }
     mark(old, true);
     return parent.answered(
         () ->
-            confirm(isDone ? file : end(file, next, replacement, note), old, replacement, isDone));
-  }
-
-  /**
-   * The names of key files repeat after a hand-over, and the replaced machine may know that key.
-   */
-  private static PublicKey newKey(ByzantineGroup old, String member) {
-    PublicKey key = ClientKeys.generate(old.newKeyFile(member));
-    if (old.hasIssued(key)) {
-      throw new BadInputException(
-          old.newKeyFile(member)
-              + " is from an earlier replacement; move it away, and run the command again");
-    }
-    return key;
+            confirm(
+                isDone ? file : Succession.end(file, replacement, parent.timeout()),
+                old,
+                replacement,
+                isDone));
   }
 
   /** Issues the new certificates, and waits for an answer of the successor. */
@@ -164,9 +119,6 @@ abstract class Replace implements Callable<Integer> {
               + e.getMessage());
     }
     mark(old, false);
-    if (isQuiet) {
-      return ExitCode.HOLDS;
-    }
     if (running.lyingMemories() > 0 && replacement.memory() == null) {
       advice += ". No memory was replaced: if the old machine had one, run 'replace-memory'";
     }
@@ -200,7 +152,7 @@ abstract class Replace implements Callable<Integer> {
    */
   private boolean isUnconfirmed(Group file) {
     Replacement last = Successions.replacement(file).orElse(null);
-    if (last == null || !last.revoked().containsAll(revocation.given())) {
+    if (last == null || last.resize() != null || !last.revoked().containsAll(revocation.given())) {
       return false;
     }
     Group before = Successions.predecessor(file).orElseThrow();
@@ -233,33 +185,5 @@ abstract class Replace implements Callable<Integer> {
     } catch (IOException e) {
       throw OutputFile.notWritable("keys", marker(old), OutputFile.reason(e));
     }
-  }
-
-  /** Ends the log, and waits until f + 1 replicas have its final state. Returns the successor. */
-  private Group end(Group file, Group next, Replacement replacement, String note)
-      throws AdminException, InterruptedException {
-    ByzantineGroup successor = ClientKeys.administered(next);
-    Follower follower = Follower.ofClient(file);
-    long deadline = System.nanoTime() + parent.timeout().toNanos();
-    try (SignedClient client =
-        SignedClient.of(file, successor.log().administrator(), parent.timeout())) {
-      var ended = client.beginHandOver(successor.log(), successor.verifier().group(), note);
-      while (!poll(follower)) {
-        if (ended.isCompletedExceptionally()) {
-          throw new AdminException(ended.handle((state, why) -> AdminClient.reason(why)).join());
-        }
-        if (System.nanoTime() - deadline > 0) {
-          throw new AdminException(
-              "fewer than f + 1 replicas have confirmed the replacement in time. It may still happen:"
-                  + " start the new member, or run the same command again");
-        }
-        Thread.sleep(POLL_MILLIS);
-      }
-    }
-    Group found = follower.group();
-    if (!Successions.replacement(found).equals(Optional.of(replacement))) {
-      throw new AdminException("another replacement came first; run the command again");
-    }
-    return found;
   }
 }

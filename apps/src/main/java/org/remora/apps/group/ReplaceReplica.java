@@ -71,18 +71,6 @@ final class ReplaceReplica extends Replace {
               + " lie, a memory on the replica's host is always replaced, and by default keeps its port on the host of --listen.")
   private @Nullable String memory;
 
-  /** The replacement of a replica by one with these addresses, by their names in the group file. */
-  static ReplaceReplica to(int number, Map<String, String> addresses) {
-    ReplaceReplica action = new ReplaceReplica();
-    action.replaced = number;
-    action.listen = addresses.get("listen");
-    action.clients = addresses.get("clients");
-    action.admin = addresses.get("admin");
-    action.learners = addresses.get("learners");
-    action.memory = addresses.get("memory");
-    return action;
-  }
-
   @Override
   String member() {
     return "process-" + replaced;

@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.group.Group;
-import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.InputFile;
 import org.remora.group.config.Replacement;
 import org.remora.group.config.Successions;
@@ -87,8 +87,18 @@ public final class Revocation {
 
   /** The hashes of all keys to revoke. */
   Set<String> hashes(Group group, Replacement replacement) {
+    // Commands of earlier releases have neither option, and must keep working.
+    boolean mayStay = group.lyingMemories() == 0 && replacement.key() != null;
+    return hashes(group, names(group, replacement), mayStay);
+  }
+
+  /** The same for a whole machine. */
+  Set<String> hashes(Group group, int machine) {
+    return hashes(group, names(group, machine), false);
+  }
+
+  private Set<String> hashes(Group group, List<String> names, boolean mayStay) {
     check(group);
-    List<String> names = names(group, replacement);
     List<String> named = revoked.stream().map(file -> owner(group, file, names)).toList();
     Set<String> hashes = given();
     for (String name : names) {
@@ -104,8 +114,7 @@ public final class Revocation {
                 + " cannot be revoked without --revoke, or else an up-to-date "
                 + file(group, name)
                 + " and --authority";
-        // Commands of earlier releases have neither option, and must keep working.
-        if (ByzantineGroup.of(group).log().lyingMemories() > 0 || replacement.key() == null) {
+        if (!mayStay) {
           throw new BadInputException(why);
         }
         spec.commandLine()
@@ -161,16 +170,21 @@ public final class Revocation {
   }
 
   /**
-   * Issues the certificate of a crash group's member for its new host, unless it has that already.
+   * Issues the certificate of a member for its new host, unless it has that already.
    *
    * @param keepsKey whether the member takes its key along
    * @return false if the authority is not here
    */
   boolean issueFor(Group group, String name, String host, boolean keepsKey) {
-    if (!canIssue(group)) {
-      return false;
-    }
     Path file = file(group, name);
+    if (group.toleratesLies() && Files.exists(file) && !isRevoked(group, file)) {
+      return true; // A second key would stay valid after this machine's replacement.
+    } else if (!canIssue(group)) {
+      return false;
+    } else if (group.toleratesLies()) {
+      certify(group, name);
+      return true;
+    }
     Path key = file.resolveSibling(name + ".key");
     try {
       Collection<List<?>> names =
@@ -221,11 +235,21 @@ public final class Revocation {
       names.add("process-" + replacement.replica());
     }
     Replacement.Memory memory = replacement.memory();
-    if (memory != null
-        && (!group.isOverRdma() || Files.exists(file(group, "memory-" + memory.number())))) {
-      names.add("memory-" + memory.number());
+    if (memory != null) {
+      names.addAll(ofMemory(group, memory.number()));
     }
     return names;
+  }
+
+  private static List<String> names(Group group, int machine) {
+    return Stream.concat(Stream.of("process-" + machine), ofMemory(group, machine).stream())
+        .toList();
+  }
+
+  /** A memory behind a card needs no certificate. */
+  private static List<String> ofMemory(Group group, int number) {
+    String name = "memory-" + number;
+    return !group.isOverRdma() || Files.exists(file(group, name)) ? List.of(name) : List.of();
   }
 
   /** Whether the files are as {@code remora certificates} needs them. */

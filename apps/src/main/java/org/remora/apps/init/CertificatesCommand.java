@@ -137,10 +137,14 @@ public final class CertificatesCommand implements Callable<Integer> {
   private List<Holder> holders(Group group) {
     List<Holder> all =
         Holder.all(
-            group.replicas(),
-            group.memories(),
-            replica -> hostsForClients(group, replica),
-            aliases());
+                group.replicas(),
+                group.memories(),
+                replica -> hostsForClients(group, replica),
+                aliases())
+            .stream()
+            // A removed machine's revoked certificate must not get a valid successor.
+            .filter(each -> group.removed().stream().noneMatch(n -> each.name().endsWith("-" + n)))
+            .toList();
     List<String> known = all.stream().map(Holder::name).toList();
     for (String name : names) {
       if (!known.contains(name)) {

@@ -133,18 +133,30 @@ class MachineProcessesTest {
     try (Shop shop = new Shop(directory, 4, " --byzantine --clients 2");
         ByzantineStoreClient client = ByzantineStoreClient.of(shop.group(), 2, WAIT);
         Load load = new Load(client)) {
+      shop.succeed("lead 3");
+      assertThat(shop.succeed(manual("lead"))).startsWith("changed");
+      assertThat(shop.succeed("status")).contains("\"confirmed\":{\"leader\":2,");
+      load.goesOn("lead");
       shop.cluster.kill(shop.hosts.get(2));
       for (String change :
           List.of(
               manual("machine replace"),
               manual("machine move"),
               "machine replace 1 x.example",
-              "machine replace 4 x.example")) {
+              "machine replace 4 x.example",
+              manual("machine add"),
+              manual("machine add"))) {
         shop.change(change);
         load.goesOn(change);
       }
-      assertThat(shop.client(manual("machine add")).err()).contains("hand-over");
-      answered = load.goesOn("all");
+      shop.succeed(manual("machine remove"));
+      Await.await("the stop of machine 4").until(() -> !shop.cluster.runs(shop.hosts.get(4)));
+      shop.cluster.kill(shop.hosts.get(1));
+      shop.succeed("machine remove 1");
+      assertThat(shop.succeed("status --wait-ready")).hasLineCount(5).contains("1 of 4 replicas");
+      assertThat(shop.client("machine remove 2").err()).contains("would tolerate no liar");
+      shop.cluster.kill(shop.hosts.get(2));
+      answered = load.goesOn("machine remove");
       shop.succeed("backup monday.backup");
     }
     try (Shop next = new Shop(directory.resolve("next"), 4, " --byzantine")) {

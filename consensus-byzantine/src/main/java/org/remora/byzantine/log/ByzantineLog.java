@@ -1,6 +1,5 @@
 package org.remora.byzantine.log;
 
-import org.remora.memory.ProcessSet;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -21,6 +20,7 @@ import org.remora.memory.Archive;
 import org.remora.memory.Machine;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
@@ -190,8 +190,41 @@ public record ByzantineLog(
   }
 
   /** A log without removed machines. */
-  public ByzantineLog(int number, int processes, int faults, int ring, int entryBytes, long patienceNanos, Value run, int checkpointEvery, int entriesMax, int checkpointBytes, int chunkBytes, int clients, int administrator, Value predecessor, Value group, int lyingMemories) {
-    this(number, processes, faults, ring, entryBytes, patienceNanos, run, checkpointEvery, entriesMax, checkpointBytes, chunkBytes, clients, administrator, predecessor, group, lyingMemories, ProcessSet.none());
+  public ByzantineLog(
+      int number,
+      int processes,
+      int faults,
+      int ring,
+      int entryBytes,
+      long patienceNanos,
+      Value run,
+      int checkpointEvery,
+      int entriesMax,
+      int checkpointBytes,
+      int chunkBytes,
+      int clients,
+      int administrator,
+      Value predecessor,
+      Value group,
+      int lyingMemories) {
+    this(
+        number,
+        processes,
+        faults,
+        ring,
+        entryBytes,
+        patienceNanos,
+        run,
+        checkpointEvery,
+        entriesMax,
+        checkpointBytes,
+        chunkBytes,
+        clients,
+        administrator,
+        predecessor,
+        group,
+        lyingMemories,
+        ProcessSet.none());
   }
 
   /** A log that trusts every memory. */
@@ -375,8 +408,8 @@ public record ByzantineLog(
   /**
    * This log without the replicas and memories that have these numbers. The others keep theirs. All
    * bounds and quorums are those of the remaining machines, and f falls if it must. The set is part
-   * of the log's identity, so only a successor can have another one. The memories' hosts must refuse
-   * the removed replicas, or their wishes could end epochs beside those of the f liars.
+   * of the log's identity, so only a successor can have another one. The memories' hosts must
+   * refuse the removed replicas, or their wishes could end epochs beside those of the f liars.
    */
   public ByzantineLog withRemoved(ProcessSet machines) {
     return with(
@@ -437,7 +470,8 @@ public record ByzantineLog(
         draft.administrator,
         draft.predecessor,
         draft.group,
-        draft.lyingMemories, draft.removed);
+        draft.lyingMemories,
+        draft.removed);
   }
 
   Config config() {
@@ -457,7 +491,8 @@ public record ByzantineLog(
         lyingMemories,
         group.length() == 0
             ? "byzantine-log"
-            : "byzantine-log-" + HexFormat.of().formatHex(identity(group).toBytes(), 0, 8), removed);
+            : "byzantine-log-" + HexFormat.of().formatHex(identity(group).toBytes(), 0, 8),
+        removed);
   }
 
   /** The most bytes of a command. */

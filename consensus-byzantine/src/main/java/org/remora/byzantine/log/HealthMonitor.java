@@ -319,7 +319,10 @@ final class HealthMonitor {
   }
 
   private List<Integer> silentMemories() {
-    return IntStream.range(1, pinged.length).filter(m -> !memoryAnswered[m] && !config.removed().contains(m)).boxed().toList();
+    return IntStream.range(1, pinged.length)
+        .filter(m -> !memoryAnswered[m] && !config.removed().contains(m))
+        .boxed()
+        .toList();
   }
 
   private boolean awaitsAnswers() {

@@ -1,14 +1,14 @@
 package org.remora.byzantine.log;
 
-import org.remora.memory.Value;
-import org.remora.memory.ProcessSet;
-import org.remora.byzantine.log.format.Roster;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
 
 /** Starts one replica of a Byzantine log; see {@link ByzantineLog#replica}. Not thread-safe. */
 public final class ReplicaBuilder {
@@ -63,7 +63,11 @@ public final class ReplicaBuilder {
   }
 
   /** Refuses a process or a state that does not fit the log. */
-  static void check(ByzantineLog log, ProcessContext process, ByzantineLogRules rules, @Nullable FinalState beginning) {
+  static void check(
+      ByzantineLog log,
+      ProcessContext process,
+      ByzantineLogRules rules,
+      @Nullable FinalState beginning) {
     if (process.processes() != log.processes()) {
       throw new IllegalArgumentException(
           "the log is configured for "

@@ -113,7 +113,8 @@ final class Executions {
               ? worlds.faulty(n -> f).atTheBounds()
               : worlds.setting(LyingMemories.APART, 1, 1);
     }
-    Plan plan = atTheMemories(worlds, seed, memories == 0 || (memories >= 3 * f + 3 && !hasRemoved));
+    Plan plan =
+        atTheMemories(worlds, seed, memories == 0 || (memories >= 3 * f + 3 && !hasRemoved));
     return random.nextBoolean() ? RandomDisks.add(plan, replicas, random) : plan;
   }
 

@@ -1,7 +1,7 @@
 package org.remora.byzantine.log;
 
-import org.remora.memory.ProcessSet;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.memory.ProcessSet;
 
 /** Gives the tests of single parts the rules of a mutation. */
 public final class Mutants {

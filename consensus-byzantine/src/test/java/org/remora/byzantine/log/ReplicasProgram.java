@@ -1,6 +1,5 @@
 package org.remora.byzantine.log;
 
-import org.remora.memory.ProcessSet;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,6 +23,7 @@ import org.remora.memory.Coin;
 import org.remora.memory.Machine;
 import org.remora.memory.Names;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;

@@ -2,7 +2,6 @@ package org.remora.byzantine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.remora.memory.ProcessSet;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -21,6 +20,7 @@ import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Nightly;

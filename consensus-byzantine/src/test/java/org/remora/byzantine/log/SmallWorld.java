@@ -5,7 +5,6 @@ import static org.remora.byzantine.log.SmallHistories.extended;
 import static org.remora.byzantine.log.SmallHistories.isAbove;
 import static org.remora.byzantine.log.SmallHistories.length;
 
-import org.remora.memory.ProcessSet;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,6 +15,7 @@ import java.util.TreeSet;
 import java.util.function.IntUnaryOperator;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.memory.ProcessSet;
 
 /**
  * A model of the log's protocol, small enough to try every execution: 3 processes, of which one may

@@ -1,9 +1,9 @@
 package org.remora.crash.log;
 
-import org.remora.memory.ProcessSet;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.SortedMap;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
 /**

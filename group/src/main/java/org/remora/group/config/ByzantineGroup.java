@@ -143,7 +143,8 @@ public final class ByzantineGroup {
       Replacement.Resize resize = step.replacement().resize();
       made =
           made.withRemoved(Successions.removed(step))
-              .withLyingMemories(resize == null ? predecessor.log.lyingMemories() : resize.lyingMemories());
+              .withLyingMemories(
+                  resize == null ? predecessor.log.lyingMemories() : resize.lyingMemories());
     }
     if (settings.has("administrator")) {
       int client = settings.number("administrator", 0);

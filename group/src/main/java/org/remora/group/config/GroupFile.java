@@ -288,7 +288,11 @@ public final class GroupFile implements Group {
 
   GroupFile after(Successions.Step next, Successions.Edit edit) {
     YamlMap text =
-        edit.apply(edit.apply(top, "memories", memoryEntries, next.replacement()), "replicas", replicaEntries, next.replacement());
+        edit.apply(
+            edit.apply(top, "memories", memoryEntries, next.replacement()),
+            "replicas",
+            replicaEntries,
+            next.replacement());
     return copy(text, directory, next);
   }
 

@@ -185,7 +185,10 @@ public final class Rdma {
       if (identity != null) {
         settings.identity(identity);
       }
-      return (signer == null ? settings : settings.signer(signer).onlyMemories(Starts.usedMemories(file))).start();
+      return (signer == null
+              ? settings
+              : settings.signer(signer).onlyMemories(Starts.usedMemories(file)))
+          .start();
     } catch (IOException e) {
       throw noCard("replica", String.valueOf(file.replicas().get(self - 1).host()), e);
     }

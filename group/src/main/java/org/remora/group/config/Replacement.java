@@ -15,9 +15,9 @@ import org.remora.byzantine.keys.PublicKey;
 
 /**
  * The replacement of one machine of a Byzantine group: of its replica, its memory, or both. An
- * added machine replaces none, and a removed one gets keys that nobody has. The
- * administrator ends the log with this as its note. Everything else about the successor follows
- * from the group that ends.
+ * added machine replaces none, and a removed one gets keys that nobody has. The administrator ends
+ * the log with this as its note. Everything else about the successor follows from the group that
+ * ends.
  *
  * @param replica the number of the replica, which the new one takes over; 0 for none
  * @param key the public key of the new replica; null for none
@@ -85,7 +85,12 @@ public record Replacement(
   }
 
   /** A replacement that keeps the number of machines. */
-  public Replacement(int replica, @Nullable PublicKey key, Map<String, String> addresses, @Nullable Memory memory, Set<String> revoked) {
+  public Replacement(
+      int replica,
+      @Nullable PublicKey key,
+      Map<String, String> addresses,
+      @Nullable Memory memory,
+      Set<String> revoked) {
     this(replica, key, addresses, memory, revoked, null);
   }
 
@@ -106,7 +111,10 @@ public record Replacement(
 
   /** The change for people, such as "the removal of replica 3 and memory 3". */
   public String describe() {
-    return "the " + (adds() ? "addition" : removes() ? "removal" : "replacement") + " of " + members();
+    return "the "
+        + (adds() ? "addition" : removes() ? "removal" : "replacement")
+        + " of "
+        + members();
   }
 
   /** The replacement of a replica's key and addresses alone. */
@@ -131,7 +139,12 @@ public record Replacement(
 
   /** The note. Its first line is for people too, and each further one has a name and a value. */
   public String note() {
-    List<String> lines = new ArrayList<>(List.of("a successor " + (adds() ? "with a further " : removes() ? "without " : "with a new ") + members()));
+    List<String> lines =
+        new ArrayList<>(
+            List.of(
+                "a successor "
+                    + (adds() ? "with a further " : removes() ? "without " : "with a new ")
+                    + members()));
     if (resize != null) {
       lines.add(LYING + " " + resize.lyingMemories);
     }
@@ -170,7 +183,8 @@ public record Replacement(
       Resize resize =
           title.group(1).equals("with a new")
               ? null
-              : new Resize(!title.group(1).equals("without"), Integer.parseInt("" + values.remove(LYING)));
+              : new Resize(
+                  !title.group(1).equals("without"), Integer.parseInt("" + values.remove(LYING)));
       Memory memory =
           title.group(3) == null
               ? null
@@ -179,7 +193,8 @@ public record Replacement(
                   parseKey(values.remove("memory-key")),
                   values.remove("memory-listen"));
       return Optional.of(
-          new Replacement(replica, parseKey(values.remove("key")), values, memory, revoked, resize));
+          new Replacement(
+              replica, parseKey(values.remove("key")), values, memory, revoked, resize));
     } catch (IllegalArgumentException otherNote) {
       return Optional.empty();
     }

@@ -253,7 +253,8 @@ public final class Starts {
       throws IOException {
     Credentials own = file.credentials();
     Security security = signer == null ? own.ofTypedClient() : own.ofClient();
-    SocketGuest guest = SocketGuest.start(file.learners(), current(file, security), signer, callerRuns);
+    SocketGuest guest =
+        SocketGuest.start(file.learners(), current(file, security), signer, callerRuns);
     guest.execute(() -> file.removed().stream().forEach(guest::disconnect));
     return guest;
   }

@@ -1,17 +1,20 @@
 package org.remora.group.config;
 
-import java.util.HexFormat;
-import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -21,9 +24,11 @@ import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.memory.Host;
 import org.remora.memory.Node;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DurableFiles;
+import org.remora.socket.TlsSecurity;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -52,7 +57,8 @@ public final class Successions {
    * @param signer as {@link NoteSignatures#signer}
    * @param note the signed note; empty while the replacement is only planned
    */
-  record Step(GroupFile before, Replacement replacement, int generation, String signer, Value note) {}
+  record Step(
+      GroupFile before, Replacement replacement, int generation, String signer, Value note) {}
 
   /** The group after all replacements whose notes are on this machine. */
   static GroupFile follow(GroupFile first) {
@@ -134,7 +140,11 @@ public final class Successions {
                 Replacement.ofNote(note.note().asText())
                     .map(
                         replacement ->
-                            after(group, replacement, NoteSignatures.signer(note.note().asText()), signedNote))
+                            after(
+                                group,
+                                replacement,
+                                NoteSignatures.signer(note.note().asText()),
+                                signedNote))
                     .filter(next -> note.names(keys(next).log(), keys(next).verifier().group())));
   }
 
@@ -148,19 +158,24 @@ public final class Successions {
     return after(GroupFile.of(ending), replacement, "", Value.EMPTY);
   }
 
-  private static GroupFile after(GroupFile group, Replacement replacement, String signer, Value note) {
+  private static GroupFile after(
+      GroupFile group, Replacement replacement, String signer, Value note) {
     Replacement.Memory memory = replacement.memory();
     int further = replacement.adds() ? 1 : 0;
     if (memory != null) {
       group.number("the number of the memory", memory.number(), group.memories().size() + further);
     }
     if (replacement.key() != null) {
-      group.number("the number of the replica", replacement.replica(), group.replicas().size() + further);
+      group.number(
+          "the number of the replica", replacement.replica(), group.replicas().size() + further);
     }
     int machine = memory == null ? replacement.replica() : memory.number();
-    boolean isFree = (replacement.adds() && machine > group.memories().size()) || removed(group).contains(machine);
+    boolean isFree =
+        (replacement.adds() && machine > group.memories().size())
+            || removed(group).contains(machine);
     if (isFree != replacement.adds()) {
-      throw new GroupException("machine " + machine + (isFree ? " was removed" : " exists already"));
+      throw new GroupException(
+          "machine " + machine + (isFree ? " was removed" : " exists already"));
     }
     Step step = new Step(group, replacement, generation(group) + 1, signer, note);
     GroupFile next =
@@ -201,7 +216,12 @@ public final class Successions {
       entries.forEach(entry -> changed.add(apply(list, changed.size() + 1, entry)));
       if (change.adds() && change.replica() > entries.size()) {
         YamlMap shared =
-            entries.get(0).only(key -> list.equals("memories") && !Set.of("store", "bind", "metrics").contains(key));
+            entries
+                .get(0)
+                .only(
+                    key ->
+                        list.equals("memories")
+                            && !Set.of("store", "bind", "metrics").contains(key));
         changed.add(apply(list, change.replica(), shared));
       }
       return top.with(list, changed);
@@ -216,7 +236,10 @@ public final class Successions {
 
   static ProcessSet removed(Step step) {
     ProcessSet before = removed(step.before);
-    ProcessSet machine = step.replacement.resize() == null ? ProcessSet.none() : ProcessSet.of(step.replacement.replica());
+    ProcessSet machine =
+        step.replacement.resize() == null
+            ? ProcessSet.none()
+            : ProcessSet.of(step.replacement.replica());
     return step.replacement.adds() ? before.without(machine) : before.union(machine);
   }
 
@@ -243,7 +266,10 @@ public final class Successions {
     for (String line : lines.stream().skip(1L + generation(known)).toList()) {
       group =
           accept(group, Value.of(HexFormat.of().parseHex(line)))
-              .orElseThrow(() -> new IllegalArgumentException("the list of machines is damaged, or belongs to another group"));
+              .orElseThrow(
+                  () ->
+                      new IllegalArgumentException(
+                          "the list of machines is damaged, or belongs to another group"));
     }
     return group;
   }
@@ -298,8 +324,7 @@ public final class Successions {
   public static Map<String, Value> notes(Group group) {
     Map<String, Value> notes = new TreeMap<>();
     for (Step step = GroupFile.of(group).step(); step != null; step = step.before.step()) {
-      notes.put(
-          FOLDER + "/" + file(step.before, ".note").getFileName(), step.note);
+      notes.put(FOLDER + "/" + file(step.before, ".note").getFileName(), step.note);
     }
     return notes;
   }
@@ -312,6 +337,38 @@ public final class Successions {
   /** The certificate that a replacement of this member revokes. The group must use TLS. */
   public static Path certificateFile(Group group, String member) {
     return GroupFile.of(group).credentials().certificateFile(member).orElseThrow();
+  }
+
+  /**
+   * The hashes of a machine's TLS keys, from its certificates on this machine. With one of those
+   * keys, a former machine would be one more liar in the successor.
+   */
+  public static Set<String> certificatesOf(Group group, int number) {
+    Set<String> hashes = new TreeSet<>();
+    for (String name : List.of("process-" + number, "memory-" + number)) {
+      Path file = RosterFiles.certificate(group, name).orElse(null);
+      if (file == null
+          || (name.startsWith("memory") && group.isOverRdma() && Files.notExists(file))) {
+        continue;
+      }
+      String hash;
+      try (var in = Files.newInputStream(file)) {
+        hash =
+            TlsSecurity.keyHash(
+                (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in));
+      } catch (IOException | CertificateException e) {
+        throw new GroupException("cannot read " + file + ", which is to be revoked: " + e);
+      }
+      if (revoked(group).contains(hash)) {
+        throw new GroupException(
+            file
+                + " is outdated: put the present certificate of machine "
+                + number
+                + " there, so that it is revoked");
+      }
+      hashes.add(hash);
+    }
+    return hashes;
   }
 
   /** Keeps the note of a group that has ended, durably, for a member. */

@@ -1,12 +1,12 @@
 package org.remora.group.config;
 
-import java.util.stream.IntStream;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.remora.group.Group;
 import org.remora.socket.Endpoint;
 
@@ -21,7 +21,10 @@ public record Trust(
   /** The trust of a group. */
   public static Trust of(Group group) {
     return new Trust(
-        group.toleratesLies(), present(group, group.replicas()), present(group, group.memories()), group.lyingMemories());
+        group.toleratesLies(),
+        present(group, group.replicas()),
+        present(group, group.memories()),
+        group.lyingMemories());
   }
 
   private static List<Endpoint> present(Group group, List<Endpoint> members) {

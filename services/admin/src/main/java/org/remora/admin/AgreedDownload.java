@@ -1,6 +1,5 @@
 package org.remora.admin;
 
-import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpResponse;
@@ -13,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient.Confirmed;
+import org.remora.memory.ProcessSet;
 
 /**
  * Downloads the same bytes from all 2f + 1 replicas at once, and writes each block to a file when f
@@ -40,7 +41,7 @@ final class AgreedDownload {
   private static final int BLOCK_BYTES = 64 * 1024;
   private static final int REFUSAL_BYTES_MAX = 512;
 
-  private final List<CompletableFuture<HttpResponse<InputStream>>> answers;
+  private final Map<Integer, CompletableFuture<HttpResponse<InputStream>>> answers;
   private final int needed;
 
   /** By replica, what it has sent for the current block. A short block is the last one. */
@@ -52,8 +53,8 @@ final class AgreedDownload {
   private long block;
   private boolean over;
 
-  /** Takes over the answers of replicas 1, 2, and so on. */
-  AgreedDownload(List<CompletableFuture<HttpResponse<InputStream>>> answers) {
+  /** Takes over the answers, by replica. */
+  AgreedDownload(Map<Integer, CompletableFuture<HttpResponse<InputStream>>> answers) {
     this.answers = answers;
     needed = (answers.size() - 1) / 2 + 1;
   }
@@ -70,9 +71,8 @@ final class AgreedDownload {
   boolean writeTo(FileChannel file, LongConsumer progress, long patienceNanos, long refusedNanos)
       throws IOException, InterruptedException {
     try {
-      for (int replica = 1; replica <= answers.size(); replica++) {
-        int from = replica;
-        Thread reader = new Thread(() -> read(from), "remora-backup-" + replica);
+      for (int replica : answers.keySet()) {
+        Thread reader = new Thread(() -> read(replica), "remora-backup-" + replica);
         reader.setDaemon(true);
         reader.start();
       }
@@ -121,7 +121,7 @@ final class AgreedDownload {
   private void read(int replica) {
     String why;
     try {
-      HttpResponse<InputStream> answer = answers.get(replica - 1).get();
+      HttpResponse<InputStream> answer = Objects.requireNonNull(answers.get(replica)).get();
       why = answer.statusCode() == 200 ? offerAll(replica, answer.body()) : refusal(answer.body());
     } catch (IOException | ExecutionException | InterruptedException | RuntimeException e) {
       why = AdminClient.reason(e);
@@ -165,7 +165,7 @@ final class AgreedDownload {
   /** What each replica did at the block that got too few votes. */
   synchronized String why() {
     List<String> all = new ArrayList<>();
-    for (int replica = 1; replica <= answers.size(); replica++) {
+    for (int replica : answers.keySet()) {
       String otherwise = offers.containsKey(replica) ? "too few confirm its backup" : "no answer";
       all.add("replica " + replica + ": " + ended.getOrDefault(replica, otherwise));
     }
@@ -177,7 +177,7 @@ final class AgreedDownload {
       over = true;
       notifyAll();
     }
-    for (CompletableFuture<HttpResponse<InputStream>> answer : answers) {
+    for (CompletableFuture<HttpResponse<InputStream>> answer : answers.values()) {
       answer.cancel(true);
       if (answer.isDone() && !answer.isCompletedExceptionally()) {
         answer.join().body().close(); // also frees a reader that waits for bytes
@@ -190,12 +190,12 @@ final class AgreedDownload {
    * an answered command, so the choice of the entry affects only progress. Each attempt aims
    * further ahead, because a busy log may pass the entry before the requests arrive.
    */
-  static void backup(
-      AdminClient client, Duration patience, FileChannel out, LongConsumer progress)
+  static void backup(AdminClient client, Duration patience, FileChannel out, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
     long end = System.nanoTime() + patience.toNanos();
     ProcessSet removed = client.ports().removed();
-    int[] replicas = ProcessSet.all(client.ports().addresses().size()).without(removed).stream().toArray();
+    int[] replicas =
+        ProcessSet.all(client.ports().addresses().size()).without(removed).stream().toArray();
     long most = 0;
     long ahead = 0;
     long before = -1;
@@ -208,9 +208,9 @@ final class AgreedDownload {
           ahead = Math.min(Math.max(2 * ahead + AHEAD_MIN, 2 * (applied - before)), AHEAD_MAX);
         }
         before = applied;
-        List<CompletableFuture<HttpResponse<InputStream>>> answers = new ArrayList<>();
+        Map<Integer, CompletableFuture<HttpResponse<InputStream>>> answers = new TreeMap<>();
         for (int replica : replicas) {
-          answers.add(client.stream(replica, "/backup?entry=" + (applied + ahead)));
+          answers.put(replica, client.stream(replica, "/backup?entry=" + (applied + ahead)));
         }
         AgreedDownload download = new AgreedDownload(answers);
         refusedNanos = Math.min(refusedNanos, patience.toNanos());

@@ -2,15 +2,15 @@ package org.remora.admin;
 
 import static org.remora.admin.Json.number;
 
-import java.util.ArrayList;
-import org.remora.memory.ProcessSet;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
+import org.remora.memory.ProcessSet;
 
 /**
  * Judges the statuses of a group in which f of 2f + 1 replicas may lie. A replica is believed only

@@ -1,20 +1,38 @@
 package org.remora.admin;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.remora.admin.AdminClient.Confirmed;
+import org.remora.admin.signed.Succession;
 import org.remora.group.Group;
+import org.remora.group.GroupException;
 import org.remora.group.Location;
 import org.remora.group.Machines;
+import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.Replacement;
+import org.remora.group.config.Successions;
+import org.remora.memory.ProcessSet;
 
 /**
- * Changes the {@link Machines} of a crash group through its admin ports, for any service. Each
- * change may be repeated. Not thread-safe.
+ * Changes the {@link Machines} of a group through its admin ports, for any service. Each change may
+ * be repeated. Not thread-safe.
+ *
+ * <p>On the Byzantine log it needs the administrator's key, and writes the keys of a new machine
+ * beside that. It throws a {@link GroupException} for a change that the group cannot have.
  */
 public final class MachineClient {
-  private final AdminClient admin;
+  /** The most epochs that one call of {@link #lead} ends. */
+  private static final int LEAD_ATTEMPTS = 3;
+
+  private AdminClient admin;
   private Group group;
+  private Revoker revoker = Successions::certificatesOf;
 
   /** The entry that the awaited machine must reach; −1 before it has answered. */
   private long goal = -1;
@@ -23,6 +41,19 @@ public final class MachineClient {
   public MachineClient(Group group, AdminClient admin) {
     this.group = group;
     this.admin = admin;
+  }
+
+  /** Names the TLS keys that a Byzantine group is to refuse after a machine has left. */
+  @FunctionalInterface
+  public interface Revoker {
+    /** The hashes of all TLS keys of a machine, as {@code TlsSecurity.keyHash} gives them. */
+    Set<String> keysOf(Group group, int machine);
+  }
+
+  /** Uses a revoker, in place of the certificates that the group's directory has for a machine. */
+  public MachineClient revoking(Revoker other) {
+    revoker = other;
+    return this;
   }
 
   /** The group, with all changes that the client has heard of. It asks only if it lacks one. */
@@ -35,6 +66,9 @@ public final class MachineClient {
 
   /** Asks a replica for the machines. One of an earlier release knows of no change. */
   public Group refresh() throws AdminException, InterruptedException {
+    if (group.toleratesLies()) {
+      return moveTo(Succession.newest(group));
+    }
     AdminClient.Answer answer =
         admin.send("GET", "/machines", new byte[0], Map.of(), code -> code == 200 || code == 404);
     group = answer.code() == 200 ? group.withMachines(answer.text()) : group;
@@ -43,22 +77,168 @@ public final class MachineClient {
 
   /** As {@link Machines#add}. */
   public int add(Location location) throws AdminException, InterruptedException {
-    return change("add" + query(location));
+    if (!group.toleratesLies()) {
+      return change("add" + query(location));
+    }
+    if (Succession.arrivedAt(administered(), location) == 0) {
+      succeed(Succession.addition(group, location));
+    }
+    return Succession.arrivedAt(group, location);
   }
 
-  /** As {@link Machines#admit}. */
+  /** As {@link Machines#admit}. A Byzantine group needs no such step. */
   public void admit(int number) throws AdminException, InterruptedException {
-    change("admit/" + number);
+    if (!group.toleratesLies()) {
+      change("admit/" + number);
+    }
   }
 
   /** As {@link Machines#replace}. */
   public void replace(int number, Location location) throws AdminException, InterruptedException {
-    change("replace/" + number + query(location));
+    if (!group.toleratesLies()) {
+      change("replace/" + number + query(location));
+      return;
+    }
+    Optional<Replacement> planned = Succession.replacement(administered(), number, location);
+    if (planned.isPresent()) {
+      succeed(planned.get());
+    }
   }
 
   /** As {@link Machines#move}. */
   public void move(int number, Location location) throws AdminException, InterruptedException {
-    change("move/" + number + query(location));
+    if (group.toleratesLies()) {
+      replace(number, location); // A successor has new stores.
+    } else {
+      change("move/" + number + query(location));
+    }
+  }
+
+  /** As {@link Machines#remove}. */
+  public void remove(int number) throws AdminException, InterruptedException {
+    if (!group.toleratesLies()) {
+      change("remove/" + number);
+      return;
+    }
+    if (!administered().removed().contains(number)) {
+      succeed(Succession.removal(group, number));
+    }
+    try (SignedClient client = administrator()) {
+      client.clients(); // Every service answers this, once the successor has begun.
+    } catch (AdminException e) {
+      throw new AdminException(
+          "machine " + number + " is removed, but the others do not answer yet: " + e.getMessage());
+    }
+  }
+
+  /**
+   * Makes a replica the leader, on either log; false if it led already.
+   *
+   * @throws AdminException if it does not answer, or does not become the leader
+   */
+  public boolean lead(int replica) throws AdminException, InterruptedException {
+    group.number("the number of the replica", replica, refresh().replicas().size());
+    if (!group.toleratesLies()) {
+      return AdminClient.of(group, group.admins(), 1, admin.patience).lead(replica);
+    }
+    ByzantineGroup keys = ByzantineGroup.of(administered());
+    long end = System.nanoTime() + admin.patience.toNanos();
+    Set<Long> tried = new HashSet<>();
+    try (SignedClient client = administrator()) {
+      while (true) {
+        List<Optional<String>> statuses = admin.statuses();
+        Confirmed now = Confirmed.by(statuses, group.removed()).orElse(new Confirmed(0, 0, 0));
+        ProcessSet serving = serving(statuses);
+        String why = "too few replicas serve";
+        if (now.leader() == replica) {
+          return !tried.isEmpty();
+        } else if (!serving.contains(replica)) {
+          why = "it does not serve" + admin.silence(replica).map(cause -> ": " + cause).orElse("");
+        } else if (now.leader() > 0 && serving.size() > keys.log().faults()) {
+          why = "the others do not keep it as their leader";
+          // Each attempt deposes a leader, so a liar that refuses to lead must not get many.
+          if (tried.add(now.term()) && tried.size() > LEAD_ATTEMPTS) {
+            throw new AdminException("replica " + replica + " does not lead: " + why);
+          }
+          client.requestLead(
+              keys.ofClient(keys.log().administrator()), now.term(), replica, serving);
+        }
+        pause(end, "replica " + replica + " does not lead: " + why);
+      }
+    }
+  }
+
+  private static void pause(long end, String failure) throws AdminException, InterruptedException {
+    if (System.nanoTime() - end > 0) {
+      throw new AdminException(failure);
+    }
+    TimeUnit.MILLISECONDS.sleep(AdminClient.PAUSE_MILLIS);
+  }
+
+  private static ProcessSet serving(List<Optional<String>> statuses) {
+    return ProcessSet.of(
+        IntStream.rangeClosed(1, statuses.size())
+            .filter(
+                p -> statuses.get(p - 1).map(Json::parse).filter(MachineClient::serves).isPresent())
+            .toArray());
+  }
+
+  private static boolean serves(Map<String, Object> status) {
+    return List.of("UP", "DEGRADED").contains(String.valueOf(status.get("health")));
+  }
+
+  /** The newest Byzantine group. No key is generated without that of its administrator. */
+  private Group administered() throws AdminException, InterruptedException {
+    ByzantineGroup keys = ByzantineGroup.of(group);
+    if (keys.log().administrator() == 0) {
+      throw new GroupException(
+          group + " began without the setting 'administrator', so nobody may change it");
+    }
+    keys.ofClient(keys.log().administrator());
+    return refresh();
+  }
+
+  private SignedClient administrator() {
+    return SignedClient.of(group, ByzantineGroup.of(group).log().administrator(), admin.patience);
+  }
+
+  private Group moveTo(Group next) {
+    if (!next.equals(group)) {
+      group = next;
+      admin = AdminClient.of(next, next.admins(), 1, admin.patience);
+    }
+    return next;
+  }
+
+  /** Ends a Byzantine log, unless its successor would have to wait for the changed machine. */
+  private void succeed(Replacement planned) throws AdminException, InterruptedException {
+    int number = planned.replica();
+    Replacement change = planned.adds() ? planned : planned.revoking(revoker.keysOf(group, number));
+    Group next = Successions.after(group, change);
+    int needed = ByzantineGroup.of(next).log().quorum(next.memories().size());
+    long end = System.nanoTime() + admin.patience.toNanos();
+    while (true) {
+      List<Optional<String>> statuses = admin.statuses();
+      ProcessSet others = serving(statuses).without(ProcessSet.of(number));
+      if (others.size() >= needed) {
+        if (change.resize() != null) {
+          requireRelease(
+              others.stream()
+                  .mapToObj(p -> Json.parse(statuses.get(p - 1).orElseThrow()))
+                  .toList());
+        }
+        break;
+      }
+      // The members may still be starting after an earlier change, or have ended this log.
+      if (!Succession.newest(group).equals(group)) {
+        throw new AdminException("another change came first; run the command again");
+      }
+      pause(
+          end,
+          "the group would need %s machines besides machine %s, but only %s serve; nothing was changed"
+              .formatted(needed, number, others.stream().boxed().toList()));
+    }
+    moveTo(Succession.end(group, change, admin.patience));
   }
 
   /**
@@ -78,30 +258,29 @@ public final class MachineClient {
     return !status.isEmpty();
   }
 
-  /** As {@link Machines#remove}. */
-  public void remove(int number) throws AdminException, InterruptedException {
-    change("remove/" + number);
-  }
-
   private static String query(Location at) {
     return "?host=" + at.host() + "&card=" + at.card() + "&port=" + at.firstPort();
   }
 
   private int change(String path) throws AdminException, InterruptedException {
-    if (GroupFile.of(group).roster().version() == 0 && !group.toleratesLies()) {
-      for (Map<String, Object> status : statuses()) {
-        if (!status.isEmpty() && !status.containsKey("followsMachines")) {
-          throw new AdminException(
-              "replica "
-                  + status.get("replica")
-                  + " runs an earlier release, and would stop: upgrade it first; nothing was changed");
-        }
-      }
+    if (GroupFile.of(group).roster().version() == 0) {
+      requireRelease(statuses());
     }
     String[] answer = admin.post("/machines/" + path).text().split("\n", 2);
     group = group.withMachines(answer[1]);
     goal = -1;
     return Integer.parseInt(answer[0]);
+  }
+
+  private static void requireRelease(List<Map<String, Object>> statuses) throws AdminException {
+    for (Map<String, Object> status : statuses) {
+      if (!status.isEmpty() && !status.containsKey("followsMachines")) {
+        throw new AdminException(
+            "replica "
+                + status.get("replica")
+                + " runs an earlier release, and would stop: upgrade it first; nothing was changed");
+      }
+    }
   }
 
   private List<Map<String, Object>> statuses() throws AdminException, InterruptedException {
@@ -128,7 +307,7 @@ public final class MachineClient {
         "has entry "
             + Json.number(own, "applied")
             + (leader.isEmpty() ? "" : " of " + Json.number(leader, "applied"));
-    if (leader.isEmpty() || !List.of("UP", "DEGRADED").contains(health)) {
+    if (leader.isEmpty() || !serves(own)) {
       return Optional.of(
           AdminClient.line(
               progress + ", and is " + health + ": " + own.getOrDefault("detail", "")));

@@ -1,6 +1,5 @@
 package org.remora.admin;
 
-import org.remora.admin.signed.SignedMachines;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -12,6 +11,7 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.metrics.MetricsPage;
 import org.remora.admin.signed.Follower;
+import org.remora.admin.signed.SignedMachines;
 import org.remora.admin.signed.SignedRoutes;
 import org.remora.group.Group;
 import org.remora.group.GroupException;

@@ -1,7 +1,5 @@
 package org.remora.admin;
 
-import org.remora.byzantine.log.LeadRequest;
-import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -41,6 +39,7 @@ import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.ByzantineClient;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.FinalState;
+import org.remora.byzantine.log.LeadRequest;
 import org.remora.byzantine.log.SessionSeed;
 import org.remora.crash.log.OverloadedException;
 import org.remora.group.Group;
@@ -48,6 +47,7 @@ import org.remora.group.GroupException;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.NoteSignatures;
 import org.remora.group.config.Replacement;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 

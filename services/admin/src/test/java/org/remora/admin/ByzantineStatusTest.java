@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.remora.admin.AdminClient.Confirmed;
+import org.remora.memory.ProcessSet;
 
 class ByzantineStatusTest {
   private static Optional<String> up(int leader, long term, long applied) {
@@ -33,7 +34,7 @@ class ByzantineStatusTest {
 
   @Test
   void aLiarCannotHideACorrectReplicaThatIsBehind() {
-    ByzantineStatus check = new ByzantineStatus();
+    ByzantineStatus check = new ByzantineStatus(ProcessSet.none());
     assertThat(check.missing(List.of(up(1, 1, 3), up(1, 1, 9), Optional.empty())))
         .isEqualTo("replica 3 does not answer");
     // Replica 1 lies that entry 3 is the last one.

@@ -9,6 +9,7 @@ import java.io.StringWriter;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.remora.apps.Main;
 import org.remora.apps.group.LearnerFile;
 import org.remora.group.Group;
 import org.remora.socket.Endpoint;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.Ports;
 import org.remora.tests.upgrade.GroupDirectory;
 
@@ -94,6 +96,37 @@ class InitCommands {
     client("status --wait-ready");
     new Socket(learners.host(), learners.port()).close();
     assertThat(members).noneMatch(Future::isDone);
+    members.get(0).cancel(true);
+    client("cas colour red blue");
+    assertThat(client("get colour")).isEqualTo("blue\n");
+  }
+
+  @Test
+  void aByzantineGroupGrowsAndShrinks() throws Exception {
+    init("--byzantine --members 4");
+    List<Future<String>> members = new ArrayList<>();
+    for (String number : List.of("1", "2", "3", "4")) {
+      members.add(
+          commands.submit(
+              () ->
+                  ByzantineCommands.remora(
+                      file(), "replica", "--number", number, "--with-memory")));
+    }
+    client("put colour red");
+    String add =
+        "machine add 127.0.0.1 --card %s --first-port %s"
+            .formatted(Pair.address(2), Ports.reserve(5));
+    Future<String> added = commands.submit(() -> client(add));
+    Await.await("the files to copy")
+        .until(
+            () -> added.isDone() || Files.exists(directory.resolve("certificates/memory-5.crt")));
+    members.add(
+        commands.submit(
+            () -> ByzantineCommands.remora(file(), "replica", "--number", "5", "--with-memory")));
+    assertThat(added.get()).contains("Machine 5 is ready.");
+    client("machine remove 2");
+    members.get(1).get();
+    client("status --wait-ready");
     members.get(0).cancel(true);
     client("cas colour red blue");
     assertThat(client("get colour")).isEqualTo("blue\n");

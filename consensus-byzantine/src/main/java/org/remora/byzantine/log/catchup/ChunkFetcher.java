@@ -1,6 +1,5 @@
 package org.remora.byzantine.log.catchup;
 
-import org.remora.memory.ProcessSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -9,6 +8,7 @@ import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.memory.Clock;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
 /**

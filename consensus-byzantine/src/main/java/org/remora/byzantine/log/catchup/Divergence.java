@@ -376,7 +376,9 @@ public final class Divergence {
         show(found, nanos, context.rules().leavesEvidence() ? ROUNDS : 0);
       }
     }
-    if (found != null && !found.fields.isBottom() && config.replicas().stream().allMatch(informed::get)) {
+    if (found != null
+        && !found.fields.isBottom()
+        && config.replicas().stream().allMatch(informed::get)) {
       conclude();
     }
   }

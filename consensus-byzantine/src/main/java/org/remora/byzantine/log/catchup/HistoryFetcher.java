@@ -12,7 +12,6 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
@@ -338,9 +337,7 @@ public final class HistoryFetcher {
       this.head = head;
       this.after = after;
       missing = head.hash();
-      config.replicas().stream()
-          .filter(p -> p != self)
-          .forEach(p -> sources.put(p, new Turns()));
+      config.replicas().stream().filter(p -> p != self).forEach(p -> sources.put(p, new Turns()));
     }
 
     void add(ProcessSet more, Consumer<@Nullable Node> held) {

@@ -1,6 +1,5 @@
 package org.remora.byzantine.log.context;
 
-import org.remora.memory.ProcessSet;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -107,7 +106,9 @@ public final class Memories {
     for (int memory = 1; memory <= process.memories(); memory++) {
       budgets.add(new SeatBudget(process.clock(), config.patienceNanos(), sets.cycle()));
       Memory first =
- rules.ignored(config.removed()).contains(memory) ? new RemovedMemory(memory) : process.memory(memory);
+          rules.ignored(config.removed()).contains(memory)
+              ? new RemovedMemory(memory)
+              : process.memory(memory);
       if (first.connection() != 0 && rules.checksRestartedMemories()) {
         first = new WatchedMemory(config, process, first);
       }

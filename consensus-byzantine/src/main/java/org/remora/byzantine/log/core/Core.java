@@ -215,7 +215,9 @@ public final class Core {
     reads = new Reads(context, history, executor, requests, failures, pace::limitNanos);
     feed =
         new LearnerFeed(context, history, executor, checkpoints, disk, reads, answers, mark::shown);
-    clients = new Clients(context, executor, requests, reads, feed, checkpoints::finalPart, votes::chosen);
+    clients =
+        new Clients(
+            context, executor, requests, reads, feed, checkpoints::finalPart, votes::chosen);
     timeout = new Timeout(context);
     timer =
         new EpochTimer(context, history, timeout, requests::since, mark::covered, new Timeouts());

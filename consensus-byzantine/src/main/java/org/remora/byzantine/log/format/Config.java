@@ -1,8 +1,8 @@
 package org.remora.byzantine.log.format;
 
-import org.remora.memory.ProcessSet;
 import org.remora.byzantine.Certificate;
 import org.remora.memory.OwnSlot;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 
 /**

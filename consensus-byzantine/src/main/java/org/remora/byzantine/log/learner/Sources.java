@@ -5,7 +5,6 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.catchup.AnswerTimes;
 import org.remora.byzantine.log.client.Exchanges;
@@ -148,10 +147,7 @@ final class Sources {
   }
 
   List<Integer> silent() {
-    return config.replicas().stream()
-        .filter(p -> heard[p] < silentBefore(p))
-        .boxed()
-        .toList();
+    return config.replicas().stream().filter(p -> heard[p] < silentBefore(p)).boxed().toList();
   }
 
   /** A replica counts as silent if its last answer came before this time. */

@@ -1,10 +1,10 @@
 package org.remora.byzantine.log.request;
 
-import java.util.function.LongConsumer;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Proofs;
@@ -57,7 +57,8 @@ public final class Clients {
       RequestPool requests,
       Reads reads,
       LearnerFeed feed,
-      IntFunction<Value> finalParts, LongConsumer chosen) {
+      IntFunction<Value> finalParts,
+      LongConsumer chosen) {
     this.chosen = chosen;
     config = context.config();
     proofs = context.proofs();

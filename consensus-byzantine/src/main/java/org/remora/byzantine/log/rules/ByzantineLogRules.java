@@ -1,7 +1,7 @@
 package org.remora.byzantine.log.rules;
 
-import org.remora.memory.ProcessSet;
 import org.remora.memory.Memory;
+import org.remora.memory.ProcessSet;
 
 /**
  * The safety rules of the Byzantine log, each with its reason. To test the checkers, a {@code

@@ -1,11 +1,11 @@
 package org.remora.byzantine.log.context;
 
-import org.remora.memory.ProcessSet;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Clock;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 

@@ -2,7 +2,6 @@ package org.remora.byzantine.log.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.remora.memory.ProcessSet;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,6 +13,7 @@ import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Clock;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 

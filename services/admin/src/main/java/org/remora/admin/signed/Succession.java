@@ -1,0 +1,234 @@
+package org.remora.admin.signed;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.remora.admin.AdminClient;
+import org.remora.admin.AdminException;
+import org.remora.admin.SignedClient;
+import org.remora.byzantine.keys.PrivateKey;
+import org.remora.byzantine.keys.PublicKey;
+import org.remora.byzantine.log.ByzantineLog;
+import org.remora.byzantine.log.SignedNote;
+import org.remora.group.Group;
+import org.remora.group.GroupException;
+import org.remora.group.Location;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.NoteSignatures;
+import org.remora.group.config.Replacement;
+import org.remora.group.config.Replacement.Resize;
+import org.remora.group.config.Roster;
+import org.remora.group.config.Seat;
+import org.remora.group.config.Successions;
+import org.remora.memory.Value;
+
+/**
+ * The administrator's side of a {@link Replacement}: plans the change of one machine, and ends the
+ * log with it. A refusal is a {@link GroupException}, and has changed nothing in the group.
+ */
+@SuppressWarnings("exports") // its users require the Byzantine log
+public final class Succession {
+  private static final long POLL_MILLIS = 100;
+
+  private Succession() {}
+
+  /** The machines of a group, on either log. The removed ones keep their last addresses. */
+  public static List<Seat> seats(Group group) {
+    try {
+      return Roster.of(group).seats(group).stream()
+          .map(seat -> group.removed().contains(seat.number()) ? seat.removed() : seat)
+          .toList();
+    } catch (IllegalArgumentException e) {
+      throw new GroupException(group + ": " + e.getMessage());
+    }
+  }
+
+  /** The number of the machine that an earlier change has put at this place; 0 for none. */
+  public static int arrivedAt(Group group, Location place) {
+    List<Seat> seats = seats(group);
+    Seat wanted = moved(seats.get(0), place);
+    for (Group each = group;
+        Successions.predecessor(each).isPresent();
+        each = Successions.predecessor(each).orElseThrow()) {
+      int number = Successions.replacement(each).orElseThrow().replica();
+      if (number > 0
+          && !seats.get(number - 1).isRemoved()
+          && seats.get(number - 1).at().equals(wanted.at())) {
+        return number;
+      }
+    }
+    return 0;
+  }
+
+  /** Plans a further machine under the lowest free number, and generates its keys. */
+  public static Replacement addition(Group group, Location place) {
+    List<Seat> seats = seats(group);
+    int number = group.removed().stream().min().orElse(seats.size() + 1);
+    if (number > ByzantineLog.PROCESSES_MAX) {
+      throw new GroupException(
+          "a Byzantine group grows to at most " + ByzantineLog.PROCESSES_MAX + " machines");
+    } else if (GroupFile.of(group).lacksDirectory()) {
+      throw new GroupException("the new machine needs 'directory' in the group file");
+    }
+    return arrival(
+        group, number, moved(seats.get(0), place), new Resize(true, lyingAfter(group, 1)));
+  }
+
+  /** Plans an empty machine under a number, and generates its keys; empty if that is there. */
+  public static Optional<Replacement> replacement(Group group, int number, Location place) {
+    Seat old = present(group, number);
+    Seat next = moved(old, place);
+    return old.at().equals(next.at())
+        ? Optional.empty()
+        : Optional.of(arrival(group, number, next, null));
+  }
+
+  /** Plans the removal of a machine. Nobody keeps the private halves of its new keys. */
+  public static Replacement removal(Group group, int number) {
+    present(group, number);
+    int fewest = group.lyingMemories() > 0 ? 4 : 3;
+    if (machines(group) <= fewest) {
+      throw new GroupException(
+          "fewer than "
+              + fewest
+              + " machines would tolerate no liar: replace machine "
+              + number
+              + ", or add another first");
+    }
+    return of(
+        group,
+        number,
+        name -> PrivateKey.generate().publicKey(),
+        Map.of(),
+        new Resize(false, lyingAfter(group, -1)));
+  }
+
+  private static int machines(Group group) {
+    return group.replicas().size() - group.removed().size();
+  }
+
+  /** A group that tolerates as many lying memories as it can goes on doing so. */
+  private static int lyingAfter(Group group, int change) {
+    int now = group.lyingMemories();
+    int most = (machines(group) + change - 1) / 3;
+    return now > 0 && now == (machines(group) - 1) / 3 ? most : Math.min(now, most);
+  }
+
+  private static Seat present(Group group, int number) {
+    List<Seat> seats = seats(group);
+    if (number < 1 || number > seats.size() || seats.get(number - 1).isRemoved()) {
+      throw new GroupException("the group has no machine " + number);
+    }
+    return seats.get(number - 1);
+  }
+
+  private static Seat moved(Seat like, Location to) {
+    return new Seat(
+        like.number(), 0, 0, false, like.addressesOn(to.host(), to.card(), to.firstPort()));
+  }
+
+  private static Replacement arrival(Group group, int number, Seat place, @Nullable Resize resize) {
+    for (Seat other : seats(group)) {
+      if (!other.isRemoved() && other.number() != number && other.collidesWith(place)) {
+        throw new GroupException("machine " + other.number() + " has that address");
+      }
+    }
+    return of(
+        group, number, name -> newKey(ByzantineGroup.of(group), name), place.addresses(), resize);
+  }
+
+  private static Replacement of(
+      Group group,
+      int number,
+      Function<String, PublicKey> keys,
+      Map<String, String> addresses,
+      @Nullable Resize resize) {
+    Map<String, String> ofReplica = new TreeMap<>(addresses);
+    Replacement.Memory memory =
+        new Replacement.Memory(
+            number,
+            ByzantineGroup.of(group).hasMemoryKeys() ? keys.apply("memory-" + number) : null,
+            ofReplica.remove("memory"));
+    return new Replacement(
+        number, keys.apply("process-" + number), ofReplica, memory, Set.of(), resize);
+  }
+
+  /**
+   * The key of a member in the successor, from its file. That is generated if it is missing. The
+   * names of these files repeat after a hand-over, and a replaced machine may know such a key.
+   */
+  public static PublicKey newKey(ByzantineGroup old, String member) {
+    Path file = old.newKeyFile(member);
+    try {
+      PublicKey key = ByzantineGroup.keyAt(file);
+      if (old.hasIssued(key)) {
+        throw new GroupException(
+            file + " is from an earlier replacement; move it away, and run the command again");
+      }
+      return key;
+    } catch (IOException e) {
+      throw new GroupException("cannot write the key " + file + ": " + e);
+    }
+  }
+
+  /** The note that ends the log, with the administrator's signature. */
+  public static String note(Group group, Replacement replacement) {
+    String note = NoteSignatures.sign(group, replacement);
+    if (Value.of(note).length() > SignedNote.noteBytes(ByzantineGroup.of(group).log())) {
+      throw new GroupException(
+          "the group's 'chunk-bytes' is too small for a replacement; use 'hand-over'");
+    }
+    return note;
+  }
+
+  /** Ends the log, and waits until f + 1 replicas have its final state. Returns the successor. */
+  public static Group end(Group group, Replacement replacement, Duration timeout)
+      throws AdminException, InterruptedException {
+    ByzantineGroup successor = ByzantineGroup.of(Successions.after(group, replacement));
+    String note = note(group, replacement);
+    Follower follower = Follower.ofClient(group);
+    long deadline = System.nanoTime() + timeout.toNanos();
+    try (SignedClient client = SignedClient.of(group, successor.log().administrator(), timeout)) {
+      var ended = client.beginHandOver(successor.log(), successor.verifier().group(), note);
+      while (!poll(follower)) {
+        if (ended.isCompletedExceptionally()) {
+          throw new AdminException(ended.handle((state, why) -> AdminClient.reason(why)).join());
+        }
+        if (System.nanoTime() - deadline > 0) {
+          throw new AdminException(
+              "fewer than f + 1 replicas have confirmed the replacement in time. It may still happen:"
+                  + " start the new member, or run the same command again");
+        }
+        Thread.sleep(POLL_MILLIS);
+      }
+    }
+    Group found = follower.group();
+    if (!Successions.replacement(found).equals(Optional.of(replacement))) {
+      throw new AdminException("another replacement came first; run the command again");
+    }
+    return found;
+  }
+
+  /** A group after all changes that its replicas report now. */
+  public static Group newest(Group group) throws InterruptedException {
+    Follower follower = Follower.ofClient(group);
+    poll(follower);
+    return follower.group();
+  }
+
+  private static boolean poll(Follower follower) throws InterruptedException {
+    try {
+      return follower.poll();
+    } catch (IOException e) {
+      throw new GroupException(String.valueOf(e.getMessage()));
+    }
+  }
+}
