@@ -3,7 +3,7 @@ package org.remora.apps.group;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.remora.apps.common.BadInputException;
+import org.remora.admin.signed.Succession;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.OutputFile;
 import org.remora.group.Group;
@@ -16,11 +16,7 @@ final class MachineFiles {
   private MachineFiles() {}
 
   static List<Seat> seats(Group group) {
-    try {
-      return Roster.of(group).seats(group);
-    } catch (IllegalArgumentException e) {
-      throw new BadInputException(group + ": " + e.getMessage());
-    }
+    return Succession.seats(group);
   }
 
   /** Writes the list of a crash group's machines beside the group file. */
@@ -36,7 +32,7 @@ final class MachineFiles {
 
   /** The command that starts a machine, in the directory with its files. */
   static String command(Group group, int number) {
-    return List.of("store", "coordination").contains(group.service().orElse("store"))
+    return List.of("store", "coordination", "ordering").contains(group.service().orElse("store"))
         ? "remora %s --group %s --number %s --with-memory"
             .formatted(
                 Hosting.commandOf(group),

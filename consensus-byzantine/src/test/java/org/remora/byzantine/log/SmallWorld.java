@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import java.util.function.IntUnaryOperator;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.memory.ProcessSet;
 
 /**
  * A model of the log's protocol, small enough to try every execution: 3 processes, of which one may
@@ -55,7 +56,7 @@ final class SmallWorld {
   private final int entries;
   private final ByzantineLogRules rules;
   private final int needed;
-  private final ActiveSets sets = new ActiveSets(PROCESSES, 1);
+  private final ActiveSets sets = new ActiveSets(ProcessSet.all(PROCESSES), 1);
 
   /** By epoch, from 1, its two actives. */
   private final int[][] actives;
