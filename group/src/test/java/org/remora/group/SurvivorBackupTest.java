@@ -12,6 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.crash.log.CapturedState;
+import org.remora.group.config.Roster;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.tests.support.Seeds;
 
@@ -48,6 +50,12 @@ class SurvivorBackupTest {
     assertThat(backup.entry()).isEqualTo(own.index());
     assertThat(backup.unread()).isEqualTo(1);
     assertThat(backup.notes()).last().asString().startsWith("Later entries may have existed");
+
+    Group refounded =
+        third.withMachines(Roster.of(third).foundedOn(third, ProcessSet.of(3), 0xc).text());
+    assertThat(
+            OfflineBackup.write(refounded, new Sum(), List.of(site.path(3, "data")), out).entry())
+        .isEqualTo(own.index());
 
     Group other = on(site, group.set("id", "0000000b"), 3);
     assertThatThrownBy(() -> OfflineBackup.write(other, new Sum(), stores, out))

@@ -10,6 +10,8 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
@@ -25,7 +27,10 @@ import org.remora.memory.disk.StoreCheck;
 public final class LongestStore {
   private LongestStore() {}
 
-  /** As {@link OfflineBackup#write}. Each path is a replica's store, or its member's directory. */
+  /**
+   * As {@link OfflineBackup#write}. Each path is a replica's store, its member's directory, or the
+   * directory above that.
+   */
   public static OfflineBackup write(
       Group group, StateMachine machine, List<Path> stores, OutputStream out) throws IOException {
     return write(group, machine, stores, out, Roster.Rules.KEPT);
@@ -37,7 +42,7 @@ public final class LongestStore {
       throws IOException {
     List<String> notes = new ArrayList<>();
     Map<Path, StoreCheck> usable = new LinkedHashMap<>();
-    for (Path path : stores) {
+    for (Path path : stores.stream().flatMap(named -> membersIn(group, named)).toList()) {
       Path store = Files.isDirectory(path.resolve("replica")) ? path.resolve("replica") : path;
       try {
         StoreCheck check = StoreCheck.of(store);
@@ -80,8 +85,21 @@ public final class LongestStore {
         longest.last(), false, (int) Math.max(0, group.replicas().size() - intact), notes);
   }
 
+  /** The members' directories in a directory; without any, that directory itself. */
+  private static Stream<Path> membersIn(Group group, Path directory) {
+    List<Path> members =
+        IntStream.rangeClosed(1, group.replicas().size())
+            .mapToObj(number -> directory.resolve("member-" + number))
+            .filter(Files::isDirectory)
+            .toList();
+    return members.isEmpty() ? Stream.of(directory) : members.stream();
+  }
+
   private static void requireUsable(Group group, StoreCheck check) throws IOException {
-    if (!check.log().isEmpty() && !check.log().startsWith(Ownership.nameOf(group) + "-")) {
+    // After 'restore --on', the stores from before it have the id of the group file.
+    if (!check.log().isEmpty()
+        && !check.log().startsWith(Ownership.nameOf(group) + "-")
+        && !check.log().startsWith("%08x-".formatted(Roster.of(group).group()))) {
       throw new IOException("it belongs to log " + check.log() + " of another group");
     } else if (check.barred().isPresent()) {
       throw new IOException("it is barred: " + check.barred().get());
