@@ -13,7 +13,6 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -91,7 +90,7 @@ public final class Ownership {
    */
   public static void refuseTwin(GroupFile file, int self, Roster.Rules rules) throws IOException {
     Seat seat = file.roster().seat(self).orElse(null);
-    InetAddress announced = seat == null ? null : resolve(seat.at());
+    InetAddress announced = seat == null ? null : resolve(seat.at().getHostString());
     if (seat == null || announced == null || isOwn(announced)) {
       return;
     }
@@ -99,14 +98,14 @@ public final class Ownership {
     Path store = file.storeOf(self);
     String name = ".machine-" + self + "-" + seat.generation();
     Path consent = store == null ? file.beside(name) : store.resolve(name);
-    for (String former :
-        rules.refusesFormerHost() && !Files.exists(consent) ? seat.former() : List.<String>of()) {
-      InetAddress left = resolve(Seat.parse(former));
-      if (left != null && !left.isLoopbackAddress() && !left.isAnyLocalAddress() && isOwn(left)) {
-        throw new GroupException(
-            "%s, and this is its former host %s, so switch this one off. If a router leads the new address here, create the file %s"
-                .formatted(moved, left.getHostAddress(), consent));
-      }
+    InetAddress left = ownFormerAddress(seat);
+    if (left != null && rules.refusesFormerHost() && !Files.exists(consent)) {
+      throw new GroupException(
+          moved
+              + ", and this is its former host "
+              + left.getHostAddress()
+              + ", so switch this one off. If a router leads the new address here, create the file "
+              + consent);
     }
     if (rules.refusesTakenAddress()
         && !file.isOverRdma()
@@ -119,10 +118,22 @@ public final class Ownership {
     }
   }
 
+  /** A former address of a seat that this machine has; null for none. */
+  private static @Nullable InetAddress ownFormerAddress(Seat seat) throws IOException {
+    for (String host :
+        seat.former().stream().map(at -> Seat.parse(at).getHostString()).distinct().toList()) {
+      InetAddress left = resolve(host);
+      if (left != null && !left.isLoopbackAddress() && !left.isAnyLocalAddress() && isOwn(left)) {
+        return left;
+      }
+    }
+    return null;
+  }
+
   /** Null for an unknown name, which proves nothing. */
-  private static @Nullable InetAddress resolve(InetSocketAddress address) {
+  private static @Nullable InetAddress resolve(String host) {
     try {
-      return Platform.current().resolve(address.getHostString());
+      return Platform.current().resolve(host);
     } catch (UnknownHostException unknown) {
       return null;
     }

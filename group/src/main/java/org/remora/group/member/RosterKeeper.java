@@ -36,7 +36,7 @@ public final class RosterKeeper implements AddressBook.Follower {
   private static final long FAREWELL_NANOS = 10_000_000_000L;
 
   /** A message is a question with the sender's version, or a roster. */
-  private static final int CHANNEL = Integer.MAX_VALUE - 17;
+  private static final int CHANNEL = Integer.MAX_VALUE - 15;
 
   volatile Roster.Rules rules = Roster.Rules.KEPT;
 
