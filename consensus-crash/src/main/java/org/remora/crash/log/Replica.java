@@ -24,7 +24,6 @@ import org.remora.memory.Calls;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 
@@ -48,6 +47,8 @@ public final class Replica
         DetailedStatus,
         LeadTransfer,
         AddressBook {
+  private static final long INQUIRY_NANOS = 1_000_000_000L;
+
   private final ProcessContext process;
   final LogCore core;
   private volatile @Nullable Runnable identification;
@@ -183,9 +184,28 @@ public final class Replica
   }
 
   /** Sets the function that applies addresses. No founding waits for the removed memories. */
-  void relocatesBy(ProcessSet removed, Function<Value, String> relocation) {
+  void relocatesBy(AddressBook.Follower addresses, Function<Value, String> relocation) {
     core.relocation = relocation;
-    process.execute(() -> removed.stream().forEach(core.founding::answered));
+    addresses.stopsBy(why -> core.refuse(why, "Its stores are kept"));
+    process.execute(() -> addresses.removed().stream().forEach(core.founding::answered));
+    process.execute(() -> inquireLater(addresses));
+  }
+
+  private void inquireLater(AddressBook.Follower addresses) {
+    core.after(
+        INQUIRY_NANOS,
+        () -> {
+          ReplicaStatus status = core.status();
+          boolean takesPart =
+              status.leader() != 0
+                  && !status.cutOff()
+                  && !status.transferring()
+                  && status.configuration().replicas().contains(status.process());
+          if (!takesPart) {
+            addresses.inquire();
+          }
+          inquireLater(addresses);
+        });
   }
 
   /** Counts an added machine, and returns the present region, which its memory needs. */

@@ -27,8 +27,6 @@ import org.slf4j.LoggerFactory;
  * and joins the log. Made by {@link ReplicatedLog#starter}. Not thread-safe.
  */
 public final class ReplicaStarter {
-  private static final long INQUIRY_NANOS = 1_000_000_000L;
-
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
   /** Matches a memory's description of the region that it has for a log. */
@@ -198,9 +196,6 @@ public final class ReplicaStarter {
   }
 
   private void follow(Replica replica, AddressBook.Follower addresses, List<Region> regions) {
-
-    addresses.stopsBy(why -> replica.core.refuse(why, "Its stores are kept"));
-    node.execute(() -> inquireLater(replica.core, addresses));
     // Removed memories may be the majority. A resize checks the members for its region anyway.
     replica.definesBy(
         region -> {
@@ -208,7 +203,7 @@ public final class ReplicaStarter {
           return addresses.removed().isEmpty() ? defined : CompletableFuture.completedFuture(null);
         });
     replica.relocatesBy(
-        addresses.removed(),
+        addresses,
         content -> {
           int known = node.memories();
           String why = addresses.follow(content);
@@ -216,23 +211,6 @@ public final class ReplicaStarter {
             prepareAdded(replica, memory, regions);
           }
           return why;
-        });
-  }
-
-  private static void inquireLater(LogCore core, AddressBook.Follower addresses) {
-    core.after(
-        INQUIRY_NANOS,
-        () -> {
-          ReplicaStatus status = core.status();
-          boolean takesPart =
-              status.leader() != 0
-                  && !status.cutOff()
-                  && !status.transferring()
-                  && status.configuration().replicas().contains(status.process());
-          if (!takesPart) {
-            addresses.inquire();
-          }
-          inquireLater(core, addresses);
         });
   }
 
