@@ -39,7 +39,13 @@ final class Refounding {
     }
     for (int number : numbers) {
       if (seats.get(group.number("--on", number, seats.size()) - 1).isRemoved()) {
-        throw new BadInputException("--on: machine " + number + " was removed");
+        throw new BadInputException(
+            "--on: machine "
+                + number
+                + " was removed"
+                + (Roster.of(group).restored() == null
+                    ? ""
+                    : ". If an earlier --on has left it out, put back the former list of machines"));
       }
     }
     check(group, backup);

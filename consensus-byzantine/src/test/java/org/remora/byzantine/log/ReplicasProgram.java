@@ -190,7 +190,7 @@ final class ReplicasProgram implements Program {
     Set<Integer> lying = LyingMemories.of(plan);
     log = LogWorlds.configured(log, plan).withLyingMemories(lying.size());
     if (plan.settings().containsKey(REMOVED)) {
-      List<Integer> machines = lying.stream().filter(plan.byzantine()::containsKey).toList();
+      List<Integer> machines = lying.stream().filter(plan.byzantine().keySet()::contains).toList();
       int removed = machines.get(Math.floorMod(plan.seed(), machines.size()));
       log = log.withRemoved(ProcessSet.of(removed)).withLyingMemories(lying.size() - 1);
     }

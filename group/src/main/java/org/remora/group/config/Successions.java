@@ -416,8 +416,13 @@ public final class Successions {
     ByzantineGroup keys = keys(group);
     long seconds = Math.min(attempt * PROBE_SECONDS, PROBE_SECONDS_MAX);
     // The new machine may not run yet, and the wait for it would only prolong the pause.
-    int arriving = replacement(group).filter(change -> !change.addresses().isEmpty()).map(Replacement::replica).orElse(replica);
-    ProcessSet awaited = all ? Starts.usedMemories(group).without(ProcessSet.of(arriving)) : ProcessSet.none();
+    int arriving =
+        replacement(group)
+            .filter(change -> !change.addresses().isEmpty())
+            .map(Replacement::replica)
+            .orElse(replica);
+    ProcessSet awaited =
+        all ? Starts.usedMemories(group).without(ProcessSet.of(arriving)) : ProcessSet.none();
     try (Node probe = Starts.process(group, replica, keys.verifier(), false)) {
       int lying = keys.log().lyingMemories();
       probe.distrustMemories(lying);

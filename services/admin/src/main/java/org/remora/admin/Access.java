@@ -137,18 +137,27 @@ public final class Access {
 
   /** One HTTP client per replica. With TLS, it accepts the certificate of this replica only. */
   public List<HttpClient> connections(int replicas) {
-    return connections(replicas, Duration.ofSeconds(contexts == null ? 1 : 3));
+    return extended(List.of(), replicas);
+  }
+
+  /** These clients of the first replicas, and new ones for the others. */
+  List<HttpClient> extended(List<HttpClient> first, int replicas) {
+    return extended(first, replicas, Duration.ofSeconds(contexts == null ? 1 : 3));
   }
 
   /** As {@link #connections(int)}, with this time for a connection and its handshake. */
   public List<HttpClient> connections(int replicas, Duration connectTimeout) {
+    return extended(List.of(), replicas, connectTimeout);
+  }
+
+  private List<HttpClient> extended(List<HttpClient> first, int replicas, Duration connectTimeout) {
     HttpClient.Builder builder =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
     if (contexts == null) {
-      return Collections.nCopies(replicas, builder.build());
+      return Collections.nCopies(replicas, first.isEmpty() ? builder.build() : first.get(0));
     }
-    List<HttpClient> http = new ArrayList<>();
-    for (int replica = 1; replica <= replicas; replica++) {
+    List<HttpClient> http = new ArrayList<>(first);
+    for (int replica = first.size() + 1; replica <= replicas; replica++) {
       http.add(builder.sslContext(contexts.apply("process-" + replica)).build());
     }
     return http;

@@ -2,7 +2,6 @@ package org.remora.admin;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -19,7 +18,6 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -38,6 +36,7 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.http.BoundedBody;
+import org.remora.admin.http.FailureText;
 import org.remora.admin.http.Upload;
 import org.remora.admin.machines.Ports;
 import org.remora.group.Group;
@@ -57,7 +56,6 @@ import org.remora.memory.ProcessSet;
 public final class AdminClient {
   static final long PAUSE_MILLIS = 50;
   private static final int REPORT_BYTES_MAX = 1 << 20;
-  private static final int LINE_CHARS_MAX = 500;
   private static final byte[] NO_BODY = {};
 
   /**
@@ -139,7 +137,8 @@ public final class AdminClient {
   private synchronized void follow(int replica, String header) {
     Ports next = ports.following(replica, header);
     if (next.addresses().size() > count()) {
-      http = access.connections(next.addresses().size());
+      // The open connections stay, because a new handshake would delay the next request.
+      http = access.extended(http, next.addresses().size());
       distant = null;
     }
     ports = next;
@@ -474,6 +473,7 @@ public final class AdminClient {
     private long end = System.nanoTime() + patience.toNanos();
     private String why = "";
     private Duration limit = ANSWER_MAX;
+    private int tried;
     private int failures;
     private boolean hasTimedOut;
 
@@ -513,7 +513,7 @@ public final class AdminClient {
       if (isAboutCredentials ? unauthorized.cardinality() >= ports.present() : answer.code != 503) {
         throw new AdminException(refusal(answer));
       }
-      why = isAboutCredentials ? refusal(answer) : line(answer.text);
+      why = isAboutCredentials ? refusal(answer) : FailureText.line(answer.text);
       return false;
     }
 
@@ -524,7 +524,7 @@ public final class AdminClient {
         failures = 0;
         hasTimedOut = false;
       }
-      boolean tls = cause(failure, SSLException.class) != null;
+      boolean tls = FailureText.cause(failure, SSLException.class) != null;
       if (tls || !isAboutCredentials) {
         isAboutCredentials = tls;
         why = noAnswer(replica, failure);
@@ -533,7 +533,8 @@ public final class AdminClient {
 
     void next() throws AdminException, InterruptedException {
       replica = ports.after(replica);
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      // One stopped replica says nothing of the others, so the first round has no pauses.
+      TimeUnit.MILLISECONDS.sleep(++tried < ports.present() ? 0 : PAUSE_MILLIS);
       if (end - System.nanoTime() <= 0) {
         throw new AdminException("no answer in " + patience.toSeconds() + " s; last error: " + why);
       }
@@ -611,7 +612,7 @@ public final class AdminClient {
           silences.remove(replica);
           return Optional.of(answer.text);
         }
-        silences.put(replica, line(answer.text));
+        silences.put(replica, FailureText.line(answer.text));
         if (answer.code != 503 && !mayLie) {
           throw new AdminException(refusal(answer));
         }
@@ -628,7 +629,7 @@ public final class AdminClient {
     return "replica "
         + answer.replica
         + " refuses: "
-        + line(answer.text)
+        + FailureText.line(answer.text)
         + (answer.code == 401 ? "; client and replica must use the same key-file" : "");
   }
 
@@ -645,30 +646,7 @@ public final class AdminClient {
 
   /** Why a connection failed, in one line. With TLS that is the problem of the certificate. */
   public static String reason(Throwable failure) {
-    Throwable named = cause(failure, CertificateException.class);
-    named = named != null ? named : cause(failure, SSLException.class);
-    if (named != null) {
-      String text = line(String.valueOf(named.getMessage()));
-      boolean byPeer = text.contains("Received fatal alert") && text.contains("certificate");
-      return "TLS: " + (byPeer ? "the other end refuses this end's certificate: " : "") + text;
-    } else if (cause(failure, ConnectException.class) != null) {
-      return "cannot connect";
-    }
-    Throwable io = cause(failure, IOException.class);
-    return line(io != null && io.getMessage() != null ? io.getMessage() : failure.toString());
-  }
-
-  private static @Nullable Throwable cause(Throwable failure, Class<?> kind) {
-    Throwable cause = failure;
-    while (cause != null && !kind.isInstance(cause)) {
-      cause = cause.getCause();
-    }
-    return cause;
-  }
-
-  /** The text of another process, as one short line without control characters. */
-  static String line(String text) {
-    return text.substring(0, Math.min(text.length(), LINE_CHARS_MAX)).replaceAll("\\p{Cc}", " ");
+    return FailureText.reason(failure);
   }
 
   private HttpRequest.Builder request(int replica, String method, String path, byte[] body)

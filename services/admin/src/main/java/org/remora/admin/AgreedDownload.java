@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient.Confirmed;
+import org.remora.admin.http.FailureText;
 import org.remora.memory.ProcessSet;
 
 /**
@@ -130,7 +131,7 @@ final class AgreedDownload {
   }
 
   private static String refusal(InputStream body) throws IOException {
-    return AdminClient.line(new String(body.readNBytes(REFUSAL_BYTES_MAX), StandardCharsets.UTF_8));
+    return FailureText.line(new String(body.readNBytes(REFUSAL_BYTES_MAX), StandardCharsets.UTF_8));
   }
 
   private String offerAll(int replica, InputStream body) throws IOException, InterruptedException {

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.http.FailureText;
 import org.remora.admin.text.JsonText;
 import org.remora.memory.ProcessSet;
 
@@ -103,7 +104,7 @@ final class ByzantineStatus {
       long replica = number(status, "replica");
       if (!"UP".equals(status.get("health"))) {
         String detail = status.containsKey("detail") ? ": " + status.get("detail") : "";
-        return "replica " + replica + " is " + AdminClient.line(status.get("health") + detail);
+        return "replica " + replica + " is " + FailureText.line(status.get("health") + detail);
       } else if (number(status, "applied") < entry) {
         return "replica " + replica + " lacks entry " + entry + ", which another replica reports";
       }

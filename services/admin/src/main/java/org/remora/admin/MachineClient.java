@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.remora.admin.AdminClient.Confirmed;
+import org.remora.admin.http.FailureText;
 import org.remora.admin.signed.Succession;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
@@ -309,7 +310,7 @@ public final class MachineClient {
             + (leader.isEmpty() ? "" : " of " + Json.number(leader, "applied"));
     if (leader.isEmpty() || !serves(own)) {
       return Optional.of(
-          AdminClient.line(
+          FailureText.line(
               progress + ", and is " + health + ": " + own.getOrDefault("detail", "")));
     }
     boolean counts =

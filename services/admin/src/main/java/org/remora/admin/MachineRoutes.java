@@ -49,7 +49,9 @@ final class MachineRoutes {
         .members()
         .thenCompose(
             members -> {
-              if (number == member.number() || !members.replicas().contains(member.number())) {
+              // The only member refuses by itself, and says why.
+              if ((number == member.number() && members.replicas().size() > 1)
+                  || !members.replicas().contains(member.number())) {
                 throw new HttpException(503, "another member must make this change");
               }
               return switch (verb) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.http.FailureText;
 
 /**
  * Checks whether an operator may restart the next server in a rolling restart of a group on the log
@@ -100,7 +101,7 @@ final class Readiness {
 
   private static String health(long number, Map<String, Object> replica) {
     String detail = replica.containsKey("detail") ? ": " + replica.get("detail") : "";
-    return "replica " + number + " is " + AdminClient.line(replica.get("health") + detail);
+    return "replica " + number + " is " + FailureText.line(replica.get("health") + detail);
   }
 
   /** Whether one of two replicas has found their histories equal, up to the entry of this check. */
