@@ -111,6 +111,17 @@ final class Directory {
     return Code.DONE;
   }
 
+  /** Whether a join with the block of this hash would begin a chain, or vote for that. */
+  boolean wouldBegin(String name, ByteString hash) {
+    return chains().stream()
+        .filter(chain -> chain.name.equals(name))
+        .noneMatch(
+            chain ->
+                chain.configHashes.contains(hash)
+                    || chain.members.contains(settings.self())
+                    || holdsName(chain));
+  }
+
   /**
    * Whether a channel keeps others from taking its name. Liars alone cannot do that, and neither
    * can dead orderers after most members have left.

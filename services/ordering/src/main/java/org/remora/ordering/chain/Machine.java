@@ -9,9 +9,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.Status;
 import org.jspecify.annotations.Nullable;
@@ -90,6 +93,9 @@ final class Machine implements StateMachine {
 
   /** By sender. */
   private final SortedMap<Integer, Lane> lanes = new TreeMap<>();
+
+  /** Each gets the directory at the next read of the log. Any thread may add one. */
+  final Queue<Consumer<Directory>> readers = new ConcurrentLinkedQueue<>();
 
   private Directory directory;
 
@@ -329,9 +335,15 @@ final class Machine implements StateMachine {
     bodyBytesMax = (int) Math.max(bodyBytesMax, wanted);
   }
 
-  /** There are no questions. A read only waits until this replica has caught up. */
+  /**
+   * Runs the {@link #readers}. The answer is always empty: among liars a question can be ordered in
+   * the log, and all releases must then give the same answer.
+   */
   @Override
   public Value query(Value question) {
+    for (Consumer<Directory> reader; (reader = readers.poll()) != null; ) {
+      reader.accept(directory);
+    }
     return Value.EMPTY;
   }
 
