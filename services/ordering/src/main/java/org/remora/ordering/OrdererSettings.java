@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * @param cutsEarly whether a block is cut as soon as the previous one is on its way, without
  *     waiting for the channel's {@code BatchTimeout}
  * @param checksExpiry whether clients with an expired certificate are refused
+ * @param assumesStopped whether the caller vouches that a joined channel's other ordering service
+ *     orders nothing any more. Otherwise a join needs evidence of that; see {@link Orderer#join}
+ * @param clusterCertificate a PEM file with a further certificate by which Raft-type channels may
+ *     list this orderer; null for none
  */
 public record OrdererSettings(
     Path directory,
@@ -38,7 +42,9 @@ public record OrdererSettings(
     long reserveBytes,
     Limits limits,
     boolean cutsEarly,
-    boolean checksExpiry) {
+    boolean checksExpiry,
+    boolean assumesStopped,
+    @Nullable Path clusterCertificate) {
   /** Checks that nothing is missing. */
   public OrdererSettings {
     Objects.requireNonNull(directory);
@@ -47,6 +53,37 @@ public record OrdererSettings(
     Objects.requireNonNull(clients);
     Objects.requireNonNull(limits);
     sources = List.copyOf(sources);
+  }
+
+  /** Settings that assume other ordering services to be stopped, without a cluster certificate. */
+  public OrdererSettings(
+      Path directory,
+      String mspId,
+      Path msp,
+      Port clients,
+      @Nullable Port participation,
+      @Nullable Port operations,
+      @Nullable Tls fetching,
+      List<String> sources,
+      long reserveBytes,
+      Limits limits,
+      boolean cutsEarly,
+      boolean checksExpiry) {
+    this(
+        directory,
+        mspId,
+        msp,
+        clients,
+        participation,
+        operations,
+        fetching,
+        sources,
+        reserveBytes,
+        limits,
+        cutsEarly,
+        checksExpiry,
+        true,
+        null);
   }
 
   /**
@@ -108,6 +145,16 @@ public record OrdererSettings(
     return with(copy -> copy.checksExpiry = checks);
   }
 
+  /** These settings with or without the assumption that other ordering services have stopped. */
+  public OrdererSettings withAssumesStopped(boolean assumes) {
+    return with(copy -> copy.assumesStopped = assumes);
+  }
+
+  /** These settings with the certificate of Fabric's separate cluster port. */
+  public OrdererSettings withClusterCertificate(Path file) {
+    return with(copy -> copy.clusterCertificate = file);
+  }
+
   private OrdererSettings with(Consumer<Copy> change) {
     Copy copy = new Copy();
     change.accept(copy);
@@ -123,7 +170,9 @@ public record OrdererSettings(
         copy.reserveBytes,
         copy.limits,
         copy.cutsEarly,
-        copy.checksExpiry);
+        copy.checksExpiry,
+        copy.assumesStopped,
+        copy.clusterCertificate);
   }
 
   /** A mutable copy of the optional settings. */
@@ -136,6 +185,8 @@ public record OrdererSettings(
     Limits limits = limits();
     boolean cutsEarly = cutsEarly();
     boolean checksExpiry = checksExpiry();
+    boolean assumesStopped = assumesStopped();
+    @Nullable Path clusterCertificate = clusterCertificate();
   }
 
   /**
