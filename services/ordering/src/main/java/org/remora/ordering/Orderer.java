@@ -24,6 +24,7 @@ import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.config.Ownership;
+import org.remora.memory.Value;
 import org.remora.ordering.chain.ChainException;
 import org.remora.ordering.chain.Chains;
 import org.remora.ordering.ledger.Ledgers;
@@ -52,6 +53,8 @@ public final class Orderer implements AutoCloseable {
   private static final long TICK_MILLIS = 1000;
   private static final long STARTING_TICK_MILLIS = 20;
   private static final long JOIN_SECONDS_MAX = 30;
+  private static final long FLUSH_SECONDS_MAX = 5;
+  private static final String WAITS = "this orderer waits for the state of its group";
 
   /**
    * Orderers keep all processors busy with signatures, so shorter heartbeats would replace live
@@ -103,7 +106,7 @@ public final class Orderer implements AutoCloseable {
           "an orderer needs a store, because its channels must outlive a restart: give its group a"
               + " directory");
     }
-    Parts parts = new Parts(member.number(), settings, then);
+    Parts parts = new Parts(member.group(), member.number(), settings, then);
     Orderer orderer =
         new Orderer(ServiceHost.start(member.defaultHeartbeat(HEARTBEAT), parts), parts);
     parts.orderer.complete(orderer);
@@ -115,24 +118,41 @@ public final class Orderer implements AutoCloseable {
     return host;
   }
 
-  /** The member. The orderer closes it. */
+  /**
+   * The member. The orderer closes it. After a change of machines on the Byzantine log there is
+   * another one, so do not keep it.
+   *
+   * @throws IllegalStateException if a new machine still waits for the group's state
+   */
   public Member member() {
-    return parts.member;
+    Member member = parts.member;
+    if (member == null) {
+      throw new IllegalStateException(WAITS);
+    }
+    return member;
   }
 
-  /** The address of Broadcast and Deliver, with the port that the system chose. */
+  /** The address of Broadcast and Deliver; once it is open, with the port that the system chose. */
   public InetSocketAddress address() {
-    return parts.clients.address();
+    GrpcPort open = parts.clients;
+    return open == null ? parts.settings.clients().listen() : open.address();
   }
 
   /** The address of the participation API, if it has one. */
   public Optional<InetSocketAddress> participationAddress() {
-    return Optional.ofNullable(parts.participation).map(HttpPort::address);
+    return address(parts.participation, parts.settings.participation());
   }
 
   /** The address of the operations port, if it has one. */
   public Optional<InetSocketAddress> operationsAddress() {
-    return Optional.ofNullable(parts.operations).map(HttpPort::address);
+    return address(parts.operations, parts.settings.operations());
+  }
+
+  private static Optional<InetSocketAddress> address(
+      @Nullable HttpPort open, OrdererSettings.@Nullable Port port) {
+    return open == null
+        ? Optional.ofNullable(port).map(OrdererSettings.Port::listen)
+        : Optional.of(open.address());
   }
 
   /**
@@ -146,6 +166,9 @@ public final class Orderer implements AutoCloseable {
    *     and the call may be repeated
    */
   public void join(byte[] block) throws IOException, InterruptedException, TimeoutException {
+    if (parts.channels == null) {
+      throw new TimeoutException(WAITS);
+    }
     try {
       parts.channels.join(ByteString.copyFrom(block)).get(JOIN_SECONDS_MAX, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
@@ -163,7 +186,7 @@ public final class Orderer implements AutoCloseable {
 
   /** Why the orderer has stopped working by itself; empty while it runs. It then closes. */
   public Optional<String> failure() {
-    return parts.member.failure().or(parts::failure).or(host::failure);
+    return host.member().flatMap(Member::failure).or(parts::failure).or(host::failure);
   }
 
   /**
@@ -180,12 +203,13 @@ public final class Orderer implements AutoCloseable {
     host.abort();
   }
 
-  /** The blocks and the ports. Orderers follow no replacement, so the host runs them once. */
-  @SuppressWarnings("NullAway.Init") // the host has called machine and open when its start returns
+  /** The blocks and the ports. The host runs them again in each successor of the group. */
+  @SuppressWarnings("NullAway.Init") // the host calls machine and open first
   private static final class Parts implements HostedService {
     final CompletableFuture<Orderer> orderer = new CompletableFuture<>();
     private final int self;
-    private final OrdererSettings settings;
+    private final Group first;
+    private volatile OrdererSettings settings;
     private final Preparation preparation;
     private final Metrics metrics = new Metrics();
 
@@ -198,14 +222,16 @@ public final class Orderer implements AutoCloseable {
     private Certificates certificates;
     private Ledgers ledgers;
     private Chains chains;
-    private Member member;
-    private Channels channels;
-    private GrpcPort clients;
-    private @Nullable HttpPort participation;
-    private @Nullable HttpPort operations;
+    private volatile Member member;
+    private volatile Channels channels;
+    private volatile GrpcPort clients;
+    private volatile @Nullable HttpPort participation;
+    private volatile @Nullable HttpPort operations;
+    private volatile boolean isPrepared;
     private volatile @Nullable String failure;
 
-    Parts(int self, OrdererSettings settings, Preparation preparation) {
+    Parts(Group first, int self, OrdererSettings settings, Preparation preparation) {
+      this.first = first;
       this.self = self;
       this.settings = settings;
       this.preparation = preparation;
@@ -213,6 +239,9 @@ public final class Orderer implements AutoCloseable {
 
     @Override
     public StateMachine machine(Group group) throws IOException {
+      if (!group.clients(self).equals(first.clients(self))) {
+        settings = group.boundClients(self).map(settings::withClientsAt).orElse(settings);
+      }
       certificates = new Certificates(settings);
       files.add(certificates);
       ledgers =
@@ -222,26 +251,33 @@ public final class Orderer implements AutoCloseable {
               settings.reserveBytes(),
               certificates.forLedgers());
       files.add(ledgers);
-      int replicas = group.replicas().size();
+      if (group.toleratesLies()) {
+        files.add(this::flush);
+      }
       chains =
           new Chains(
-              new Chains.Settings(
-                  self,
-                  replicas,
-                  group.toleratesLies() ? (replicas - 1) / 2 : 0,
-                  group.toleratesLies(),
-                  settings.cutsEarly(),
-                  settings.checksExpiry()),
+              Replicas.settings(group, self, settings),
               ledgers,
               certificates::signer,
               (channel, envelopes, bytes, fillNanos) -> metrics.cut(channel, fillNanos));
       return own(chains).machine();
     }
 
+    /** A successor does not replay this log, so blocks that still wait for the disk matter. */
+    private void flush() throws InterruptedException, ExecutionException {
+      try {
+        ledgers.durable().get(FLUSH_SECONDS_MAX, TimeUnit.SECONDS);
+      } catch (TimeoutException e) {
+        LOG.warn("some blocks are not on the disk; the next start replays or fetches them");
+      }
+    }
+
     @Override
     public void open(Member running, AdminServer.Builder admin) throws IOException {
       member = running;
       chains.start(member.log());
+      Replicas replicas = new Replicas(running, chains, certificates);
+      replicas.tick(); // before any join
       channels = new Channels(chains, member.log(), certificates);
       ScheduledExecutorService worker = Executors.newScheduledThreadPool(2, Parts::thread);
       servers.add(worker::shutdownNow);
@@ -258,6 +294,7 @@ public final class Orderer implements AutoCloseable {
       operations = port == null ? null : own(reports.start(port));
       admin
           .waitsFor(reports::problem)
+          .status(Value.EMPTY, none -> replicas.status())
           .metricsOfFiles("blocks", settings.directory())
           .metricsText(() -> CompletableFuture.completedFuture(reports.metricsText()));
       repeat(worker, this::tick);
@@ -265,13 +302,17 @@ public final class Orderer implements AutoCloseable {
           worker,
           () -> {
             certificates.renew();
+            replicas.tick();
             return TICK_MILLIS;
           });
     }
 
     @Override
     public void prepare() throws IOException, InterruptedException {
-      preparation.run(orderer.join());
+      if (!isPrepared) {
+        preparation.run(orderer.join());
+        isPrepared = true;
+      }
     }
 
     @Override

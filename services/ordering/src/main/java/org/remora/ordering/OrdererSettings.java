@@ -155,6 +155,11 @@ public record OrdererSettings(
     return with(copy -> copy.clusterCertificate = file);
   }
 
+  /** These settings with another address for clients. */
+  OrdererSettings withClientsAt(InetSocketAddress listen) {
+    return with(copy -> copy.clients = new Port(listen, clients.tls()));
+  }
+
   private OrdererSettings with(Consumer<Copy> change) {
     Copy copy = new Copy();
     change.accept(copy);
@@ -162,7 +167,7 @@ public record OrdererSettings(
         directory,
         mspId,
         msp,
-        clients,
+        copy.clients,
         copy.participation,
         copy.operations,
         copy.fetching,
@@ -177,6 +182,7 @@ public record OrdererSettings(
 
   /** A mutable copy of the optional settings. */
   private final class Copy {
+    Port clients = clients();
     @Nullable Port participation = participation();
     @Nullable Port operations = operations();
     @Nullable Tls fetching = fetching();

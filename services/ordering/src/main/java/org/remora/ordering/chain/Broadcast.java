@@ -146,8 +146,8 @@ public final class Broadcast {
         throw new Refusal(Status.BAD_REQUEST, chains.tooLarge("envelope", envelope));
       }
       isConfig = admitted.isConfig();
-      if (settings.toleratesLies() && isConfig) {
-        Signers.requireCorrect(Admission.check(config, admitted, now), settings, Chains.RULES);
+      if (isConfig) {
+        chains.checkUpdate(channel, Admission.check(config, admitted, now));
       } else if (settings.toleratesLies() && fingerprint != null) {
         chains.verdicts.remember(config, fingerprint, admitted);
       }
@@ -181,7 +181,7 @@ public final class Broadcast {
           && position == 0
           && !isConfig
           && fingerprint != null
-          && Math.floorMod(fingerprint.first(), settings.replicas()) + 1 != settings.self();
+          && settings.replicaFor(fingerprint) != settings.self();
     }
 
     /** With early cuts each command is a block, and gains nothing before the last one is shown. */

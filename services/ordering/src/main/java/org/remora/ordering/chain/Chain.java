@@ -7,11 +7,13 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.BlockData;
 import org.hyperledger.fabric.protos.common.BlockHeader;
@@ -107,6 +109,13 @@ final class Chain {
   /** The serial of a replica's ledger; 0 if the replica has left and keeps no blocks. */
   long ledgerSerial(int replica) {
     return leavers.getOrDefault(replica, serial);
+  }
+
+  /** The orderers that have left and not joined again. They keep no blocks, and sign none. */
+  Set<Integer> absent() {
+    return leavers.keySet().stream()
+        .filter(replica -> ledgerSerial(replica) == 0)
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   /** Orders a checked envelope that is no configuration. */

@@ -1,25 +1,33 @@
 package org.remora.ordering.chain;
 
 import com.google.protobuf.ByteString;
+import java.util.Collections;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.hyperledger.fabric.protos.common.Block;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Log;
 import org.remora.memory.Value;
 import org.remora.ordering.chain.ChainException.Reason;
+import org.remora.ordering.chain.Commands.Frame;
 import org.remora.ordering.chain.Commands.Stamp;
 import org.remora.ordering.chain.Outcome.Code;
 import org.remora.ordering.config.Blocks;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.Refusal;
+import org.remora.ordering.ledger.LedgerStatus;
 import org.remora.ordering.ledger.Ledgers;
 import org.remora.ordering.msp.SigningIdentity;
 
@@ -45,7 +53,8 @@ public final class Chains implements AutoCloseable {
    * An orderer's place in its group, and its options.
    *
    * @param self the number of this orderer's replica, from 1
-   * @param replicas the number of replicas. It matters only among liars
+   * @param keys by number, the public key of each replica of the Byzantine log. The crash log
+   *     changes its members while it runs, so they do not matter there
    * @param faults the number f of replicas that may lie; 0 on the crash log
    * @param toleratesLies whether the log is the Byzantine one
    * @param cutsEarly whether a block is cut as soon as the log has decided the envelopes at hand,
@@ -55,7 +64,7 @@ public final class Chains implements AutoCloseable {
    */
   public record Settings(
       int self,
-      int replicas,
+      SortedMap<Integer, ByteString> keys,
       int faults,
       boolean toleratesLies,
       boolean cutsEarly,
@@ -66,12 +75,36 @@ public final class Chains implements AutoCloseable {
      * @throws IllegalArgumentException if they describe no replica of a log
      */
     public Settings {
+      keys =
+          Collections.unmodifiableSortedMap(toleratesLies ? new TreeMap<>(keys) : new TreeMap<>());
       if (self < 1
           || faults < 0
-          || (toleratesLies && (self > replicas || replicas <= 2 * faults))) {
+          || (toleratesLies && (!keys.containsKey(self) || keys.size() <= 2 * faults))) {
         throw new IllegalArgumentException(
-            "no log has a replica %d of %d with %d liars".formatted(self, replicas, faults));
+            "no log has a replica %d of %d with %d liars".formatted(self, keys.size(), faults));
       }
+    }
+
+    /** The settings in a group of so many replicas, which are never replaced. */
+    public Settings(
+        int self,
+        int replicas,
+        int faults,
+        boolean toleratesLies,
+        boolean cutsEarly,
+        boolean checksExpiry) {
+      this(self, withoutKeys(replicas), faults, toleratesLies, cutsEarly, checksExpiry);
+    }
+
+    private static SortedMap<Integer, ByteString> withoutKeys(int replicas) {
+      SortedMap<Integer, ByteString> keys = new TreeMap<>();
+      IntStream.rangeClosed(1, replicas).forEach(number -> keys.put(number, ByteString.EMPTY));
+      return keys;
+    }
+
+    /** Among liars, the replica that appends an envelope which all have got. */
+    int replicaFor(Fingerprint envelope) {
+      return List.copyOf(keys.keySet()).get(Math.floorMod(envelope.first(), keys.size()));
     }
 
     int quorum() {
@@ -109,7 +142,16 @@ public final class Chains implements AutoCloseable {
   private final Publisher publisher;
   private final Voter voter;
 
+  private final Introducer introducer = new Introducer(this);
+
   private volatile boolean hasCaughtUp;
+  private volatile @Nullable Log started;
+
+  /** The replicas of the log; empty until {@link #introduce}. */
+  private volatile Set<Integer> members = Set.of();
+
+  /** By the inputs of a {@link Crew}, the members that it needs. Guarded by this. */
+  private Map<List<Object>, List<Integer>> needs = Map.of();
 
   /**
    * No channels, until the log applies commands.
@@ -156,6 +198,7 @@ public final class Chains implements AutoCloseable {
     if (log.process() != settings.self() || log.toleratesLies() != settings.toleratesLies()) {
       throw new IllegalArgumentException("the log does not match " + settings);
     }
+    started = log;
     clock.execute(
         () -> {
           sender.start(log);
@@ -212,6 +255,64 @@ public final class Chains implements AutoCloseable {
     return Optional.ofNullable(publisher.kept().get(name));
   }
 
+  /**
+   * Reports this orderer's identity to the group, unless the group has it. Call this before the
+   * first join, and then regularly. Joins and updates are checked against the reported identities.
+   *
+   * @param replicas the numbers of the log's replicas
+   * @param tls the encoded certificates by which a Raft-type channel may know this orderer
+   */
+  public void introduce(Set<Integer> replicas, List<ByteString> tls) {
+    members = Set.copyOf(replicas);
+    introducer.update(members, tls);
+  }
+
+  /**
+   * The orderers without which a channel could not sign blocks or take an update, each with the
+   * name of one such channel.
+   */
+  public synchronized SortedMap<Integer, String> needed() {
+    SortedMap<Integer, String> needed = new TreeMap<>();
+    Map<List<Object>, List<Integer>> next = new HashMap<>();
+    for (Channel channel : new TreeMap<>(publisher.kept()).values()) {
+      ChannelConfig config = channel.config();
+      Set<Integer> replicas = members;
+      Set<Integer> absent = publisher.parties(channel.serial()).absent();
+      List<Object> inputs = List.of(config, replicas, absent, machine.introductions());
+      List<Integer> known = needs.get(inputs);
+      List<Integer> own = known != null ? known : machine.crew(config, replicas, absent).needed();
+      next.put(inputs, own);
+      own.forEach(member -> needed.putIfAbsent(member, channel.name()));
+    }
+    needs = next;
+    return needed;
+  }
+
+  /** Whether this orderer has all blocks of the channels that it keeps. */
+  public boolean hasAllBlocks() {
+    return hasCaughtUp
+        && publisher.kept().values().stream()
+            .flatMap(channel -> channel.ledger().stream())
+            .allMatch(ledger -> ledger.status().state() == LedgerStatus.State.ACTIVE);
+  }
+
+  /** Checks the result of an update against the group. Among liars, {@code apply} does so again. */
+  void checkUpdate(Channel channel, ChannelConfig next) throws Refusal {
+    Signers.requireCorrect(next, settings, RULES);
+    Set<Integer> replicas = members;
+    // A lone orderer signs the update to a new key with its old one, so it cannot have both.
+    if (replicas.isEmpty()
+        || (replicas.size() == 1 && next.bft() && next.consenters().size() == 1)) {
+      return;
+    }
+    Crew crew = machine.crew(next, replicas, publisher.parties(channel.serial()).absent());
+    if (machine.isUpgraded()) {
+      crew.require();
+    } else {
+      crew.requirePossible();
+    }
+  }
+
   /** A new stream of envelopes. It needs no closing. */
   public Broadcast broadcast() {
     return new Broadcast(this);
@@ -239,10 +340,18 @@ public final class Chains implements AutoCloseable {
     String name;
     try {
       parsed = Blocks.parse(block);
-      name = Directory.configOfFirst(parsed, settings, RULES).channel();
+      name = ChannelConfig.ofBlock(parsed).channel();
     } catch (Refusal e) {
       return CompletableFuture.failedFuture(
           new ChainException(Reason.INVALID, String.valueOf(e.getMessage())));
+    }
+    boolean knowsAllChannels = hasCaughtUp;
+    try {
+      checkFirst(name, parsed);
+    } catch (Refusal e) {
+      Reason reason = knowsAllChannels ? Reason.INVALID : Reason.UNAVAILABLE;
+      return CompletableFuture.failedFuture(
+          new ChainException(reason, String.valueOf(e.getMessage())));
     }
     return change(name, Commands.join(name, Blocks.hash(parsed.getHeader()), block))
         .thenCompose(
@@ -250,6 +359,21 @@ public final class Chains implements AutoCloseable {
                 channel(name)
                     .map(CompletableFuture::completedFuture)
                     .orElseGet(() -> CompletableFuture.failedFuture(notFound(name))));
+  }
+
+  /**
+   * Checks a block that may begin a channel. An old block of a running channel is exempt, because
+   * the group's members may have changed since.
+   */
+  private void checkFirst(String name, Block block) throws Refusal {
+    if (stored(name).isEmpty()) {
+      ChannelConfig config = Directory.configOfFirst(block, settings, RULES);
+      Set<Integer> replicas = members;
+      if (!replicas.isEmpty()) {
+        // The orderers of a new group start one by one, so unknown ones may be consenters.
+        machine.crew(config, replicas, Set.of()).requirePossible();
+      }
+    }
   }
 
   /**
@@ -265,7 +389,30 @@ public final class Chains implements AutoCloseable {
       return CompletableFuture.failedFuture(
           new ChainException(Reason.NOT_FOUND, String.valueOf(e.getMessage())));
     }
-    return change(name, Commands.leave(name));
+    long serial = channel(name).map(Channel::serial).orElse(0L);
+    return change(name, Commands.leave(name)).thenCompose(left -> leaveForRemoved(name, serial));
+  }
+
+  /**
+   * Ends a channel that only removed machines have not left. They would keep its name for ever. On
+   * the Byzantine log the successor has dropped them.
+   */
+  private CompletableFuture<@Nullable Void> leaveForRemoved(String name, long serial) {
+    Set<Integer> remaining = publisher.parties(serial).joined();
+    Set<Integer> replicas = members;
+    Log log = started;
+    if (log == null
+        || settings.toleratesLies()
+        || replicas.isEmpty()
+        || !Collections.disjoint(remaining, replicas)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    List<Frame> leave = List.of(new Frame(Commands.leave(name), false));
+    return CompletableFuture.allOf(
+        remaining.stream()
+            .map(removed -> new Stamp(removed, clock.millis(), false))
+            .map(stamp -> log.append(Commands.frames(stamp, Lane.run(0), 0, false, leave)))
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   private CompletableFuture<@Nullable Void> change(String name, ByteString item) {

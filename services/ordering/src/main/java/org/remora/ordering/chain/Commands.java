@@ -1,9 +1,14 @@
 package org.remora.ordering.chain;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
@@ -19,6 +24,7 @@ import org.remora.memory.Value;
  *         | 1:1 serial:8 sequence:8 envelope of a configuration
  *         | 2:1 name hash:32 block  a join
  *         | 3:1 name                a leave
+ *         | 4:1 members introduction   both encoded as in a snapshot
  * name    = length:1 bytes
  * </pre>
  *
@@ -46,6 +52,10 @@ public final class Commands {
   private static final byte CONFIG = 1;
   private static final byte JOIN = 2;
   private static final byte LEAVE = 3;
+  private static final byte INTRODUCE = 4;
+
+  /** Room for three certificates of the largest size. */
+  private static final int INTRODUCTION_BYTES_MAX = 100 << 10;
 
   /**
    * The sender's report about itself, in every command.
@@ -90,6 +100,9 @@ public final class Commands {
   record Join(String name, ByteString hash, ByteString block) implements Item {}
 
   record Leave(String name) implements Item {}
+
+  /** {@code members} are the log's replicas, as the sender knows them. */
+  record Introduce(List<Integer> members, Introduction introduction) implements Item {}
 
   private Commands() {}
 
@@ -159,6 +172,20 @@ public final class Commands {
     return named(LEAVE, name);
   }
 
+  static ByteString introduce(Collection<Integer> members, Introduction introduction) {
+    ByteString.Output bytes = ByteString.newOutput();
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    try {
+      out.writeRawByte(INTRODUCE);
+      Snapshots.writeAll(out, members, out::writeInt32NoTag);
+      introduction.write(out);
+      out.flush();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return bytes.toByteString();
+  }
+
   private static ByteString named(byte kind, String name) {
     ByteString text = ByteString.copyFromUtf8(name);
     return ByteString.copyFrom(new byte[] {kind, (byte) text.size()}).concat(text);
@@ -221,6 +248,10 @@ public final class Commands {
         return new Order(
             in.getLong(), in.getLong(), kind == CONFIG, bytes.substring(in.position()));
       }
+      if (kind == INTRODUCE && bytes.size() <= INTRODUCTION_BYTES_MAX) {
+        CodedInputStream rest = bytes.substring(1).newCodedInput();
+        return new Introduce(Snapshots.readAll(rest, rest::readInt32), Introduction.read(rest));
+      }
       int length = Byte.toUnsignedInt(in.get());
       if (length > in.remaining()) {
         return null;
@@ -230,7 +261,7 @@ public final class Commands {
         return new Join(name, ByteString.copyFrom(in, HASH_BYTES), bytes.substring(in.position()));
       }
       return kind == LEAVE && !in.hasRemaining() ? new Leave(name) : null;
-    } catch (BufferUnderflowException e) {
+    } catch (BufferUnderflowException | IOException e) {
       return null;
     }
   }

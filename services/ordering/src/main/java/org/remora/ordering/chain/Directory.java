@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.Status;
 import org.jspecify.annotations.Nullable;
@@ -127,7 +128,7 @@ final class Directory {
    * can dead orderers after most members have left.
    */
   private boolean holdsName(Chain chain) {
-    long left = chain.leavers.values().stream().filter(serial -> serial == 0).count();
+    int left = chain.absent().size();
     return chain.members.size() > (settings.toleratesLies() ? settings.faults() : left);
   }
 
@@ -204,6 +205,19 @@ final class Directory {
       }
     }
     return null;
+  }
+
+  /**
+   * Adapts the directory to a successor of the log. The machine that replaces another one stays in
+   * its channels.
+   */
+  void forget(Predicate<Integer> isRemoved, Predicate<Integer> isRemovedOrReplaced) {
+    waiting.keySet().removeIf(isRemovedOrReplaced);
+    for (Chain chain : chains()) {
+      chain.cutVotes.removeIf(isRemovedOrReplaced);
+      chain.members.removeIf(isRemoved);
+      chain.leavers.keySet().removeIf(isRemoved);
+    }
   }
 
   void write(CodedOutputStream out) throws IOException {

@@ -7,14 +7,18 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.Status;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +30,7 @@ import org.remora.ordering.chain.Commands.Cut;
 import org.remora.ordering.chain.Commands.Cuts;
 import org.remora.ordering.chain.Commands.Frame;
 import org.remora.ordering.chain.Commands.Frames;
+import org.remora.ordering.chain.Commands.Introduce;
 import org.remora.ordering.chain.Commands.Item;
 import org.remora.ordering.chain.Commands.Join;
 import org.remora.ordering.chain.Commands.Leave;
@@ -40,7 +45,8 @@ import org.remora.ordering.config.Refusal;
 
 /**
  * The replicated state machine of all channels. {@code apply} reads no clock and never waits. Its
- * effect depends on the commands and on the group's size, and on no other setting of this replica.
+ * effect depends on the commands and on the group's replicas, and on no other setting of this
+ * replica.
  *
  * <pre>
  * apply(sender, command):
@@ -48,7 +54,7 @@ import org.remora.ordering.config.Refusal;
  *   for each cut:    count the vote; cut the block if a quorum has voted
  *   if the command has frames and is the sender's next one:
  *     for each item that a frame completes:
- *       join, leave, or check the envelope and add it to its chain; stop at a refusal
+ *       introduce, join, leave, or check the envelope and add it to its chain; stop at a refusal
  *     if a quorum wants early cuts: cut all pending envelopes
  * </pre>
  */
@@ -63,6 +69,9 @@ final class Machine implements StateMachine {
   private static final int ENVELOPE_FRAMING_BYTES = 12;
 
   private static final int FORMAT = 1;
+
+  /** The format once {@link #isUpgraded}. It adds the time, the keys and the introductions. */
+  private static final int FORMAT_UPGRADED = 2;
 
   /** Gets the effects of commands, on the event loop. No method may wait or throw. */
   interface Observer {
@@ -108,6 +117,11 @@ final class Machine implements StateMachine {
   /** Among liars, the replicated time in milliseconds. It follows from the lanes. */
   private volatile long millis;
 
+  /** By replica. Each change replaces the map. */
+  private volatile SortedMap<Integer, Introduction> introductions = new TreeMap<>();
+
+  private volatile boolean isUpgraded;
+
   Machine(Chains.Settings settings, Set<Rule> rules, Verdicts verdicts, Observer observer) {
     this.settings = settings;
     this.rules = rules;
@@ -130,6 +144,22 @@ final class Machine implements StateMachine {
   /** The replicated time among liars; 0 on the crash log. Any thread may ask. */
   long millis() {
     return millis;
+  }
+
+  /** Whether introductions count; see {@link Rule#ALL_UPGRADED}. Any thread may ask. */
+  boolean isUpgraded() {
+    return isUpgraded;
+  }
+
+  /** By replica. Any thread may ask, and none may change the map. */
+  Map<Integer, Introduction> introductions() {
+    return introductions;
+  }
+
+  /** The members that keep a channel's blocks, as a configuration sees them. For any thread. */
+  Crew crew(ChannelConfig config, Set<Integer> members, Set<Integer> absent) {
+    List<Integer> keepers = members.stream().filter(each -> !absent.contains(each)).toList();
+    return new Crew(config, keepers, introductions, settings, rules);
   }
 
   @Override
@@ -260,6 +290,9 @@ final class Machine implements StateMachine {
   }
 
   private Code applyItem(int sender, Step step, @Nullable Instant now) {
+    if (step.item() instanceof Introduce introduce) {
+      return introduce(sender, introduce);
+    }
     if (step.item() instanceof Join join) {
       changed = true;
       Code code = directory.join(sender, join);
@@ -295,9 +328,30 @@ final class Machine implements StateMachine {
     }
   }
 
+  private Code introduce(int sender, Introduce item) {
+    // The crash log does not tell its members to a state machine.
+    Collection<Integer> members =
+        settings.toleratesLies() ? settings.keys().keySet() : item.members();
+    // A new group does not wait for all, so a liar cannot keep the rules from it.
+    if (!isUpgraded
+        && directory.nextSerial() > 1
+        && !members.stream().map(lanes::get).allMatch(lane -> lane != null && lane.isUpgraded())
+        && rules.contains(Rule.ALL_UPGRADED)) {
+      return Code.INVALID; // as in earlier releases
+    }
+    SortedMap<Integer, Introduction> next = new TreeMap<>(introductions);
+    next.put(sender, item.introduction());
+    introductions = next;
+    isUpgraded = true;
+    return Code.DONE;
+  }
+
   private void reconfigure(Chain chain, ByteString envelope, @Nullable Instant now) throws Refusal {
     ChannelConfig next = Admission.check(chain.config(), parse(envelope, true), now);
     Signers.requireCorrect(next, settings, rules);
+    if (settings.toleratesLies() && isUpgraded && rules.contains(Rule.MEMBERS_CAN_SIGN)) {
+      crew(next, settings.keys().keySet(), chain.absent()).require();
+    }
     allowEnvelopesOf(next);
     chain.reconfigure(envelope, next);
   }
@@ -363,7 +417,7 @@ final class Machine implements StateMachine {
     ByteString.Output bytes = ByteString.newOutput();
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     try {
-      out.writeUInt32NoTag(FORMAT);
+      out.writeUInt32NoTag(isUpgraded ? FORMAT_UPGRADED : FORMAT);
       out.writeInt32NoTag(bodyBytesMax);
       out.writeUInt32NoTag(lanes.size());
       for (Lane lane : lanes.values()) {
@@ -375,6 +429,11 @@ final class Machine implements StateMachine {
       }
       directory.write(out);
       ordered.write(out);
+      if (isUpgraded) {
+        out.writeInt64NoTag(millis);
+        Snapshots.writeMap(out, settings.keys(), out::writeBytesNoTag);
+        Snapshots.writeMap(out, introductions, each -> each.write(out));
+      }
       out.flush();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -392,30 +451,47 @@ final class Machine implements StateMachine {
     CodedInputStream in = Snapshots.join(parts);
     try {
       int format = in.readUInt32();
-      if (format != FORMAT) {
+      if (format != FORMAT && format != FORMAT_UPGRADED) {
         throw new IllegalArgumentException(
             "upgrade this orderer: it cannot read a snapshot of format " + format);
       }
       bodyBytesMax = in.readInt32();
       lanes.clear();
       for (Lane lane : Snapshots.readAll(in, () -> Lane.read(in))) {
-        // The state may come from a predecessor of this log that had more replicas.
-        if (!settings.toleratesLies() || lane.stamp.sender() <= settings.replicas()) {
-          lanes.put(lane.stamp.sender(), lane);
-        }
+        lanes.put(lane.stamp.sender(), lane);
       }
       directory = new Directory(settings, rules, observer);
       directory.read(in);
       ordered.read(in);
+      boolean isNewer = format == FORMAT_UPGRADED;
+      millis = isNewer ? in.readInt64() : 0;
+      Map<Integer, ByteString> keys = isNewer ? Snapshots.readMap(in, in::readBytes) : Map.of();
+      SortedMap<Integer, Introduction> known =
+          isNewer ? Snapshots.readMap(in, () -> Introduction.read(in)) : new TreeMap<>();
+      if (settings.toleratesLies() && rules.contains(Rule.FORGET_REPLACED)) {
+        forgetReplaced(keys, known);
+      }
+      introductions = known;
+      isUpgraded = isNewer;
       if (!in.isAtEnd()) {
         throw new IOException("bytes follow its end");
       }
     } catch (IOException | Refusal e) {
       throw new IllegalArgumentException("cannot read the snapshot: " + e.getMessage(), e);
     }
-    millis = 0;
     lanes.values().forEach(lane -> updateTime(lane.stamp));
     observer.changed(directory, true);
     observer.applied(directory);
+  }
+
+  /** The state may come from a predecessor of this log, whose replicas had these keys. */
+  private void forgetReplaced(Map<Integer, ByteString> keys, Map<Integer, Introduction> known) {
+    Map<Integer, ByteString> now = settings.keys();
+    Predicate<Integer> isRemoved = replica -> !now.containsKey(replica);
+    Predicate<Integer> isGone =
+        isRemoved.or(p -> keys.containsKey(p) && !Objects.equals(keys.get(p), now.get(p)));
+    lanes.keySet().removeIf(isGone);
+    known.keySet().removeIf(isGone);
+    directory.forget(isRemoved, isGone);
   }
 }

@@ -31,6 +31,9 @@ final class Publisher {
 
   private record Stored(ChannelKey key, Ledger ledger, Channel channel) {}
 
+  /** The orderers that have joined a channel, and those that are {@link Chain#absent}. */
+  record Parties(Set<Integer> joined, Set<Integer> absent) {}
+
   private final Chains.Settings settings;
   private final Ledgers ledgers;
 
@@ -39,6 +42,7 @@ final class Publisher {
 
   private volatile SortedMap<String, Channel> joined = Collections.emptySortedMap();
   private volatile Map<String, Channel> kept = Map.of();
+  private volatile Map<Long, Parties> parties = Map.of();
   private volatile boolean isClosed;
 
   Publisher(Chains.Settings settings, Ledgers ledgers) {
@@ -54,6 +58,11 @@ final class Publisher {
   /** For each name, the joined channel or else the newest stored one. Any thread may ask. */
   Map<String, Channel> kept() {
     return kept;
+  }
+
+  /** Those of the chain with this serial; none if it has ended. Any thread may ask. */
+  Parties parties(long serial) {
+    return parties.getOrDefault(serial, new Parties(Set.of(), Set.of()));
   }
 
   void began(Chain chain, Block first) {
@@ -76,7 +85,9 @@ final class Publisher {
     Set<ChannelKey> keys = new HashSet<>();
     SortedMap<String, Channel> nowJoined = new TreeMap<>();
     Map<String, Channel> nowKept = new HashMap<>();
+    Map<Long, Parties> nowParties = new HashMap<>();
     for (Chain chain : directory.chains()) {
+      nowParties.put(chain.serial, new Parties(Set.copyOf(chain.members), chain.absent()));
       if (chain.ledgerSerial(settings.self()) == 0) {
         continue;
       }
@@ -107,6 +118,7 @@ final class Publisher {
                       + directory.voters(name, vote);
               nowJoined.put(name, new Channel(name, text));
             });
+    parties = nowParties;
     joined = Collections.unmodifiableSortedMap(nowJoined);
     kept = nowKept;
     stored.values().stream()

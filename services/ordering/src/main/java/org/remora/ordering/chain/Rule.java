@@ -74,6 +74,30 @@ enum Rule {
    */
   NEEDS_CORRECT_SIGNER,
 
+  /**
+   * Among liars, {@code apply} refuses an update with which the group's members could not go on. No
+   * later block could repair it, and a liar could order it although all other orderers refuse it.
+   */
+  MEMBERS_CAN_SIGN,
+
+  /**
+   * A member counts as a signer only if it has signed with that key. Certificates are public, so a
+   * liar could otherwise pose as a consenter that does not exist.
+   */
+  PROVEN_IDENTITY,
+
+  /**
+   * Introductions count only once all members run a release that knows them, or if the group has
+   * never had a channel. A replica of an earlier release would otherwise reach another state.
+   */
+  ALL_UPGRADED,
+
+  /**
+   * A successor forgets the votes, clock and identity of a replica that was replaced or removed.
+   * They may be a liar's, and would count together with those of f further liars.
+   */
+  FORGET_REPLACED,
+
   /** A repeat is not ordered again. Fabric's gateway sends each transaction to every orderer. */
   ORDER_ONCE,
 

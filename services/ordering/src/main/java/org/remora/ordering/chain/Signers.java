@@ -40,11 +40,7 @@ final class Signers {
       all.add(config.identity(identity.build().toByteString()));
     }
     int liars = Math.min(settings.faults(), all.size());
-    long sets = 1;
-    for (int i = 1; i <= liars && sets <= SETS_MAX; i++) {
-      sets = sets * (all.size() - liars + i) / i;
-    }
-    if (sets > SETS_MAX) {
+    if (areTooMany(all.size(), liars)) {
       throw refusal("its " + all.size() + " consenters are too many to check the block policy");
     }
     if (anySuffice(config, all, liars, new ArrayList<>())) {
@@ -54,6 +50,25 @@ final class Signers {
               + " of the orderers have signed; it must demand "
               + settings.quorum());
     }
+  }
+
+  private static boolean areTooMany(int candidates, int count) {
+    long sets = 1;
+    for (int i = 1; i <= count && sets <= SETS_MAX; i++) {
+      sets = sets * (candidates - count + i) / i;
+    }
+    return sets > SETS_MAX;
+  }
+
+  /**
+   * Whether some signers satisfy the block policy together with at most {@code count} candidates.
+   * It is also true if there are too many sets to try.
+   */
+  static boolean maySuffice(
+      ChannelConfig config, List<Identity> signers, List<Identity> candidates, int count) {
+    int most = Math.min(count, candidates.size());
+    return areTooMany(candidates.size(), most)
+        || anySuffice(config, candidates, most, new ArrayList<>(signers));
   }
 
   private static boolean anySuffice(

@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.remora.memory.Value;
 
 /** Lists in a snapshot, and the snapshot's division into parts. */
@@ -39,6 +42,24 @@ final class Snapshots {
     List<T> all = new ArrayList<>();
     for (int left = in.readUInt32(); left > 0; left--) {
       all.add(reader.read());
+    }
+    return all;
+  }
+
+  static <T> void writeMap(CodedOutputStream out, SortedMap<Integer, T> all, Writer<T> writer)
+      throws IOException {
+    out.writeUInt32NoTag(all.size());
+    for (Map.Entry<Integer, T> entry : all.entrySet()) {
+      out.writeInt32NoTag(entry.getKey());
+      writer.write(entry.getValue());
+    }
+  }
+
+  static <T> SortedMap<Integer, T> readMap(CodedInputStream in, Reader<T> reader)
+      throws IOException {
+    SortedMap<Integer, T> all = new TreeMap<>();
+    for (int left = in.readUInt32(); left > 0; left--) {
+      all.put(in.readInt32(), reader.read());
     }
     return all;
   }

@@ -198,7 +198,7 @@ public final class Certificates implements AutoCloseable {
   }
 
   /** The certificates by which a Raft channel may know this orderer. */
-  List<X509Certificate> ofConsenter() {
+  public List<X509Certificate> ofConsenter() {
     return Stream.of(uses.get("clients"), uses.get("fetching"))
         .filter(Objects::nonNull)
         .map(CredentialWatch::certificate)

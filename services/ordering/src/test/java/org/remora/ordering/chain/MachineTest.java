@@ -203,10 +203,10 @@ class MachineTest {
     TestReplica replica = joined(false);
     Value snapshot = replica.machine.snapshot();
     assertThatThrownBy(() -> replica.apply(1, Value.of(new byte[] {2})))
-        .hasMessage("upgrade this orderer: it cannot read a command of format 2");
+        .hasMessage("upgrade this orderer: it cannot read a command of format 3");
     assertThat(replica.machine.snapshot()).isEqualTo(snapshot);
-    assertThatThrownBy(() -> replica.machine.restore(Value.of(new byte[] {2})))
-        .hasMessage("upgrade this orderer: it cannot read a snapshot of format 2");
+    assertThatThrownBy(() -> replica.machine.restore(Value.of(new byte[] {3})))
+        .hasMessage("upgrade this orderer: it cannot read a snapshot of format 3");
     for (int length : List.of(1, 20, snapshot.length() / 2, snapshot.length() - 1)) {
       assertThatThrownBy(() -> replica.machine.restore(snapshot.slice(0, length)))
           .hasMessageStartingWith("cannot read the snapshot: ");

@@ -11,19 +11,16 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.ConfigGroup;
-import org.hyperledger.fabric.protos.common.ConfigSignature;
-import org.hyperledger.fabric.protos.common.ConfigUpdate;
-import org.hyperledger.fabric.protos.common.ConfigUpdateEnvelope;
-import org.hyperledger.fabric.protos.common.ConfigValue;
 import org.hyperledger.fabric.protos.common.Envelope;
 import org.hyperledger.fabric.protos.common.HeaderType;
-import org.hyperledger.fabric.protos.common.SignatureHeader;
 import org.hyperledger.fabric.protos.orderer.BatchSize;
 import org.hyperledger.fabric.protos.orderer.BatchTimeout;
+import org.remora.ordering.Updates;
 import org.remora.ordering.config.Admission;
 import org.remora.ordering.config.Blocks;
 import org.remora.ordering.config.ChannelConfig;
@@ -152,36 +149,17 @@ final class Samples {
 
   /** The administrator's update of one value of the group Orderer. */
   private static Envelope update(ChannelConfig config, String key, ByteString bytes) {
-    ConfigGroup root = config.proto().getChannelGroup();
-    ConfigGroup orderer = root.getGroupsOrThrow("Orderer");
-    ConfigValue old = orderer.getValuesOrThrow(key);
-    ConfigValue value = old.toBuilder().setVersion(old.getVersion() + 1).setValue(bytes).build();
-    ConfigGroup.Builder inner = ConfigGroup.newBuilder().setVersion(orderer.getVersion());
-    ConfigGroup.Builder outer = ConfigGroup.newBuilder().setVersion(root.getVersion());
-    ByteString update =
-        ConfigUpdate.newBuilder()
-            .setChannelId(config.channel())
-            .setReadSet(outer.putGroups("Orderer", inner.build()).build())
-            .setWriteSet(outer.putGroups("Orderer", inner.putValues(key, value).build()).build())
-            .build()
-            .toByteString();
-    ByteString header =
-        SignatureHeader.newBuilder()
-            .setCreator(ADMIN.serialized())
-            .setNonce(ByteString.copyFrom(new byte[24]))
-            .build()
-            .toByteString();
-    ByteString data =
-        ConfigUpdateEnvelope.newBuilder()
-            .setConfigUpdate(update)
-            .addSignatures(
-                ConfigSignature.newBuilder()
-                    .setSignatureHeader(header)
-                    .setSignature(ADMIN.sign(header.concat(update))))
-            .build()
-            .toByteString();
-    return ParsedEnvelope.sign(
-        ADMIN, HeaderType.CONFIG_UPDATE, config.channel(), data, NOW, ByteString.EMPTY);
+    return update(config, orderer -> Updates.put(orderer, key, bytes));
+  }
+
+  /** The administrator's update of the group Orderer. */
+  static Envelope update(ChannelConfig config, Consumer<ConfigGroup.Builder> change) {
+    return Updates.of(config, change, List.of(ADMIN));
+  }
+
+  /** A further orderer of the network, which block 0 does not list. */
+  static SigningIdentity newOrderer(String name) {
+    return signer(NETWORK.ordererOrganization().enroll(name, Organization.Role.ORDERER, List.of()));
   }
 
   /** The CONFIG envelope that orderer 1 makes of an update. */

@@ -17,9 +17,11 @@ import org.remora.ordering.chain.Commands.Stamp;
 import org.remora.ordering.chain.Outcome.Code;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.ParsedEnvelope;
+import org.remora.ordering.msp.SigningIdentity;
 
 /** One machine in a group of three, to which a test applies commands. It records the blocks. */
 final class TestReplica implements Machine.Observer {
+  final Chains.Settings settings;
   final boolean liars;
   final Verdicts verdicts;
   final Machine machine;
@@ -41,9 +43,18 @@ final class TestReplica implements Machine.Observer {
   }
 
   TestReplica(boolean liars, Set<Rule> rules, Executor pool, int helpers) {
-    this.liars = liars;
+    this(new Chains.Settings(1, 3, liars ? 1 : 0, liars, false, true), rules, pool, helpers);
+  }
+
+  /** A machine in another group. */
+  TestReplica(Chains.Settings settings, Set<Rule> rules) {
+    this(settings, rules, Runnable::run, 0);
+  }
+
+  private TestReplica(Chains.Settings settings, Set<Rule> rules, Executor pool, int helpers) {
+    this.settings = settings;
+    liars = settings.toleratesLies();
     verdicts = new Verdicts(rules, pool, helpers);
-    Chains.Settings settings = new Chains.Settings(1, 3, liars ? 1 : 0, liars, false, true);
     machine = new Machine(settings, rules, verdicts, this);
   }
 
@@ -72,6 +83,23 @@ final class TestReplica implements Machine.Observer {
   /** Sends whole items, in the first command of a run. */
   Code send(int sender, ByteString... items) {
     return frames(sender, 0, Arrays.stream(items).map(TestReplica::whole).toArray(Frame[]::new))
+        .code();
+  }
+
+  /** Introduces a sender as the orderer with its number. */
+  Code introduce(int sender) {
+    SigningIdentity own = Samples.ORDERERS.get(sender - 1);
+    return introduce(sender, own, own);
+  }
+
+  /** Introduces a sender with one certificate, and a proof by the key of another. */
+  Code introduce(int sender, SigningIdentity claimed, SigningIdentity owned) {
+    ByteString proof = owned.sign(Introduction.claim(settings, sender));
+    ByteString item =
+        Commands.introduce(
+            List.of(1, 2, 3), new Introduction(claimed.serialized(), List.of(), proof));
+    return apply(
+            sender, Commands.frames(stamp(sender), Lane.run(7), 0, false, List.of(whole(item))))
         .code();
   }
 

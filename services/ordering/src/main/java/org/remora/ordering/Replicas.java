@@ -1,0 +1,95 @@
+package org.remora.ordering;
+
+import com.google.protobuf.ByteString;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.remora.crash.log.Reconfigurable;
+import org.remora.group.Group;
+import org.remora.group.Member;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.memory.ProcessSet;
+import org.remora.ordering.chain.Chains;
+import org.remora.ordering.server.Certificates;
+
+/** Tells the chains of one orderer who the replicas of its log are. Thread-safe. */
+final class Replicas {
+  private final Member member;
+  private final Chains chains;
+  private final Certificates certificates;
+
+  /** The crash log's replicas. Until it has named them, all that the group file allows. */
+  private volatile ProcessSet current;
+
+  private volatile boolean mayAppend;
+  private volatile String needed = "";
+
+  Replicas(Member member, Chains chains, Certificates certificates) {
+    this.member = member;
+    this.chains = chains;
+    this.certificates = certificates;
+    Group group = member.group();
+    current = numbers(group);
+    mayAppend = group.toleratesLies() || group.members().replicas().contains(member.number());
+  }
+
+  private static ProcessSet numbers(Group group) {
+    return ProcessSet.all(group.replicas().size()).without(group.removed());
+  }
+
+  static Chains.Settings settings(Group group, int self, OrdererSettings own) {
+    SortedMap<Integer, ByteString> keys = new TreeMap<>();
+    if (group.toleratesLies()) {
+      var all = ByzantineGroup.of(group).verifier();
+      numbers(group).stream().forEach(n -> keys.put(n, ByteString.copyFrom(all.key(n).toBytes())));
+    }
+    int faults = Math.max(0, keys.size() - 1) / 2;
+    return new Chains.Settings(
+        self, keys, faults, group.toleratesLies(), own.cutsEarly(), own.checksExpiry());
+  }
+
+  /** One thread calls this regularly. */
+  @SuppressWarnings("FutureReturnValueIgnored") // it fails only when the replica has stopped
+  void tick() {
+    if (mayAppend) {
+      Set<Integer> numbers = current.stream().boxed().collect(Collectors.toSet());
+      chains.introduce(numbers, tls());
+    }
+    needed =
+        chains.needed().entrySet().stream()
+            .map(each -> each.getKey() + ":" + each.getValue())
+            .collect(Collectors.joining(" "));
+    Reconfigurable log = member.log().feature(Reconfigurable.class).orElse(null);
+    if (log != null && chains.hasCaughtUp()) {
+      log.members()
+          .thenAccept(
+              now -> {
+                current = now.replicas();
+                mayAppend = now.replicas().contains(member.number());
+              });
+    }
+  }
+
+  private List<ByteString> tls() {
+    List<ByteString> encoded = new ArrayList<>();
+    for (X509Certificate each : certificates.ofConsenter()) {
+      try {
+        encoded.add(ByteString.copyFrom(each.getEncoded()));
+      } catch (CertificateEncodingException e) {
+        throw new IllegalStateException("a certificate that was decoded cannot be encoded", e);
+      }
+    }
+    return encoded.stream().distinct().toList();
+  }
+
+  /** The fields of {@code /status} by which {@code remora client machine} checks a change. */
+  Map<String, Object> status() {
+    return new TreeMap<>(Map.of("neededOrderers", needed, "hasAllBlocks", chains.hasAllBlocks()));
+  }
+}

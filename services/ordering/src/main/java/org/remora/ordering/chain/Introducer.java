@@ -1,0 +1,99 @@
+package org.remora.ordering.chain;
+
+import com.google.protobuf.ByteString;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.remora.ordering.chain.Outcome.Code;
+import org.remora.ordering.msp.SigningIdentity;
+
+/** Keeps this orderer's {@link Introduction} in the log up to date. Thread-safe. */
+final class Introducer {
+  private record Facts(ByteString identity, List<ByteString> tls, Set<Integer> members) {}
+
+  private final Chains chains;
+
+  // Guarded by this.
+  private @Nullable Facts answered;
+  private boolean isSending;
+
+  Introducer(Chains chains) {
+    this.chains = chains;
+  }
+
+  void update(Set<Integer> members, List<ByteString> tls) {
+    SigningIdentity signer = chains.signer.get();
+    Facts facts = new Facts(signer.serialized(), tls, members);
+    if (begins(facts)) {
+      Introduction own = Introduction.of(chains.settings, signer, tls);
+      chains.sender.submit(new Attempt(facts, Commands.introduce(members, own)));
+    }
+  }
+
+  /** The log refuses introductions during an upgrade. They are repeated once it has taken one. */
+  private synchronized boolean begins(Facts facts) {
+    Introduction stored = chains.machine.introductions().get(chains.settings.self());
+    boolean isStored =
+        stored != null
+            && stored.identity().equals(facts.identity())
+            && stored.tls().equals(facts.tls());
+    if (isSending || (facts.equals(answered) && (isStored || !chains.machine.isUpgraded()))) {
+      return false;
+    }
+    isSending = true;
+    return true;
+  }
+
+  private synchronized void end(@Nullable Facts facts) {
+    answered = facts;
+    isSending = false;
+  }
+
+  private final class Attempt implements Submission {
+    private final Facts facts;
+    private final ByteString item;
+    private volatile boolean isAnswered;
+
+    Attempt(Facts facts, ByteString item) {
+      this.facts = facts;
+      this.item = item;
+    }
+
+    @Override
+    public ByteString item() {
+      return item;
+    }
+
+    @Override
+    public boolean isAnswered() {
+      return isAnswered;
+    }
+
+    @Override
+    public Object stream() {
+      return this;
+    }
+
+    @Override
+    public void applied() {
+      finish(facts);
+    }
+
+    @Override
+    public void refused(Code code) {
+      finish(facts);
+    }
+
+    @Override
+    public void failed(String cause) {
+      finish(null); // The next update sends it again.
+    }
+
+    private void finish(@Nullable Facts result) {
+      if (!isAnswered) {
+        isAnswered = true;
+        end(result);
+      }
+    }
+  }
+}
