@@ -203,7 +203,7 @@ class MachineTest {
     TestReplica replica = joined(false);
     Value snapshot = replica.machine.snapshot();
     assertThatThrownBy(() -> replica.apply(1, Value.of(new byte[] {2})))
-        .hasMessage("upgrade this orderer: it cannot read a command of format 3");
+        .hasMessage("upgrade this orderer: it cannot read a command of format 2");
     assertThat(replica.machine.snapshot()).isEqualTo(snapshot);
     assertThatThrownBy(() -> replica.machine.restore(Value.of(new byte[] {3})))
         .hasMessage("upgrade this orderer: it cannot read a snapshot of format 3");
