@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.remora.admin.spi.FabricKeys;
 import org.remora.admin.spi.OrderingModule;
 
 /**
@@ -30,14 +31,23 @@ public final class OrderingLoader {
    * @throws BadInputException if it is not installed
    */
   public static OrderingModule load() {
+    return load(OrderingModule.IMPLEMENTATION, OrderingModule.class);
+  }
+
+  /** As {@link #load()}, for the part that makes Fabric's keys. */
+  public static FabricKeys keys() {
+    return load(FabricKeys.IMPLEMENTATION, FabricKeys.class);
+  }
+
+  private static <T> T load(String name, Class<T> kind) {
     GRPC.setLevel(Level.SEVERE);
     ClassLoader own = OrderingLoader.class.getClassLoader();
     try {
-      return create(own);
+      return create(own, name, kind);
     } catch (ClassNotFoundException notOnTheClassPath) {
       Path directory = libraries();
       try {
-        return create(new URLClassLoader(jars(directory), own));
+        return create(new URLClassLoader(jars(directory), own), name, kind);
       } catch (ClassNotFoundException | IOException | LinkageError e) {
         throw new BadInputException(
             "the ordering service is missing or incomplete in "
@@ -47,10 +57,11 @@ public final class OrderingLoader {
     }
   }
 
-  private static OrderingModule create(ClassLoader loader) throws ClassNotFoundException {
-    Class<?> type = Class.forName(OrderingModule.IMPLEMENTATION, true, loader);
+  private static <T> T create(ClassLoader loader, String name, Class<T> kind)
+      throws ClassNotFoundException {
+    Class<?> type = Class.forName(name, true, loader);
     try {
-      return type.asSubclass(OrderingModule.class).getConstructor().newInstance();
+      return type.asSubclass(kind).getConstructor().newInstance();
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("cannot create " + type, e);
     }

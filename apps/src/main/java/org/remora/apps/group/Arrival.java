@@ -56,6 +56,9 @@ final class Arrival {
   /** Whether the machine had its address before this command. */
   boolean wasThere;
 
+  /** Whether an orderer keeps its identity in Fabric, as after {@code move} on either log. */
+  boolean keepsSigner;
+
   /** Checks all options, before anything is changed. */
   Location location(CommandSpec command, Group group, String host) {
     certificates.within(command);
@@ -96,10 +99,10 @@ final class Arrival {
             "The authority is not here: issue " + file + " yourself, or give --authority.");
       }
     }
-    OrderingLimits.Steps ordering = OrderingLimits.stepsFor(group, number);
+    OrderingLimits.Steps ordering = OrderingLimits.stepsFor(group, number, keepsSigner);
     List<String> files = new ArrayList<>(RosterFiles.neededBy(group, number));
     files.addAll(ordering.files());
-    String command = MachineFiles.command(group, number);
+    String command = MachineFiles.command(group, number) + ordering.options();
     notes.println(
         "Machine "
             + number

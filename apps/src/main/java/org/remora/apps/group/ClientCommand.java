@@ -184,9 +184,7 @@ public final class ClientCommand implements Runnable {
   /** The group after all replacements of replicas that are known here or to the replicas. */
   Group newest() {
     Group file = group();
-    return file.toleratesLies() && !OrderingLimits.appliesTo(file)
-        ? ReplaceReplica.newest(file)
-        : file;
+    return file.toleratesLies() ? ReplaceReplica.newest(file) : file;
   }
 
   static StoreSecurity security(Group file) {

@@ -38,7 +38,6 @@ final class ClientKeys {
 
   /** The keys of a group that has an administrator. */
   static ByzantineGroup administered(Group file) {
-    OrderingLimits.refuseSuccessor(file);
     ByzantineGroup keys = file.toleratesLies() ? ByzantineGroup.of(file) : null;
     if (keys == null || keys.log().administrator() == 0) {
       throw new BadInputException(

@@ -125,6 +125,10 @@ final class MachineAction implements Runnable {
     Group group = changeable();
     Location location = arrival.location(spec, group, host);
     refuseOtherName(group, number, location);
+    arrival.keepsSigner = kind == Arrival.Kind.MOVED;
+    if (!arrival.keepsSigner) {
+      OrderingLimits.checkReplacement(parent, group, number, location);
+    }
     if (group.toleratesLies()) {
       return bySuccession(group, number, location, arrival);
     }

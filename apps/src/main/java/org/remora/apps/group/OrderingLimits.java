@@ -1,10 +1,26 @@
 package org.remora.apps.group;
 
+import com.fasterxml.jackson.core.JsonParser;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.remora.admin.AdminClient;
+import org.remora.admin.spi.OrderingModule;
+import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.OutputFile;
 import org.remora.group.Group;
+import org.remora.group.Location;
+import org.remora.group.config.Seat;
 
-/** Refuses the actions of {@code remora client} that the ordering service does not have. */
+/** The further steps and the limits that the actions of {@code remora client} have for orderers. */
 final class OrderingLimits {
   private OrderingLimits() {}
 
@@ -12,15 +28,135 @@ final class OrderingLimits {
     return file.service().orElse("").equals("ordering");
   }
 
-  /** The files that a new orderer needs besides a member's, and the steps after its start. */
-  record Steps(List<String> files, List<String> lines) {}
+  /** The files and options that a new orderer needs besides a member's, and the further steps. */
+  record Steps(List<String> files, String options, List<String> lines) {}
 
-  static Steps stepsFor(Group group, int number) {
-    return new Steps(List.of(), List.of());
+  /**
+   * Also writes those files, in a network of {@code init}. A moved orderer keeps its signing key.
+   */
+  static Steps stepsFor(Group group, int number, boolean isMoved) {
+    if (!appliesTo(group)) {
+      return new Steps(List.of(), "", List.of());
+    }
+    Path network = group.file().toAbsolutePath().resolveSibling("");
+    Seat seat = MachineFiles.seats(group).get(number - 1);
+    String yaml = OrderingModule.configName(number);
+    List<String> folders;
+    try {
+      folders = OrdererFiles.prepare(network, seat, isMoved);
+    } catch (IOException e) {
+      throw new BadInputException(
+          "cannot make Fabric's keys for machine %d: %s. Run the same command again to go on"
+              .formatted(number, OutputFile.reason(e)));
+    }
+    List<String> files = new ArrayList<>(folders);
+    List<String> lines = new ArrayList<>();
+    if (folders.isEmpty()) {
+      lines.add(
+          "  with: its own %s, %s, and a TLS certificate for its host"
+              .formatted(yaml, isMoved ? "its present MSP folder" : "an MSP folder"));
+    } else {
+      files.add(yaml);
+    }
+    boolean joins = !folders.isEmpty() && Files.exists(network.resolve(OrdererFiles.BLOCK));
+    if (joins) {
+      files.add(OrdererFiles.BLOCK);
+    }
+    lines.add(
+        "Once it runs, update each channel as ORDERING.md describes, before the next change:");
+    lines.add(
+        "  endpoint:  "
+            + (seat.addresses().containsKey("clients")
+                ? AdminClient.authority(seat.at("clients"))
+                : "its address for clients"));
+    lines.add(
+        "  consenter: "
+            + (folders.isEmpty()
+                ? "its certificates"
+                : "the certificates in " + String.join(" and ", folders)));
+    if (!isMoved) {
+      lines.add("  policy:    on a BFT channel, that identity in BlockValidation too");
+    }
+    lines.add("Join it by osnadmin to each channel that it does not list yet.");
+    return new Steps(files, joins ? " --join " + OrdererFiles.BLOCK : "", lines);
   }
 
-  /** Refuses the removal of a machine that a channel needs. */
-  static void checkWithout(ClientCommand parent, Group group, int number) {}
+  /** As {@link #checkWithout}, unless the machine keeps its host, and so its keys. */
+  static void checkReplacement(ClientCommand parent, Group group, int number, Location to) {
+    if (appliesTo(group)
+        && MachineFiles.seats(group).stream()
+            .anyMatch(
+                seat ->
+                    seat.number() == number
+                        && !seat.addresses()
+                            .equals(seat.addressesOn(to.host(), to.card(), to.firstPort())))) {
+      checkWithout(parent, group, number);
+    }
+  }
+
+  /** Refuses the loss of a machine whose signature or blocks a channel needs. */
+  static void checkWithout(ClientCommand parent, Group group, int number) {
+    if (appliesTo(group) && !group.removed().contains(number)) {
+      int replicas = group.replicas().size() - group.removed().size();
+      int quorum = group.toleratesLies() ? (replicas - 1) / 2 + 1 : 1;
+      var unused =
+          parent.answered(
+              () -> {
+                judge(parent.admin(group).statuses(), number, quorum);
+                return ExitCode.HOLDS;
+              });
+    }
+  }
+
+  /**
+   * A statement counts if a quorum makes it, so liars can neither block a change nor hide a need.
+   */
+  static void judge(List<Optional<String>> statuses, int number, int quorum) {
+    Map<String, Integer> needs = new TreeMap<>();
+    List<Integer> lacking = new ArrayList<>();
+    int complete = 0;
+    for (int replica = 1; replica <= statuses.size(); replica++) {
+      Map<String, String> status = fields(statuses.get(replica - 1).orElse("{}"));
+      Stream.of(status.getOrDefault("neededOrderers", "").split(" ", -1))
+          .filter(need -> need.startsWith(number + ":"))
+          .findFirst()
+          .ifPresent(need -> needs.merge(need.substring(need.indexOf(':') + 1), 1, Integer::sum));
+      String hasAll = replica == number ? "" : status.getOrDefault("hasAllBlocks", "");
+      if (hasAll.equals("true")) {
+        complete++;
+      } else if (hasAll.equals("false")) {
+        lacking.add(replica);
+      }
+    }
+    needs.values().removeIf(votes -> votes < quorum);
+    if (!needs.isEmpty()) {
+      throw new BadInputException(
+          ("channel %s could not sign blocks or take updates without orderer %d, so nothing was"
+                  + " changed. Update the channel first; or use 'machine move', which keeps the"
+                  + " orderer's signing key")
+              .formatted(needs.keySet().iterator().next(), number));
+    } else if (complete < quorum && !lacking.isEmpty()) {
+      throw new BadInputException(
+          ("the orderers %s lack blocks that perhaps only orderer %d has, so nothing was changed."
+                  + " Wait until they have them, or remove that channel; 'status' says more")
+              .formatted(lacking, number));
+    }
+  }
+
+  private static Map<String, String> fields(String status) {
+    Map<String, String> fields = new TreeMap<>();
+    try (JsonParser json = JsonText.parser(status)) {
+      json.nextToken();
+      for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
+        json.nextToken();
+        fields.put(name, json.getText());
+        json.skipChildren();
+      }
+    } catch (IOException e) {
+      throw new BadInputException("a replica's status is no JSON: " + e.getMessage());
+    }
+    return fields;
+  }
 
   static void refuseBackup(Group file) {
     if (appliesTo(file)) {
@@ -33,9 +169,8 @@ final class OrderingLimits {
   static void refuseSuccessor(Group file) {
     if (appliesTo(file) && file.toleratesLies()) {
       throw new BadInputException(
-          "a Byzantine ordering service cannot change its orderers; move its"
-              + " channels to a new group, as ORDERING.md describes. Its clients are set in each"
-              + " channel's configuration");
+          "a Byzantine ordering service changes its orderers one at a time, by 'machine add',"
+              + " 'replace' and 'remove'; see ORDERING.md");
     }
   }
 }

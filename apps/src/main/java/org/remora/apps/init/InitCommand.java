@@ -170,6 +170,13 @@ public final class InitCommand implements Callable<Integer> {
   private @Nullable Integer lyingMemories;
 
   @Option(
+      names = "--consortium",
+      description =
+          "For a Byzantine ordering service of at least 4 machines: each orderer has a Fabric"
+              + " organisation of its own, with its own authorities.")
+  private boolean consortium;
+
+  @Option(
       names = "--succeeds",
       paramLabel = "FILE.yaml",
       description =
@@ -295,6 +302,9 @@ public final class InitCommand implements Callable<Integer> {
             && serving - NewOrderers.fabricQuorum(serving) < lying,
         "Fabric's gateway needs answers from %d of %d orderers, so %d machines could not fail; leave out --replicas"
             .formatted(NewOrderers.fabricQuorum(serving), serving, lying));
+    refuseIf(
+        consortium && (!service.equals("ordering") || lying == 0),
+        "--consortium needs --service ordering, --byzantine and at least 4 machines");
     return new NewGroup(
         service,
         ofReplicas.subList(0, serving),
@@ -305,7 +315,8 @@ public final class InitCommand implements Callable<Integer> {
         byzantine ? count("--clients", clients, 1, CLIENTS_MAX) : 0,
         lying,
         data,
-        bind);
+        bind,
+        consortium);
   }
 
   private int firstPort(List<String> ofMemories) {
@@ -370,7 +381,8 @@ public final class InitCommand implements Callable<Integer> {
         1,
         lyingMemories(own.size(), all.size()),
         data,
-        null);
+        null,
+        false);
   }
 
   private boolean isOverRdma() {

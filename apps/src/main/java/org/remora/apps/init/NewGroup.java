@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.group.LearnerFile;
+import org.remora.apps.group.OrdererFiles;
 import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
@@ -33,6 +34,7 @@ import org.remora.socket.Endpoint;
  * @param lyingMemories how many memories may lie
  * @param data the value of {@code directory} in the group file
  * @param bind the value of {@code bind} in the group file; null for none
+ * @param isConsortium whether each orderer has an organisation of its own
  */
 record NewGroup(
     String service,
@@ -44,7 +46,8 @@ record NewGroup(
     int signingClients,
     int lyingMemories,
     String data,
-    @Nullable String bind) {
+    @Nullable String bind,
+    boolean isConsortium) {
   static final String FILE = "group.yaml";
   static final String CERTIFICATES = "certificates";
 
@@ -71,8 +74,8 @@ record NewGroup(
     CLIENTS(7300),
     ADMIN(7400),
     /** Only orderers have this port and the next. */
-    PARTICIPATION(9443),
-    OPERATIONS(8443),
+    PARTICIPATION(OrdererFiles.PARTICIPATION_PORT),
+    OPERATIONS(OrdererFiles.OPERATIONS_PORT),
     /** Only replicas over RDMA have this port, for learners and typed clients. */
     LEARNERS(7500);
 
@@ -332,7 +335,7 @@ record NewGroup(
       }
       String command = (isStore() ? "replica" : service) + " --group " + FILE + " --number " + n;
       if (isOrdering()) {
-        files.addAll(NewOrderers.needs(n));
+        files.addAll(new NewOrderers(this).needs(n));
         command += " --join " + NewOrderers.BLOCK;
       }
       machines.add(

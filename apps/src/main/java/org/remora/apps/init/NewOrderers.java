@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.remora.admin.spi.OrderingModule;
 import org.remora.apps.common.OrderingLoader;
+import org.remora.apps.group.OrdererFiles;
 import org.remora.apps.init.NewGroup.Port;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
@@ -19,10 +20,8 @@ import org.remora.socket.Endpoint;
 /** The files that a new ordering service has besides its group: a Fabric network with a channel. */
 record NewOrderers(NewGroup group) {
   static final String CHANNEL = "demo";
-  static final String BLOCK = CHANNEL + ".block";
+  static final String BLOCK = OrdererFiles.BLOCK;
   private static final String CRYPTO = "crypto";
-  private static final String ORDERERS = CRYPTO + "/ordererOrganizations/orderer.test";
-  private static final String ADMIN_TLS = ORDERERS + "/users/Admin@orderer.test/tls";
 
   /** The names in the directory that these files use. */
   List<String> names() {
@@ -34,7 +33,7 @@ record NewOrderers(NewGroup group) {
   }
 
   /** The files and folders that the machine of an orderer needs. */
-  static List<String> needs(int number) {
+  List<String> needs(int number) {
     return List.of(OrderingModule.configName(number), BLOCK, folder(number));
   }
 
@@ -43,8 +42,24 @@ record NewOrderers(NewGroup group) {
     return (orderers + (orderers - 1) / 3) / 2 + 1;
   }
 
-  private static String folder(int number) {
-    return ORDERERS + "/orderers/o" + number + ".orderer.test";
+  /** The line that says how many orderers of a BFT channel must run for applications. */
+  static String gateway(int orderers) {
+    int quorum = fabricQuorum(orderers);
+    return "Fabric's gateway needs answers from %d of the %d orderers, so its applications go on while %s down."
+        .formatted(
+            quorum,
+            orderers,
+            quorum == orderers - 1
+                ? "one is"
+                : quorum == orderers ? "none is" : (orderers - quorum) + " are");
+  }
+
+  private String domain(int number) {
+    return OrdererFiles.domain(number, group.isConsortium());
+  }
+
+  private String folder(int number) {
+    return OrdererFiles.folder(domain(number), number);
   }
 
   void write(NewFiles files) throws IOException {
@@ -54,10 +69,11 @@ record NewOrderers(NewGroup group) {
             .toList();
     // With trusted memories, f of 2f + 1 orderers may be down, which leaves no such quorum.
     int signatures = group.lyingMemories() > 0 ? fabricQuorum(endpoints.size()) : 0;
-    for (Map.Entry<String, Value> file :
-        OrderingLoader.load()
-            .network(endpoints, CHANNEL, group.isByzantine(), signatures)
-            .entrySet()) {
+    Map<String, Value> network =
+        group.isConsortium()
+            ? OrderingLoader.keys().consortium(endpoints, CHANNEL, signatures)
+            : OrderingLoader.load().network(endpoints, CHANNEL, group.isByzantine(), signatures);
+    for (Map.Entry<String, Value> file : network.entrySet()) {
       if (file.getKey().matches(".*(_sk|\\.key)")) {
         files.writeSecret(file.getKey(), file.getValue().asText());
       } else {
@@ -65,49 +81,26 @@ record NewOrderers(NewGroup group) {
       }
     }
     for (int n = 1; n <= endpoints.size(); n++) {
-      files.write(OrderingModule.configName(n), yaml(n));
+      files.write(
+          OrderingModule.configName(n),
+          OrdererFiles.yaml(
+              n, group.isConsortium(), address(Port.PARTICIPATION, n), operations(n)));
     }
-  }
-
-  private String yaml(int number) {
-    return """
-        # Fabric's settings of orderer %1$d. Its address for clients is in group.yaml.
-        # 'remora ordering --explain' says how each setting is handled.
-        General:
-          LocalMSPID: OrdererMSP
-          LocalMSPDir: %2$s/msp
-          TLS:
-            Enabled: true
-            Certificate: %2$s/tls/server.crt
-            PrivateKey: %2$s/tls/server.key
-        Admin:
-          ListenAddress: "%3$s"
-          TLS:
-            Enabled: true
-            Certificate: %2$s/tls/server.crt
-            PrivateKey: %2$s/tls/server.key
-            ClientAuthRequired: true
-            ClientRootCAs:
-              - %2$s/tls/ca.crt
-        Operations:
-          ListenAddress: "%4$s"
-        """
-        .formatted(number, folder(number), address(Port.PARTICIPATION, number), operations(number));
   }
 
   private String address(Port port, int number) {
     return group.address(port, number).toString().substring("tcp:".length());
   }
 
-  /** This port has no TLS, so only its own machine may reach it. */
   private String operations(int number) {
     Endpoint at = group.address(Port.OPERATIONS, number);
-    return NewGroup.LOOPBACK + ":" + at.port();
+    return OrdererFiles.operations(String.valueOf(at.host()), at.port());
   }
 
   /** Says how Fabric's programs use the new service. */
   void report(PrintWriter out, Path directory) {
-    String tls = quoted(directory.resolve(ADMIN_TLS).toString());
+    String admin = OrdererFiles.organisation(domain(1)) + "/users/Admin@" + domain(1) + "/tls";
+    String tls = quoted(directory.resolve(admin).toString());
     out.printf(
         """
 
@@ -131,6 +124,13 @@ record NewOrderers(NewGroup group) {
         group.isByzantine() ? " (of Fabric 3)" : "",
         directory.resolve(CRYPTO + "/peerOrganizations/org.test"),
         joinPeer(directory));
+    if (group.isConsortium()) {
+      out.println(
+          "Each orderer has an organisation of its own. ORDERING.md says how each makes its own keys.");
+    }
+    if (group.isByzantine()) {
+      out.println(gateway(group.hosts().size()));
+    }
   }
 
   /** The command of Fabric that joins a peer to the channel. */

@@ -200,5 +200,8 @@ final class Predecessor {
       out.println("  " + CommandLineText.line(List.of("up", home)));
     }
     machines.forEach(machine -> machine.print(out));
+    if (next.isOrdering()) {
+      out.println("\nThe channels need no update. " + NewOrderers.gateway(next.hosts().size()));
+    }
   }
 }

@@ -81,10 +81,8 @@ class OrderingCommandTest {
           replica --number 1                      | this group is started with 'remora ordering'
           client backup file                      | has no backup and restore
           client restore file                     | has no backup and restore
-          client replace-replica 1                | move its channels to a new group
           client hand-over next.yaml              | next.yaml
-          client add-client                       | move its channels to a new group
-          client members add-replica 1            | move its channels to a new group
+          client members add-replica 1            | changes its orderers one at a time
           client get colour                       | need the key-value store
           """)
   void aMistakeGetsOneLine(String command, String message) {
@@ -97,7 +95,7 @@ class OrderingCommandTest {
     assertRefused(
         Ran.remora(
             "client hand-over", directory + "/group.yaml", "--group", shared + "/group.yaml"),
-        "move its channels to a new group");
+        "changes its orderers one at a time");
   }
 
   @Test

@@ -3,13 +3,13 @@ package org.remora.ordering.chain;
 import com.google.protobuf.ByteString;
 import java.util.Collections;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
@@ -150,8 +150,8 @@ public final class Chains implements AutoCloseable {
   /** The replicas of the log; empty until {@link #introduce}. */
   private volatile Set<Integer> members = Set.of();
 
-  /** By the inputs of a {@link Crew}, the members that it needs. Guarded by this. */
-  private Map<List<Object>, List<Integer>> needs = Map.of();
+  /** By channel. Guarded by this. */
+  private final Map<Channel, Staffing> staffings = new WeakHashMap<>();
 
   /**
    * No channels, until the log applies commands.
@@ -271,21 +271,31 @@ public final class Chains implements AutoCloseable {
    * The orderers without which a channel could not sign blocks or take an update, each with the
    * name of one such channel.
    */
-  public synchronized SortedMap<Integer, String> needed() {
+  public SortedMap<Integer, String> needed() {
     SortedMap<Integer, String> needed = new TreeMap<>();
-    Map<List<Object>, List<Integer>> next = new HashMap<>();
     for (Channel channel : new TreeMap<>(publisher.kept()).values()) {
-      ChannelConfig config = channel.config();
-      Set<Integer> replicas = members;
-      Set<Integer> absent = publisher.parties(channel.serial()).absent();
-      List<Object> inputs = List.of(config, replicas, absent, machine.introductions());
-      List<Integer> known = needs.get(inputs);
-      List<Integer> own = known != null ? known : machine.crew(config, replicas, absent).needed();
-      next.put(inputs, own);
-      own.forEach(member -> needed.putIfAbsent(member, channel.name()));
+      staffing(channel).needed().forEach(member -> needed.putIfAbsent(member, channel.name()));
     }
-    needs = next;
     return needed;
+  }
+
+  /** Why the group cannot sign the next block of a channel with a ledger; empty if it may. */
+  public Optional<String> cannotSign(Channel channel) {
+    return members.isEmpty() ? Optional.empty() : staffing(channel).lack();
+  }
+
+  private synchronized Staffing staffing(Channel channel) {
+    ChannelConfig config = channel.config();
+    Set<Integer> replicas = members;
+    Set<Integer> absent = publisher.parties(channel.serial()).absent();
+    List<Object> inputs = List.of(config, replicas, absent, machine.introductions());
+    Staffing known = staffings.get(channel);
+    if (known == null || !known.inputs().equals(inputs)) {
+      Crew crew = machine.crew(config, replicas, absent);
+      known = new Staffing(inputs, crew.needed(), crew.lackOfSigners());
+      staffings.put(channel, known);
+    }
+    return known;
   }
 
   /** Whether this orderer has all blocks of the channels that it keeps. */
@@ -441,6 +451,9 @@ public final class Chains implements AutoCloseable {
     clock.execute(sender::close);
     clock.close();
   }
+
+  /** The results of a {@link Crew} for these inputs, kept because it verifies signatures. */
+  private record Staffing(List<Object> inputs, List<Integer> needed, Optional<String> lack) {}
 
   /** A join or a leave on its way into the log. */
   private record Change(String name, ByteString item, CompletableFuture<@Nullable Void> answer)

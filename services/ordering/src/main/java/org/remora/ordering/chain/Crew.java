@@ -125,25 +125,32 @@ final class Crew {
                 + " Endpoints; list one for each orderer");
   }
 
-  /** Why these signers cannot go on, even with so many further ones of any identity. */
-  private Optional<String> lack(Collection<Signer> known, int further) {
-    if (further > 0 && !config.bft()) {
-      return Optional.empty();
-    }
+  /** Why no block can be signed, whichever identities the unknown members have. */
+  Optional<String> lackOfSigners() {
+    return lackOfSigners(signers.values(), unknown.size());
+  }
+
+  private Optional<String> lackOfSigners(Collection<Signer> known, int further) {
     List<Identity> all = known.stream().map(Signer::identity).distinct().toList();
     List<Identity> others = new ArrayList<>(OrdererRights.consenters(config));
     others.removeAll(all);
-    if (!Signers.maySuffice(config, all, others, further)) {
-      return Optional.of(
-          ("the group's orderers cannot satisfy its policy BlockValidation. Of those that it"
-                  + " accepts as signers, the group has %s. Add or replace a machine before the"
-                  + " channel depends on it")
-              .formatted(
-                  signers.keySet() + (further > 0 ? ", and at most " + further + " more" : "")));
-    } else if (further > 0) {
-      return Optional.empty();
+    return (further > 0 && !config.bft()) || Signers.maySuffice(config, all, others, further)
+        ? Optional.empty()
+        : Optional.of(
+            "the group's orderers cannot satisfy its policy BlockValidation: it accepts the signatures of "
+                + signers.keySet()
+                + (further > 0 ? ", and perhaps of " + unknown : "")
+                + ". Add or replace a machine before the channel depends on it");
+  }
+
+  /** Why these signers cannot go on, even with so many further ones of any identity. */
+  private Optional<String> lack(Collection<Signer> known, int further) {
+    Optional<String> unsigned = lackOfSigners(known, further);
+    if (unsigned.isPresent() || further > 0) {
+      return unsigned;
     } else if (known.stream().noneMatch(Signer::reads)
-        && all.stream().noneMatch(one -> BlockSignatures.suffice(config, List.of(one)))) {
+        && known.stream()
+            .noneMatch(one -> BlockSignatures.suffice(config, List.of(one.identity())))) {
       return Optional.of(
           "no orderer satisfies its policy Readers, so none could collect signatures");
     }

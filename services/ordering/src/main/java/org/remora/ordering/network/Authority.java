@@ -6,7 +6,10 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
@@ -14,6 +17,8 @@ import java.security.SecureRandom;
 import java.security.Signature;
 import java.security.interfaces.ECKey;
 import java.security.spec.ECGenParameterSpec;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.X509EncodedKeySpec;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
@@ -33,6 +38,7 @@ import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.bc.BcX509ExtensionUtils;
 import org.bouncycastle.crypto.signers.StandardDSAEncoding;
@@ -51,12 +57,13 @@ final class Authority {
     void addTo(X509v3CertificateBuilder certificate) throws IOException;
   }
 
-  private final KeyPair keys = newKeys();
+  private final KeyPair keys;
   private final X500Name name;
   private final Pair own;
 
   /** Creates an authority with a new key, and signs its certificate itself. */
   Authority(String domain, String commonName, Instant from, Instant until) {
+    keys = newKeys();
     name = new X500NameBuilder().addRDN(BCStyle.O, domain).addRDN(BCStyle.CN, commonName).build();
     int usage = KeyUsage.digitalSignature | KeyUsage.keyCertSign | KeyUsage.cRLSign;
     own =
@@ -69,6 +76,27 @@ final class Authority {
                 certificate
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(usage)));
+  }
+
+  /** An authority with the key and certificate in these files. */
+  Authority(Path certificate, Path key) throws IOException {
+    own = new Pair(Files.readString(certificate), Files.readString(key));
+    try {
+      X509CertificateHolder holder = new X509CertificateHolder(der(own.certificate()));
+      KeyFactory factory = KeyFactory.getInstance("EC");
+      name = holder.getSubject();
+      keys =
+          new KeyPair(
+              factory.generatePublic(
+                  new X509EncodedKeySpec(holder.getSubjectPublicKeyInfo().getEncoded())),
+              factory.generatePrivate(new PKCS8EncodedKeySpec(der(own.key()))));
+    } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
+      throw new IOException(certificate + " and " + key + " are no authority with an EC key", e);
+    }
+  }
+
+  private static byte[] der(String pem) {
+    return Base64.getMimeDecoder().decode(pem.replaceAll("-----[A-Z ]+-----", ""));
   }
 
   Pair own() {

@@ -6,8 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hyperledger.fabric.protos.common.Block;
 import org.remora.ordering.network.Organization.Role;
@@ -21,21 +23,32 @@ public final class DevelopmentNetwork {
   private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1");
 
   private final List<InetSocketAddress> endpoints;
-  private final Organization ordering = Organization.create("Orderer", "orderer.test", true);
+
+  /** One for all orderers, or one for each. */
+  private final List<Organization> ordering;
+
   private final Organization application = Organization.create("Org", "org.test", false);
   private final List<Enrollment> orderers = new ArrayList<>();
-  private final Enrollment ordererAdmin = ordering.enroll("Admin", Role.ADMIN, List.of());
+  private final List<Enrollment> ordererAdmins = new ArrayList<>();
   private final Enrollment peer = application.enroll("peer0", Role.PEER, hosts("peer0.org.test"));
   private final Enrollment admin = application.enroll("Admin", Role.ADMIN, List.of());
   private final Enrollment user = application.enroll("User1", Role.CLIENT, List.of());
 
-  private DevelopmentNetwork(List<InetSocketAddress> endpoints) {
-    this.endpoints = List.copyOf(endpoints);
-    for (InetSocketAddress endpoint : endpoints) {
-      String name = "o" + (orderers.size() + 1);
-      List<String> hosts = hosts(name + ".orderer.test", endpoint.getHostString());
-      orderers.add(ordering.enroll(name, Role.ORDERER, hosts));
+  private DevelopmentNetwork(List<InetSocketAddress> endpoints, List<Organization> ordering) {
+    if (endpoints.isEmpty()) {
+      throw new IllegalArgumentException("a network needs at least one orderer");
     }
+    this.endpoints = List.copyOf(endpoints);
+    this.ordering = ordering;
+    ordering.forEach(each -> ordererAdmins.add(each.enroll("Admin", Role.ADMIN, List.of())));
+    for (int n = 1; n <= endpoints.size(); n++) {
+      orderers.add(enroll(ordererOrganization(n), n, endpoints.get(n - 1).getHostString()));
+    }
+  }
+
+  static Enrollment enroll(Organization own, int number, String host) {
+    String name = "o" + number;
+    return own.enroll(name, Role.ORDERER, hosts(name + "." + own.domain(), host));
   }
 
   private static List<String> hosts(String... own) {
@@ -49,10 +62,20 @@ public final class DevelopmentNetwork {
    * @throws IllegalArgumentException if there is none
    */
   public static DevelopmentNetwork generate(List<InetSocketAddress> endpoints) {
-    if (endpoints.isEmpty()) {
-      throw new IllegalArgumentException("a network needs at least one orderer");
-    }
-    return new DevelopmentNetwork(endpoints);
+    return new DevelopmentNetwork(
+        endpoints, List.of(Organization.create("Orderer", "orderer.test", true)));
+  }
+
+  /**
+   * As {@link #generate}, but orderer N has an organisation of its own: {@code OrdererNMSP} ({@code
+   * ordererN.test}). An update of the orderers then needs most of their administrators.
+   */
+  public static DevelopmentNetwork consortium(List<InetSocketAddress> endpoints) {
+    return new DevelopmentNetwork(
+        endpoints,
+        IntStream.rangeClosed(1, endpoints.size())
+            .mapToObj(n -> Organization.create("Orderer" + n, "orderer" + n + ".test", true))
+            .toList());
   }
 
   /** The addresses of the orderers. */
@@ -60,9 +83,14 @@ public final class DevelopmentNetwork {
     return endpoints;
   }
 
-  /** The organisation of the orderers. */
+  /** The organisation of the orderers; in a consortium, of the first. */
   public Organization ordererOrganization() {
-    return ordering;
+    return ordering.get(0);
+  }
+
+  /** The organisation of an orderer, from 1. */
+  public Organization ordererOrganization(int number) {
+    return ordering.get(ordering.size() == 1 ? 0 : number - 1);
   }
 
   /** The organisation of the peer and the user. */
@@ -77,7 +105,7 @@ public final class DevelopmentNetwork {
 
   /** The administrator of the orderers, who may change a channel's batch sizes and orderers. */
   public Enrollment ordererAdmin() {
-    return ordererAdmin;
+    return ordererAdmins.get(0);
   }
 
   /** The peer. It may read a channel, but not write to it. */
@@ -95,14 +123,15 @@ public final class DevelopmentNetwork {
     return user;
   }
 
-  /** Makes block 0 of a new channel of both organisations. Each call gives another block. */
+  /** Makes block 0 of a new channel of all organisations. Each call gives another block. */
   public Block genesis(ChannelProfile profile) {
     return new Genesis(this, profile).block();
   }
 
   /** The texts of all files, by their relative paths in the layout of {@code cryptogen}. */
   public Map<String, String> files() {
-    Map<String, String> files = ordering.files();
+    Map<String, String> files = new LinkedHashMap<>();
+    ordering.forEach(each -> files.putAll(each.files()));
     files.putAll(application.files());
     return files;
   }

@@ -15,7 +15,9 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.BlockData;
@@ -122,17 +124,14 @@ record Genesis(DevelopmentNetwork network, ChannelProfile profile) {
   }
 
   private ConfigGroup ordering() {
-    Organization organization = network.ordererOrganization();
-    OrdererAddresses.Builder endpoints = OrdererAddresses.newBuilder();
-    for (InetSocketAddress at : network.endpoints()) {
+    Map<Organization, OrdererAddresses.Builder> endpoints = new LinkedHashMap<>();
+    for (int n = 1; n <= network.endpoints().size(); n++) {
+      InetSocketAddress at = network.endpoints().get(n - 1);
       String host = at.getHostString();
-      endpoints.addAddresses((host.contains(":") ? "[" + host + "]" : host) + ":" + at.getPort());
+      endpoints
+          .computeIfAbsent(network.ordererOrganization(n), any -> OrdererAddresses.newBuilder())
+          .addAddresses((host.contains(":") ? "[" + host + "]" : host) + ":" + at.getPort());
     }
-    ConfigGroup.Builder own =
-        organization(organization)
-            .putValues("Endpoints", value(endpoints))
-            .putPolicies("Readers", anyOf(organization, MEMBER))
-            .putPolicies("Writers", anyOf(organization, MEMBER));
     BatchSize.Builder sizes =
         BatchSize.newBuilder()
             .setMaxMessageCount(profile.maxMessageCount())
@@ -141,10 +140,18 @@ record Genesis(DevelopmentNetwork network, ChannelProfile profile) {
     String timeout = profile.timeout().toMillis() + "ms";
     ConfigGroup.Builder group =
         section("V2_0")
-            .putGroups(organization.name(), own.build())
             .putValues("BatchSize", value(sizes))
             .putValues("BatchTimeout", value(BatchTimeout.newBuilder().setTimeout(timeout)))
             .putValues("ChannelRestrictions", value(ChannelRestrictions.newBuilder()));
+    endpoints.forEach(
+        (organization, own) ->
+            group.putGroups(
+                organization.name(),
+                organization(organization)
+                    .putValues("Endpoints", value(own))
+                    .putPolicies("Readers", anyOf(organization, MEMBER))
+                    .putPolicies("Writers", anyOf(organization, MEMBER))
+                    .build()));
     return (profile.isBft() ? bft(group) : raft(group)).build();
   }
 

@@ -1,6 +1,8 @@
 package org.remora.ordering.network;
 
 import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -58,12 +60,13 @@ public final class Organization {
   private final Authority tls;
   private final Map<String, String> files = new LinkedHashMap<>();
 
-  private Organization(String name, String domain, boolean ofOrderers) {
+  private Organization(
+      String name, String domain, String folder, Authority signing, Authority tls) {
     this.name = name;
     this.domain = domain;
-    folder = "crypto/" + (ofOrderers ? "orderer" : "peer") + "Organizations/" + domain;
-    signing = new Authority(domain, "ca." + domain, created.minus(PAST), created.plus(LIFETIME));
-    tls = new Authority(domain, "tlsca." + domain, created.minus(PAST), created.plus(LIFETIME));
+    this.folder = folder;
+    this.signing = signing;
+    this.tls = tls;
     files.put(folder + "/ca/ca." + domain + "-cert.pem", authority());
     files.put(folder + "/ca/priv_sk", signing.own().key());
     files.put(folder + "/tlsca/tlsca." + domain + "-cert.pem", tlsAuthority());
@@ -81,7 +84,34 @@ public final class Organization {
    * @param ofOrderers whether its folder is among those of the orderers' organisations
    */
   public static Organization create(String name, String domain, boolean ofOrderers) {
-    return new Organization(name, domain, ofOrderers);
+    Instant now = Instant.now();
+    return new Organization(
+        name,
+        domain,
+        folder(domain, ofOrderers),
+        new Authority(domain, "ca." + domain, now.minus(PAST), now.plus(LIFETIME)),
+        new Authority(domain, "tlsca." + domain, now.minus(PAST), now.plus(LIFETIME)));
+  }
+
+  /** An organisation of orderers, with the authorities that it has in a written network. */
+  static Organization ofOrderers(Path network, String name, String domain) throws IOException {
+    String folder = folder(domain, true);
+    Path own = network.resolve(folder);
+    return new Organization(
+        name, domain, folder, read(own, "ca", domain), read(own, "tlsca", domain));
+  }
+
+  private static Authority read(Path folder, String kind, String domain) throws IOException {
+    Path own = folder.resolve(kind);
+    return new Authority(own.resolve(kind + "." + domain + "-cert.pem"), own.resolve("priv_sk"));
+  }
+
+  static String folder(String domain, boolean ofOrderers) {
+    return "crypto/" + (ofOrderers ? "orderer" : "peer") + "Organizations/" + domain;
+  }
+
+  String domain() {
+    return domain;
   }
 
   /** Its name in a channel's configuration. */

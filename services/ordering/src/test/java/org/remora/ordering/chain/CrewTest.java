@@ -226,7 +226,7 @@ class CrewTest {
     replica.introduce(3, Y, Y);
     assertThatThrownBy(
             replica.machine.crew(ChannelConfig.ofBlock(BFT), ALL, Set.of())::requirePossible)
-        .hasMessageContaining("the group has [1]");
+        .hasMessageContaining("the signatures of [1]");
   }
 
   @Test
