@@ -35,9 +35,13 @@ final class Client implements AutoCloseable {
   private final ManagedChannel connection;
 
   Client(int port, Path authority) throws IOException {
+    this("127.0.0.1", port, authority);
+  }
+
+  Client(String host, int port, Path authority) throws IOException {
     connection =
         Grpc.newChannelBuilderForAddress(
-                "127.0.0.1",
+                host,
                 port,
                 TlsChannelCredentials.newBuilder().trustManager(authority.toFile()).build())
             .maxInboundMessageSize(Integer.MAX_VALUE)
