@@ -32,11 +32,12 @@ public final class Updates {
     ConfigGroup root = config.proto().getChannelGroup();
     ConfigGroup.Builder orderer = root.getGroupsOrThrow("Orderer").toBuilder();
     change.accept(orderer);
+    ConfigGroup next = root.toBuilder().putGroups("Orderer", orderer.build()).build();
     ByteString update =
         ConfigUpdate.newBuilder()
             .setChannelId(config.channel())
-            .setReadSet(root)
-            .setWriteSet(root.toBuilder().putGroups("Orderer", orderer.build()))
+            .setReadSet(difference(root, next, false))
+            .setWriteSet(difference(root, next, true))
             .build()
             .toByteString();
     ConfigUpdateEnvelope.Builder data = ConfigUpdateEnvelope.newBuilder().setConfigUpdate(update);
@@ -59,6 +60,27 @@ public final class Updates {
         data.build().toByteString(),
         Instant.now(),
         ByteString.EMPTY);
+  }
+
+  /** The groups that differ, with or without their changed elements. */
+  private static ConfigGroup difference(ConfigGroup old, ConfigGroup next, boolean hasElements) {
+    ConfigGroup.Builder result = ConfigGroup.newBuilder().setVersion(old.getVersion());
+    next.getGroupsMap()
+        .forEach(
+            (name, group) -> {
+              if (!group.equals(old.getGroupsOrThrow(name))) {
+                result.putGroups(name, difference(old.getGroupsOrThrow(name), group, hasElements));
+              }
+            });
+    if (hasElements) {
+      next.getValuesMap().entrySet().stream()
+          .filter(each -> !old.getValuesMap().entrySet().contains(each))
+          .forEach(each -> result.putValues(each.getKey(), each.getValue()));
+      next.getPoliciesMap().entrySet().stream()
+          .filter(each -> !old.getPoliciesMap().entrySet().contains(each))
+          .forEach(each -> result.putPolicies(each.getKey(), each.getValue()));
+    }
+    return result.build();
   }
 
   /** Changes a value. */
