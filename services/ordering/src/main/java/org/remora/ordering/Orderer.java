@@ -208,7 +208,7 @@ public final class Orderer implements AutoCloseable {
   private static final class Parts implements HostedService {
     final CompletableFuture<Orderer> orderer = new CompletableFuture<>();
     private final int self;
-    private final Group first;
+    private Group previous;
     private volatile OrdererSettings settings;
     private final Preparation preparation;
     private final Metrics metrics = new Metrics();
@@ -231,7 +231,7 @@ public final class Orderer implements AutoCloseable {
     private volatile @Nullable String failure;
 
     Parts(Group first, int self, OrdererSettings settings, Preparation preparation) {
-      this.first = first;
+      previous = first;
       this.self = self;
       this.settings = settings;
       this.preparation = preparation;
@@ -239,9 +239,10 @@ public final class Orderer implements AutoCloseable {
 
     @Override
     public StateMachine machine(Group group) throws IOException {
-      if (!group.clients(self).equals(first.clients(self))) {
+      if (!group.clients(self).equals(previous.clients(self))) {
         settings = group.boundClients(self).map(settings::withClientsAt).orElse(settings);
       }
+      previous = group;
       certificates = new Certificates(settings);
       files.add(certificates);
       ledgers =

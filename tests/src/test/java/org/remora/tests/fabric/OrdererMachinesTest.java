@@ -219,8 +219,12 @@ class OrdererMachinesTest {
     assertThat(first.text()).contains("endpoint:  " + host + ":7050");
     Seat old = seats.get(Integer.valueOf(steps.group(3)));
     if (old != null) {
+      boolean movesData = first.text().contains("  move: ");
+      if (movesData) {
+        kill(old.number()); // The manual says to stop it before its data moves.
+      }
       forget(old.number());
-      if (first.text().contains("  move: ")) {
+      if (movesData) {
         Files.move(directory.resolve(old.host()), directory.resolve(host));
       }
     }

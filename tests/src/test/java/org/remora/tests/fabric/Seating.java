@@ -160,7 +160,8 @@ final class Seating {
   }
 
   private static void raft(ConfigGroup.Builder orderer, Collection<Seat> seats) throws IOException {
-    ConsensusType type = ConsensusType.parseFrom(orderer.getValuesOrThrow("ConsensusType").getValue());
+    ConsensusType type =
+        ConsensusType.parseFrom(orderer.getValuesOrThrow("ConsensusType").getValue());
     ConfigMetadata.Builder metadata =
         ConfigMetadata.parseFrom(type.getMetadata()).toBuilder().clearConsenters();
     for (Seat seat : seats) {
@@ -171,7 +172,11 @@ final class Seating {
           .setClientTlsCert(tls(seat))
           .setServerTlsCert(tls(seat));
     }
-    put(orderer, "ConsensusType", type.toBuilder().setMetadata(metadata.build().toByteString()).build(), true);
+    put(
+        orderer,
+        "ConsensusType",
+        type.toBuilder().setMetadata(metadata.build().toByteString()).build(),
+        true);
   }
 
   /** The policy demands Fabric's own quorum. */
@@ -189,7 +194,10 @@ final class Seating {
           .setIdentity(seat.signer())
           .setClientTlsCert(tls(seat))
           .setServerTlsCert(tls(seat));
-      rule.getRuleBuilder().getNOutOfBuilder().addRulesBuilder().setSignedBy(rule.getIdentitiesCount());
+      rule.getRuleBuilder()
+          .getNOutOfBuilder()
+          .addRulesBuilder()
+          .setSignedBy(rule.getIdentitiesCount());
       rule.addIdentitiesBuilder()
           .setPrincipalClassification(MSPPrincipal.Classification.IDENTITY)
           .setPrincipal(
@@ -201,7 +209,10 @@ final class Seating {
     }
     put(orderer, "Orderers", mapping.build(), true);
     ConfigPolicy.Builder policy = orderer.getPoliciesOrThrow("BlockValidation").toBuilder();
-    policy.setVersion(policy.getVersion() + 1).getPolicyBuilder().setValue(rule.build().toByteString());
+    policy
+        .setVersion(policy.getVersion() + 1)
+        .getPolicyBuilder()
+        .setValue(rule.build().toByteString());
     orderer.putPolicies("BlockValidation", policy.build());
   }
 }

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -115,6 +116,28 @@ class ChainsTest {
 
   private static void await(BooleanSupplier condition) {
     Await.await("the chains").until(condition::getAsBoolean);
+  }
+
+  @Test
+  void aRemovedMachineKeepsNoChannelAlive() {
+    Chains first = startJoined(3, Samples.RAFT);
+    first.introduce(Set.of(1), List.of());
+    result(first.leave(NAME));
+    assertThat(result(first.join(Samples.RAFT.toByteString())).serial()).isEqualTo(2);
+  }
+
+  @Test
+  void anOldBlockJoinsAfterTheOrderersHaveChanged() {
+    liars = true;
+    Chains first = startJoined(2, Samples.BFT);
+    first.introduce(Set.of(1), List.of());
+    ByteString unsignable = Samples.genesis(ChannelProfile.bft("other")).toByteString();
+    assertThatThrownBy(() -> result(first.join(unsignable)))
+        .hasMessageContaining("cannot satisfy its policy BlockValidation");
+    Chains third = start(3);
+    third.introduce(Set.of(3), List.of());
+    await(() -> third.stored(NAME).isPresent());
+    assertThat(result(third.join(Samples.BFT.toByteString())).serial()).isEqualTo(1);
   }
 
   private static List<ByteString> stored(Chains chains) {

@@ -213,6 +213,27 @@ class CrewTest {
   }
 
   @Test
+  void aRaftChannelMustKeepOneRealConsenter() throws Refusal {
+    TestReplica replica = new TestReplica(false, Chains.RULES);
+    ChannelConfig config = ChannelConfig.ofBlock(Samples.RAFT);
+    ByteString stranger = ByteString.copyFromUtf8(Samples.NETWORK.peer().tlsCertificate());
+    for (int sender : ALL) {
+      Introduction own =
+          Introduction.of(
+              new Chains.Settings(sender, 3, 0, false, false, true),
+              orderer(sender),
+              List.of(stranger));
+      replica.send(sender, Commands.introduce(ALL, own));
+    }
+    assertThatThrownBy(replica.machine.crew(config, ALL, Set.of())::require)
+        .hasMessageContaining("none could take the next update");
+    List<ByteString> listed = List.of(config.consenters().get(0).getServerTlsCert());
+    replica.send(1, Commands.introduce(ALL, Introduction.of(replica.settings, orderer(1), listed)));
+    replica.machine.crew(config, ALL, Set.of()).require();
+    assertThat(replica.machine.crew(config, ALL, Set.of()).needed()).containsExactly(1);
+  }
+
+  @Test
   void aMemberThatHasNotRunCountsForAJoinButNotForAnUpdate() throws Refusal {
     TestReplica replica = new TestReplica(keys("a", "b", "c"), Chains.RULES);
     replica.introduce(1);
