@@ -335,7 +335,7 @@ final class Machine implements StateMachine {
     // A new group does not wait for all, so a liar cannot keep the rules from it.
     if (!isUpgraded
         && directory.nextSerial() > 1
-        && !members.stream().map(lanes::get).allMatch(lane -> lane != null && lane.isUpgraded())
+        && !members.stream().allMatch(this::hasUpgraded)
         && rules.contains(Rule.ALL_UPGRADED)) {
       return Code.INVALID; // as in earlier releases
     }
@@ -344,6 +344,11 @@ final class Machine implements StateMachine {
     introductions = next;
     isUpgraded = true;
     return Code.DONE;
+  }
+
+  private boolean hasUpgraded(int replica) {
+    Lane lane = lanes.get(replica);
+    return lane != null && lane.isUpgraded();
   }
 
   private void reconfigure(Chain chain, ByteString envelope, @Nullable Instant now) throws Refusal {
