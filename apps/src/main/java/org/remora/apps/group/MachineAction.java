@@ -122,6 +122,10 @@ final class MachineAction implements Runnable {
     Group group = changeable();
     Location location = arrival.location(spec, group, host);
     refuseOtherName(group, number, location);
+    arrival.keepsSigner = kind == Arrival.Kind.MOVED;
+    if (!arrival.keepsSigner) {
+      OrderingLimits.checkReplacement(parent, group, number, location);
+    }
     return parent.answered(
         () -> {
           MachineClient client = client(group, arrival.certificates);
