@@ -26,6 +26,7 @@ import org.remora.ordering.chain.Commands.Stamp;
 import org.remora.ordering.chain.Outcome.Code;
 import org.remora.ordering.config.Blocks;
 import org.remora.ordering.config.ChannelConfig;
+import org.remora.ordering.config.PeerRules;
 import org.remora.ordering.config.Refusal;
 import org.remora.ordering.ledger.LedgerStatus;
 import org.remora.ordering.ledger.Ledgers;
@@ -308,6 +309,7 @@ public final class Chains implements AutoCloseable {
 
   /** Checks the result of an update against the group. Among liars, {@code apply} does so again. */
   void checkUpdate(Channel channel, ChannelConfig next) throws Refusal {
+    machine.requireReadable(next);
     Signers.requireCorrect(next, settings, RULES);
     Set<Integer> replicas = members;
     // A lone orderer signs the update to a new key with its old one, so it cannot have both.
@@ -378,6 +380,12 @@ public final class Chains implements AutoCloseable {
   private void checkFirst(String name, Block block) throws Refusal {
     if (stored(name).isEmpty()) {
       ChannelConfig config = Directory.configOfFirst(block, settings, RULES);
+      // Among liars this suffices too: a channel begins only if a correct orderer has joined it.
+      PeerRules.checkJoin(config);
+      // In a group without channels, the introduction before this join completes the upgrade.
+      if (!hasCaughtUp || !publisher.kept().isEmpty()) {
+        machine.requireReadable(config);
+      }
       Set<Integer> replicas = members;
       if (!replicas.isEmpty()) {
         // The orderers of a new group start one by one, so unknown ones may be consenters.

@@ -41,6 +41,7 @@ import org.remora.ordering.chain.Verdicts.Question;
 import org.remora.ordering.config.Admission;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.ParsedEnvelope;
+import org.remora.ordering.config.PeerRules;
 import org.remora.ordering.config.Refusal;
 
 /**
@@ -348,6 +349,10 @@ final class Machine implements StateMachine {
 
   private void reconfigure(Chain chain, ByteString envelope, @Nullable Instant now) throws Refusal {
     ChannelConfig next = Admission.check(chain.config(), parse(envelope, true), now);
+    if (settings.toleratesLies()) {
+      requireReadable(next);
+      checkForPeers(chain.config(), envelope, next);
+    }
     Signers.requireCorrect(next, settings, rules);
     if (settings.toleratesLies() && isUpgraded && rules.contains(Rule.MEMBERS_CAN_SIGN)) {
       crew(next, settings.keys().keySet(), chain.absent()).require();
@@ -369,10 +374,28 @@ final class Machine implements StateMachine {
       if (settings.toleratesLies() && rules.contains(Rule.CHECK_ENVELOPES)) {
         // An earlier item of this command may have changed the configuration.
         verdicts.require(new Question(chain.config(), fingerprint, envelope), now);
+        checkForPeers(chain.config(), envelope, chain.config());
       }
       ordered.add(fingerprint);
     }
     chain.add(envelope);
+  }
+
+  private void checkForPeers(ChannelConfig config, ByteString envelope, ChannelConfig next)
+      throws Refusal {
+    if (isUpgraded && rules.contains(Rule.CHECK_FOR_PEERS)) {
+      PeerRules.check(config, ParsedEnvelope.parse(envelope), next);
+    }
+  }
+
+  /** Refuses a configuration that replicas of an earlier release would refuse. For any thread. */
+  void requireReadable(ChannelConfig config) throws Refusal {
+    if (!isUpgraded && config.hasRareForms()) {
+      throw new Refusal(
+          Status.SERVICE_UNAVAILABLE,
+          "the configuration has a certificate that earlier releases cannot read;"
+              + " upgrade and start all orderers first");
+    }
   }
 
   /** Parses an envelope, and refuses one that is not of the kind that its item states. */

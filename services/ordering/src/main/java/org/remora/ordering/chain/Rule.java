@@ -57,6 +57,12 @@ enum Rule {
   CHECK_ENVELOPES,
 
   /**
+   * Among liars, that check includes the rules of peers, once all replicas are upgraded. Otherwise
+   * a liar could order a client's or an administrator's mistake that all correct orderers refuse.
+   */
+  CHECK_FOR_PEERS,
+
+  /**
    * An earlier check counts only if it used the configuration that is in force. An update in
    * between may have revoked the envelope's creator, or lowered the largest size.
    */

@@ -24,7 +24,7 @@ import org.remora.ordering.msp.SigningIdentity;
  * Decides which envelopes may enter a channel's blocks, and who may read them.
  *
  * <p>An orderer calls {@link #admit} for a client's envelope, and every replica calls {@link
- * #check} for an envelope from the log. The first calls the second, so the two cannot disagree.
+ * #check} for an envelope from the log. The first calls the second, and then {@link PeerRules}.
  *
  * <p>The parameter {@code now} is compared with the expiry of the creator's certificate, and is
  * null if expiry does not count. Replicas must pass a time on which they agree.
@@ -39,19 +39,22 @@ public final class Admission {
    * Checks a client's envelope and returns the one to order. That is the same envelope, or for a
    * CONFIG_UPDATE the CONFIG envelope with its result, signed by {@code orderer}.
    *
-   * @throws Refusal as {@link #check}; a client may send no CONFIG envelope
+   * @throws Refusal as {@link #check} and {@link PeerRules#check}; a client may send no CONFIG
+   *     envelope
    */
   public static ParsedEnvelope admit(
       ChannelConfig config, ParsedEnvelope envelope, SigningIdentity orderer, @Nullable Instant now)
       throws Refusal {
     require(!envelope.isConfig(), "only orderers make CONFIG envelopes; send a CONFIG_UPDATE");
     if (envelope.type() != HeaderType.CONFIG_UPDATE_VALUE) {
-      check(config, envelope, now);
+      PeerRules.check(config, envelope, check(config, envelope, now));
       return envelope;
     }
+    ChannelConfig next = update(config, envelope, now);
+    PeerRules.checkUpdate(config, envelope, next);
     ConfigEnvelope result =
         ConfigEnvelope.newBuilder()
-            .setConfig(update(config, envelope, now).proto())
+            .setConfig(next.proto())
             .setLastUpdate(envelope.envelope)
             .build();
     Instant at = now != null ? now : envelope.timestamp();
@@ -67,6 +70,7 @@ public final class Admission {
                 ByteString.EMPTY));
     try {
       check(config, made, now);
+      PeerRules.checkSigner(config, config.identity(made.creator()));
     } catch (Refusal e) {
       throw new Refusal(
           // Another orderer may be a writer.
@@ -218,9 +222,8 @@ public final class Admission {
   }
 
   /**
-   * Some envelopes make peers crash, for example one without actions before a transaction in its
-   * block. So a lying orderer must not be able to order any that it has signed itself, or that it
-   * has got for another purpose.
+   * Peers are not safe against every envelope that a writer can sign. So a lying orderer must not
+   * be able to order any that it has signed itself, or that it has got for another purpose.
    */
   private static void checkFromClient(
       ChannelConfig config, ParsedEnvelope envelope, Identity creator) throws Refusal {
@@ -253,21 +256,23 @@ public final class Admission {
           id.equals(HexFormat.of().formatHex(hash.toByteArray())),
           "the tx_id is not the SHA-256 of the nonce and the creator");
     }
-    // A peer's stream of filtered blocks ends at a transaction that it cannot parse this far.
     if (envelope.type() == HeaderType.ENDORSER_TRANSACTION_VALUE) {
-      Transaction transaction = Refusal.parse(Transaction.getDefaultInstance(), envelope.data());
-      require(transaction.getActionsCount() <= 1, "peers allow one action in a transaction");
-      for (TransactionAction action : transaction.getActionsList()) {
-        ChaincodeActionPayload payload =
-            Refusal.parse(ChaincodeActionPayload.getDefaultInstance(), action.getPayload());
-        require(payload.hasAction(), "the transaction has no endorsed action");
-        ByteString response = payload.getAction().getProposalResponsePayload();
-        ByteString extension =
-            Refusal.parse(ProposalResponsePayload.getDefaultInstance(), response).getExtension();
-        ByteString event =
-            Refusal.parse(ChaincodeAction.getDefaultInstance(), extension).getEvents();
-        Refusal.parse(ChaincodeEvent.getDefaultInstance(), event);
-      }
+      checkActions(Refusal.parse(Transaction.getDefaultInstance(), envelope.data()));
+    }
+  }
+
+  /** A peer's stream of filtered blocks ends at a transaction that it cannot parse this far. */
+  static void checkActions(Transaction transaction) throws Refusal {
+    require(transaction.getActionsCount() <= 1, "peers allow one action in a transaction");
+    for (TransactionAction action : transaction.getActionsList()) {
+      ChaincodeActionPayload payload =
+          Refusal.parse(ChaincodeActionPayload.getDefaultInstance(), action.getPayload());
+      require(payload.hasAction(), "the transaction has no endorsed action");
+      ByteString response = payload.getAction().getProposalResponsePayload();
+      ByteString extension =
+          Refusal.parse(ProposalResponsePayload.getDefaultInstance(), response).getExtension();
+      ByteString event = Refusal.parse(ChaincodeAction.getDefaultInstance(), extension).getEvents();
+      Refusal.parse(ChaincodeEvent.getDefaultInstance(), event);
     }
   }
 }

@@ -46,6 +46,7 @@ public final class ChannelConfig {
   final ConfigTree root;
   final ConsensusType consensus;
   final Policies policies;
+  final Msps msps;
 
   /** The MSP id of each organisation, by the path of its group. */
   final Map<String, String> mspIds = new HashMap<>();
@@ -58,7 +59,6 @@ public final class ChannelConfig {
 
   private final String channel;
   private final Config proto;
-  private final Msps msps;
   private final Set<String> capabilities;
   private final BatchSize batchSize;
   private final Duration batchTimeout;
@@ -117,9 +117,9 @@ public final class ChannelConfig {
   }
 
   /**
-   * Parses and validates a configuration.
+   * Parses and validates a configuration. A new one must also pass {@link PeerRules}.
    *
-   * @throws Refusal with BAD_REQUEST if it would stop a peer, or this service does not support it
+   * @throws Refusal with BAD_REQUEST if it is invalid, or this service does not support it
    */
   public static ChannelConfig of(String channel, Config config) throws Refusal {
     ChannelConfig parsed = new ChannelConfig(channel, config);
@@ -308,6 +308,11 @@ public final class ChannelConfig {
   /** The root and intermediate TLS authorities of all organisations, in PEM. */
   public List<ByteString> tlsRoots() {
     return List.copyOf(tlsRoots);
+  }
+
+  /** Whether it has a certificate or revocation list that commit 45a2114b cannot read. */
+  public boolean hasRareForms() {
+    return msps.hasRareForms();
   }
 
   /** The capabilities of the group {@code /Channel}. */

@@ -28,6 +28,9 @@ import org.hyperledger.fabric.protos.peer.AnchorPeers;
 /**
  * What a configuration must satisfy before the service orders with it. A peer stops at a
  * configuration that it cannot load, and no later block can repair that.
+ *
+ * <p>These rules also judge snapshots and replayed commands, so they must never get stricter. A new
+ * rule belongs in {@link PeerRules}.
  */
 final class ConfigRules {
   private static final Map<String, Message> CHANNEL_VALUES =

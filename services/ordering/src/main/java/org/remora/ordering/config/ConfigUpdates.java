@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.ordering.msp.Identity;
 
 /**
- * Computes the configuration that an update gives. Every peer repeats the computation, and ignores
+ * Computes the configuration that an update gives. Every peer repeats the computation, and stops at
  * a result that differs from its own.
  *
  * <ol>
@@ -101,6 +101,13 @@ final class ConfigUpdates {
                 .build());
     ConfigRules.checkStep(current, next, update.getWriteSet());
     return next;
+  }
+
+  /** The identities with a valid signature on the {@code ConfigUpdateEnvelope} in {@code data}. */
+  static List<Identity> signers(ChannelConfig current, ByteString data) throws Refusal {
+    ConfigUpdates computation = new ConfigUpdates(current);
+    computation.verify(Refusal.parse(ConfigUpdateEnvelope.getDefaultInstance(), data));
+    return computation.signers;
   }
 
   /** Collects the signers. As in Fabric, invalid signatures are ignored. */

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.math.BigInteger;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -75,6 +76,23 @@ final class Authorities {
     return authority;
   }
 
+  Collection<Certificate> all() {
+    return all.values();
+  }
+
+  /** Why peers might not find exactly the chain that {@link #chain} finds; null if they do. */
+  @Nullable String flaw(Certificate first) throws MspException {
+    if (roots.contains(first.der)) {
+      return Flaws.ofChain(List.of(first));
+    }
+    Search search = new Search(first);
+    search.extend();
+    // Peers also count the candidates that are on the path, and try a root as an intermediate.
+    return search.hasDoubt || search.candidates > CHECKS_MAX / 4
+        ? "peers might find several chains for " + first + ", because authorities share a name"
+        : Flaws.ofChain(chain(first));
+  }
+
   /** The only chain from the certificate to a root, both included. */
   List<Certificate> chain(Certificate first) throws MspException {
     if (roots.contains(first.der)) {
@@ -130,6 +148,11 @@ final class Authorities {
     final List<List<Certificate>> found = new ArrayList<>();
     String obstacle = "its issuer is none of the MSP's authorities";
 
+    /** Whether peers might follow an authority that this search has left out. */
+    boolean hasDoubt;
+
+    int candidates;
+
     private final List<Certificate> path = new ArrayList<>();
     private final Instant at;
     private int checks;
@@ -142,7 +165,13 @@ final class Authorities {
     void extend() throws MspException {
       Certificate last = path.get(path.size() - 1);
       for (Certificate next : all.values()) {
-        if (!next.subject.equals(last.issuer) || isOnPath(next)) {
+        if (!next.subject.equals(last.issuer)) {
+          continue;
+        }
+        candidates++;
+        if (isOnPath(next)) {
+          // Peers follow it if it has other alternative names.
+          hasDoubt |= !path.contains(next) && !next.der.equals(path.get(0).der);
           continue;
         }
         if (++checks > CHECKS_MAX) {
@@ -151,6 +180,9 @@ final class Authorities {
         String problem = problem(last, next);
         if (problem != null) {
           obstacle = problem;
+          // Peers read an empty key usage and name constraints more leniently.
+          boolean mayPass = !next.maySignCertificates || next.nameConstraints != null;
+          hasDoubt |= mayPass && isValid(next) && last.isSignedBy(next);
           continue;
         }
         path.add(next);
@@ -161,6 +193,10 @@ final class Authorities {
         }
         path.remove(path.size() - 1);
       }
+    }
+
+    private boolean isValid(Certificate next) {
+      return !at.isBefore(next.notBefore) && !at.isAfter(next.notAfter);
     }
 
     private boolean isOnPath(Certificate next) {
@@ -175,7 +211,7 @@ final class Authorities {
             + " (by Ed25519, or by ECDSA or RSA PKCS#1 with SHA-2)";
       } else if (!next.maySignCertificates) {
         return "the key usage of " + next + " does not allow it to sign certificates";
-      } else if (at.isBefore(next.notBefore) || at.isAfter(next.notAfter)) {
+      } else if (!isValid(next)) {
         return "it begins at a time when " + next + " is not valid";
       } else if (path.size() - 1 > next.pathLength) {
         return "its chain is longer than " + next + " allows";

@@ -8,25 +8,20 @@ import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.ResolverStyle;
-import java.util.ArrayList;
 import java.util.List;
+import org.bouncycastle.asn1.ASN1BitString;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1Encoding;
-import org.bouncycastle.asn1.ASN1IA5String;
 import org.bouncycastle.asn1.ASN1Object;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.ASN1Primitive;
-import org.bouncycastle.asn1.ASN1PrintableString;
 import org.bouncycastle.asn1.ASN1Sequence;
-import org.bouncycastle.asn1.ASN1String;
-import org.bouncycastle.asn1.ASN1T61String;
 import org.bouncycastle.asn1.ASN1UTCTime;
-import org.bouncycastle.asn1.ASN1UTF8String;
 import org.bouncycastle.asn1.DERBitString;
 import org.bouncycastle.asn1.DLSequence;
-import org.bouncycastle.asn1.x500.AttributeTypeAndValue;
-import org.bouncycastle.asn1.x500.RDN;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
@@ -76,16 +71,24 @@ final class Certificate {
   /** Whether only its common name could be a host's. Name constraints cannot vouch for that. */
   final boolean hasUncheckedHost;
 
+  /**
+   * Whether it has a form that commit 45a2114b refuses: a BMPString or NumericString in a name, an
+   * empty issuer, a key on P-224, or a URI that is not plain.
+   */
+  final boolean isRare;
+
+  final ASN1Sequence parts;
+  final @Nullable Extensions extensions;
+  final byte[] signature;
+
   private final String name;
-  private final ASN1Sequence parts;
   private final AlgorithmIdentifier algorithm;
-  private final byte[] signature;
   private final byte[] body;
 
   private Certificate(byte[] bytes) throws IOException {
     der = ByteString.copyFrom(bytes);
     parts = ASN1Sequence.getInstance(Der.parse(bytes));
-    var parsed = org.bouncycastle.asn1.x509.Certificate.getInstance(parts);
+    var parsed = org.bouncycastle.asn1.x509.Certificate.getInstance(Names.withIssuer(parts));
     TBSCertificate content = parsed.getTBSCertificate();
     algorithm = parsed.getSignatureAlgorithm();
     signature = parsed.getSignature().getOctets();
@@ -102,15 +105,16 @@ final class Certificate {
     require(algorithm.equals(content.getSignature()), "it names two signature algorithms");
     require(serial.signum() >= 0, "its serial number is negative");
     subject = encode(content.getSubject());
-    issuer = encode(content.getIssuer());
+    X500Name issuerName = Names.issuer(parts);
+    issuer = encode(issuerName);
     encodedKey = encode(content.getSubjectPublicKeyInfo());
     key = VerifyingKey.of(content.getSubjectPublicKeyInfo());
     notBefore = instant(content.getStartDate());
     notAfter = instant(content.getEndDate());
     require(notAfter.isAfter(notBefore), "it does not end after it begins");
-    units = attributes(content.getSubject(), BCStyle.OU);
-    List<String> names = attributes(content.getSubject(), BCStyle.CN);
-    List<String> issuers = attributes(content.getIssuer(), BCStyle.CN);
+    units = Names.attributes(content.getSubject(), BCStyle.OU);
+    List<String> names = Names.attributes(content.getSubject(), BCStyle.CN);
+    List<String> issuers = Names.attributes(issuerName, BCStyle.CN);
     name =
         (names.isEmpty() ? "serial " + serial.toString(16) : "'" + names.get(0) + "'")
             + (issuers.isEmpty() ? "" : " (issued by '" + issuers.get(0) + "')");
@@ -131,6 +135,14 @@ final class Certificate {
     hasUncheckedHost =
         others == null && names.stream().anyMatch(common -> common.matches("[\\w*.:-]+"));
     nameConstraints = NameConstraints.getInstance(value(all, Extension.nameConstraints));
+    extensions = all;
+    isRare =
+        issuerName.size() == 0
+            || Names.hasRareString(issuerName)
+            || Names.hasRareString(content.getSubject())
+            || SECObjectIdentifiers.secp224r1.equals(
+                content.getSubjectPublicKeyInfo().getAlgorithm().getParameters())
+            || alternativeNames.stream().anyMatch(ExtensionRules::isRareUri);
   }
 
   static Certificate parse(ByteString pem) throws MspException {
@@ -145,6 +157,26 @@ final class Certificate {
 
   boolean isSignedBy(Certificate authority) {
     return authority.key.signedDocument(algorithm, body, signature);
+  }
+
+  /**
+   * Whether an authority has issued a certificate, which need not be fit for an identity. Only the
+   * name counts if the signature is by RSA-PSS: TLS allows that, and this package cannot verify it.
+   */
+  static boolean isIssuedBy(ByteString pem, Certificate authority) {
+    try {
+      require(pem.size() <= PEM_BYTES_MAX, "it is too large");
+      ASN1Sequence parts = ASN1Sequence.getInstance(Der.parse(Pem.decode(pem)));
+      AlgorithmIdentifier algorithm = AlgorithmIdentifier.getInstance(parts.getObjectAt(1));
+      return encode(Names.issuer(parts)).equals(authority.subject)
+          && (algorithm.getAlgorithm().equals(PKCSObjectIdentifiers.id_RSASSA_PSS)
+              || authority.key.signedDocument(
+                  algorithm,
+                  encode(parts.getObjectAt(0).toASN1Primitive()).toByteArray(),
+                  ASN1BitString.getInstance(parts.getObjectAt(2)).getOctets()));
+    } catch (IOException | RuntimeException noCertificate) {
+      return false;
+    }
   }
 
   /** Whether peers take it as a root for identities. They demand this only with ECDSA. */
@@ -180,28 +212,6 @@ final class Certificate {
       throws IOException {
     Extension extension = all == null ? null : all.getExtension(name);
     return extension == null ? null : Der.parse(extension.getExtnValue().getOctets());
-  }
-
-  /** The values of one type. All attributes must be strings of a kind that peers read. */
-  static List<String> attributes(X500Name name, ASN1ObjectIdentifier type) throws IOException {
-    List<String> values = new ArrayList<>();
-    for (RDN part : name.getRDNs()) {
-      for (AttributeTypeAndValue attribute : part.getTypesAndValues()) {
-        ASN1Encodable value = attribute.getValue();
-        String text = value instanceof ASN1String string ? string.getString() : "";
-        require(
-            value instanceof ASN1UTF8String
-                || value instanceof ASN1T61String
-                || (value instanceof ASN1IA5String && ASN1IA5String.isIA5String(text))
-                || (value instanceof ASN1PrintableString
-                    && ASN1PrintableString.isPrintableString(text.replaceAll("[*&]", ""))),
-            "a name has an attribute that is no valid string");
-        if (attribute.getType().equals(type)) {
-          values.add(text);
-        }
-      }
-    }
-    return List.copyOf(values);
   }
 
   /** Parses the only two forms that RFC 5280 allows. Neither depends on a locale or time zone. */

@@ -34,7 +34,8 @@ import org.remora.byzantine.keys.NativeProviders;
 import org.slf4j.LoggerFactory;
 
 /**
- * ECDSA on P-256, P-384 and P-521, by a native provider or else by Bouncy Castle. Thread-safe.
+ * ECDSA on P-224, P-256, P-384 and P-521, by a native provider or else by Bouncy Castle.
+ * Thread-safe.
  *
  * <p>Providers differ in the encodings of keys and signatures that they accept. This class checks
  * both itself and leaves only the arithmetic to the provider, so the verdict is the same with all.
@@ -46,7 +47,8 @@ final class Ecdsa {
       List.of(
           SECObjectIdentifiers.secp256r1,
           SECObjectIdentifiers.secp384r1,
-          SECObjectIdentifiers.secp521r1);
+          SECObjectIdentifiers.secp521r1,
+          SECObjectIdentifiers.secp224r1);
 
   /** The first native provider that passes the self-test, or else Bouncy Castle. */
   static final Ecdsa BEST =
@@ -211,7 +213,7 @@ final class Ecdsa {
     if (parameters instanceof ASN1ObjectIdentifier name && CURVES.contains(name)) {
       return new ECDomainParameters(CustomNamedCurves.getByOID(name));
     }
-    throw new IOException("its curve is none of P-256, P-384 and P-521");
+    throw new IOException("its curve is none of P-224, P-256, P-384 and P-521");
   }
 
   /** The numbers r and s, or none unless the signature is their DER and both are in range. */

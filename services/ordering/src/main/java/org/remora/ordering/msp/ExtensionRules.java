@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1IA5String;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
@@ -36,7 +37,19 @@ import org.jspecify.annotations.Nullable;
  * cannot load. So rare forms are refused if they are hard to check.
  */
 final class ExtensionRules {
-  private static final String HOST = "[\\w-]++(?:\\.[\\w-]++){0,30}";
+  static final String HOST = "[\\w-]++(?:\\.[\\w-]++){0,30}";
+
+  private static final Pattern PLAIN_URI =
+      Pattern.compile("[a-z]++:(?://" + HOST + "(?::\\d++)?(?:/[\\w./~:-]*+)?|\\w[\\w.:-]*+)");
+
+  /** RFC 3986, without a user and without an IPv6 address. The escapes are checked separately. */
+  private static final Pattern URI =
+      Pattern.compile(
+          "[a-zA-Z][a-zA-Z0-9+.-]*+:(?://(?:"
+              + HOST
+              + "(?::\\d++)?)?(?=[/?#]|\\z)|(?!//))[\\w.~!$&'()*+,;=:@/?#%-]*+");
+
+  private static final Pattern BROKEN_ESCAPE = Pattern.compile("%(?!\\p{XDigit}{2})");
 
   private static final Set<ASN1ObjectIdentifier> MAY_BE_CRITICAL =
       Set.of(
@@ -103,10 +116,20 @@ final class ExtensionRules {
       int size = ASN1OctetString.getInstance(name.getName()).getOctets().length;
       return size == 4 || size == 16;
     }
-    String text = name.getName() instanceof ASN1IA5String string ? string.getString() : "";
+    String text = text(name);
     return name.getTagNo() == GeneralName.uniformResourceIdentifier
-        ? text.matches("[a-z]++:(?://" + HOST + "(?::\\d++)?(?:/[\\w./~:-]*+)?|\\w[\\w.:-]*+)")
+        ? URI.matcher(text).matches() && !BROKEN_ESCAPE.matcher(text).find()
         : ASN1IA5String.isIA5String(text);
+  }
+
+  static boolean isRareUri(GeneralName name) {
+    return name.getTagNo() == GeneralName.uniformResourceIdentifier
+        && !PLAIN_URI.matcher(text(name)).matches();
+  }
+
+  /** A DNS name, mail address or URI; empty for other kinds of names. */
+  static String text(GeneralName name) {
+    return name.getName() instanceof ASN1IA5String string ? string.getString() : "";
   }
 
   private static void checkConstraints(@Nullable ASN1Primitive constraints) throws IOException {

@@ -27,11 +27,17 @@ final class Msp {
 
   private record NodeUnit(MSPRoleType role, Unit unit) {}
 
+  /** Whether one of its certificates or revocation lists is {@link Certificate#isRare rare}. */
+  final boolean isRare;
+
+  private final FabricMSPConfig config;
   private final String id;
   private final boolean allowsEd25519;
   private final String signatureHash;
   private final String identifierHash;
   private final Authorities authorities;
+  private final Authorities tlsAuthorities;
+  private final List<RevocationList> lists = new ArrayList<>();
   private final Set<Unit> requiredUnits = new HashSet<>();
 
   /** Empty unless node OUs are enabled. */
@@ -40,6 +46,7 @@ final class Msp {
   private final Set<ByteString> admins = new HashSet<>();
 
   Msp(FabricMSPConfig config, boolean allowsEd25519) throws MspException {
+    this.config = config;
     this.id = config.getName();
     this.allowsEd25519 = allowsEd25519;
     require(!id.isEmpty(), "it has no name");
@@ -65,7 +72,6 @@ final class Msp {
           case "SHA3_384" -> "SHA3-384";
           default -> throw new MspException("its hash function for identifiers is unknown");
         };
-    List<RevocationList> lists = new ArrayList<>();
     for (ByteString list : config.getRevocationListList()) {
       lists.add(RevocationList.parse(list));
     }
@@ -75,9 +81,15 @@ final class Msp {
       Certificate root = Certificate.parse(pem);
       require(root.mayBeRoot(), "its root " + root + " is not self-signed, or may not sign");
     }
-    // Only checked: peers cannot load an MSP with invalid TLS authorities.
-    var unused =
+    // Peers cannot load an MSP with invalid TLS authorities.
+    tlsAuthorities =
         new Authorities(config.getTlsRootCertsList(), config.getTlsIntermediateCertsList(), lists);
+    List<Certificate> all = new ArrayList<>(authorities.all());
+    all.addAll(tlsAuthorities.all());
+    for (ByteString pem : config.getAdminsList()) {
+      all.add(Certificate.parse(pem));
+    }
+    isRare = all.stream().anyMatch(c -> c.isRare) || lists.stream().anyMatch(list -> list.isRare);
     for (FabricOUIdentifier unit : config.getOrganizationalUnitIdentifiersList()) {
       require(!unit.getCertificate().isEmpty(), "an organisational unit has no certificate");
       requiredUnits.add(unit(unit));
@@ -141,6 +153,13 @@ final class Msp {
   /** The identity with this certificate, which must have a chain to a root. */
   Identity identity(ByteString pem) throws MspException {
     Certificate certificate = Certificate.parse(pem);
+    // Commit 45a2114b refuses its envelopes, and a replay must do the same. It knows no rare MSP.
+    if (certificate.isRare && !isRare) {
+      throw new MspException(
+          "the certificate "
+              + certificate
+              + " has a BMPString, a NumericString, P-224 or an unusual URI, and its MSP has none");
+    }
     List<Certificate> chain = authorities.chain(certificate);
     ByteString normalized = Authorities.normalized(chain, 0);
     ByteString certifiers = certifiers(chain, 1);
@@ -155,6 +174,76 @@ final class Msp {
       roles.add(MSPRoleType.ADMIN);
     }
     return new Identity(id, signatureHash, certificate, normalized, certifiers, roles, defect);
+  }
+
+  /** Checks the rules of peers that the constructor leaves out. See {@link Flaws}. */
+  void checkForPeers() throws MspException {
+    for (RevocationList list : lists) {
+      refuse(Flaws.ofList(list));
+    }
+    checkForPeers(authorities, config.getRootCertsList(), config.getIntermediateCertsList());
+    checkForPeers(
+        tlsAuthorities, config.getTlsRootCertsList(), config.getTlsIntermediateCertsList());
+    FabricNodeOUs nodes = config.getFabricNodeOus();
+    List<FabricOUIdentifier> units = new ArrayList<>(config.getOrganizationalUnitIdentifiersList());
+    units.add(nodes.getClientOuIdentifier());
+    units.add(nodes.getPeerOuIdentifier());
+    units.add(nodes.getAdminOuIdentifier());
+    units.add(nodes.getOrdererOuIdentifier());
+    for (FabricOUIdentifier unit : units) {
+      if (!unit.getCertificate().isEmpty()) {
+        List<Certificate> chain = authorities.chainOfAuthority(unit.getCertificate());
+        require(
+            chain.size() == 1 || !authorities.hasAuthoritiesBelow(chain.get(0)),
+            "the OU '%s' names the intermediate authority %s, which has another one below it"
+                .formatted(unit.getOrganizationalUnitIdentifier(), chain.get(0)));
+      }
+    }
+    for (ByteString pem : config.getAdminsList()) {
+      Certificate admin = Certificate.parse(pem);
+      checkForPeers(admin);
+      // Peers find no OU in such a certificate.
+      require(
+          !admin.isAuthority && !authorities.hasAuthoritiesBelow(authorities.chain(admin).get(1)),
+          "its administrator "
+              + admin
+              + " is an authority, or its issuer has authorities below it");
+    }
+  }
+
+  private static void checkForPeers(
+      Authorities all, List<ByteString> roots, List<ByteString> intermediates) throws MspException {
+    for (Certificate authority : all.all()) {
+      refuse(all.flaw(authority));
+    }
+    Set<ByteString> issued = new HashSet<>();
+    for (ByteString pem : roots) {
+      Certificate root = Certificate.parse(pem);
+      if (!root.subject.equals(root.issuer) || !root.isSignedBy(root)) {
+        issued.add(root.der);
+      }
+    }
+    for (ByteString pem : intermediates) {
+      Certificate both = Certificate.parse(pem);
+      // Peers find one chain that ends at it, and one that goes on.
+      require(!issued.contains(both.der), both + " is both a root and an intermediate authority");
+    }
+  }
+
+  /** Checks that peers read the certificate of an identity, and find the same chain. */
+  void checkForPeers(Certificate certificate) throws MspException {
+    refuse(authorities.flaw(certificate));
+  }
+
+  /** Whether one of its TLS authorities has issued a certificate. */
+  boolean hasIssuedTls(ByteString pem) {
+    return tlsAuthorities.all().stream().anyMatch(each -> Certificate.isIssuedBy(pem, each));
+  }
+
+  private static void refuse(@Nullable String flaw) throws MspException {
+    if (flaw != null) {
+      throw new MspException(flaw);
+    }
   }
 
   private Set<MSPRoleType> nodeRoles(Certificate certificate) {

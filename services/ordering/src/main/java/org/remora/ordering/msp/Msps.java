@@ -22,7 +22,7 @@ public final class Msps {
    * Loads the MSPs. One may occur several times, if always with the same definition.
    *
    * @param allowEd25519 whether identities may have Ed25519 keys (capability V3_0)
-   * @throws MspException if a peer could not load one of them
+   * @throws MspException if one of them is invalid. See also {@link #checkForPeers(String)}
    */
   public Msps(Collection<FabricMSPConfig> configs, boolean allowEd25519) throws MspException {
     Map<String, FabricMSPConfig> seen = new HashMap<>();
@@ -55,11 +55,7 @@ public final class Msps {
       return identity;
     }
     SerializedIdentity named = Wire.parse(SerializedIdentity.getDefaultInstance(), serialized);
-    Msp msp = byId.get(named.getMspid());
-    if (msp == null) {
-      throw new MspException("the channel has no MSP '" + named.getMspid() + "'");
-    }
-    identity = msp.identity(named.getIdBytes());
+    identity = msp(named.getMspid()).identity(named.getIdBytes());
     if (serialized.size() <= CACHED_BYTES_MAX) {
       if (cache.size() >= CACHED_MAX) {
         cache.clear();
@@ -68,6 +64,43 @@ public final class Msps {
       cache.put(ByteString.copyFrom(serialized.toByteArray()), identity);
     }
     return identity;
+  }
+
+  /** Whether an MSP has a certificate or revocation list that commit 45a2114b cannot read. */
+  public boolean hasRareForms() {
+    return byId.values().stream().anyMatch(msp -> msp.isRare);
+  }
+
+  /**
+   * Checks the rules of peers for an MSP that loading it here leaves out.
+   *
+   * @throws MspException if a peer might not load it
+   */
+  public void checkForPeers(String mspId) throws MspException {
+    msp(mspId).checkForPeers();
+  }
+
+  /**
+   * Checks that peers know an identity of these MSPs, too.
+   *
+   * @throws MspException if they might ignore its signatures
+   */
+  public void checkForPeers(Identity identity) throws MspException {
+    msp(identity.mspId()).checkForPeers(identity.certificate);
+  }
+
+  /** Whether a TLS authority of this MSP has issued a certificate in PEM. Any input is safe. */
+  public boolean hasIssuedTls(String mspId, ByteString pem) {
+    Msp msp = byId.get(mspId);
+    return msp != null && msp.hasIssuedTls(pem);
+  }
+
+  private Msp msp(String id) throws MspException {
+    Msp msp = byId.get(id);
+    if (msp == null) {
+      throw new MspException("the channel has no MSP '" + id + "'");
+    }
+    return msp;
   }
 
   int cached() {

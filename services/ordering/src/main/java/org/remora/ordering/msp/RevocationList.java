@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.Set;
 import org.bouncycastle.asn1.ASN1Encoding;
 import org.bouncycastle.asn1.ASN1Sequence;
+import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
@@ -24,13 +25,18 @@ final class RevocationList {
   /** The key identifier of the authority that the list names as its issuer. */
   final ByteString keyId;
 
-  private final AlgorithmIdentifier algorithm;
+  /** As {@link Certificate#isRare}. */
+  final boolean isRare;
+
+  final ASN1Sequence parts;
+  final AlgorithmIdentifier algorithm;
+  final byte[] signature;
+
   private final byte[] body;
-  private final byte[] signature;
 
   private RevocationList(byte[] der) throws IOException {
-    ASN1Sequence parts = ASN1Sequence.getInstance(Der.parse(der));
-    CertificateList list = CertificateList.getInstance(parts);
+    parts = ASN1Sequence.getInstance(Der.parse(der));
+    CertificateList list = CertificateList.getInstance(Names.withIssuer(parts));
     algorithm = list.getSignatureAlgorithm();
     body = parts.getObjectAt(0).toASN1Primitive().getEncoded(ASN1Encoding.DL);
     signature = list.getSignature().getOctets();
@@ -44,7 +50,9 @@ final class RevocationList {
     }
     keyId = ByteString.copyFrom(authority.getKeyIdentifierOctets());
     // The name, dates and extensions are parsed only because peers fail on malformed ones.
-    Certificate.attributes(list.getIssuer(), BCStyle.CN);
+    X500Name issuer = Names.issuer(parts);
+    Names.attributes(issuer, BCStyle.CN);
+    isRare = issuer.size() == 0 || Names.hasRareString(issuer);
     Certificate.instant(list.getThisUpdate());
     if (list.getNextUpdate() != null) {
       Certificate.instant(list.getNextUpdate());

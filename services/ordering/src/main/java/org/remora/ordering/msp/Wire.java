@@ -25,6 +25,9 @@ public final class Wire {
   private final boolean knownOnly;
   private int fields;
 
+  /** Whether the scan has ended at something that Go's parser reads. */
+  private boolean isOnlyUnsupported;
+
   private Wire(ByteString bytes, boolean knownOnly) {
     this.in = bytes.asReadOnlyByteBuffer();
     this.knownOnly = knownOnly;
@@ -48,6 +51,19 @@ public final class Wire {
     return parse(type, bytes, true);
   }
 
+  /**
+   * Whether peers certainly fail to parse the bytes. They read some that {@link #parse} refuses.
+   */
+  public static boolean isUnreadable(Message type, ByteString bytes) {
+    Wire wire = new Wire(bytes, false);
+    try {
+      wire.scan(type.getDescriptorForType(), 1);
+      return false;
+    } catch (InvalidProtocolBufferException e) {
+      return !wire.isOnlyUnsupported;
+    }
+  }
+
   @SuppressWarnings("unchecked") // The parser of a message returns messages of its class.
   private static <M extends Message> M parse(M type, ByteString bytes, boolean knownOnly)
       throws MspException {
@@ -63,12 +79,13 @@ public final class Wire {
   }
 
   private void scan(Descriptor type, int depth) throws InvalidProtocolBufferException {
-    require(depth <= DEPTH_MAX, "it has more than " + DEPTH_MAX + " levels");
+    requireSupported(depth <= DEPTH_MAX, "it has more than " + DEPTH_MAX + " levels");
     while (in.hasRemaining()) {
-      require(++fields <= FIELDS_MAX, "it has more than " + FIELDS_MAX + " fields");
+      requireSupported(++fields <= FIELDS_MAX, "it has more than " + FIELDS_MAX + " fields");
       long tag = varint();
       require(tag >>> 32 == 0 && tag >>> 3 != 0, "a field number is out of range");
       int wireType = (int) (tag & 7);
+      requireSupported(wireType != WireFormat.WIRETYPE_START_GROUP, "a field has wire type 3");
       FieldDescriptor field = type.findFieldByNumber((int) (tag >>> 3));
       if (knownOnly && (field == null || field.getLiteType().getWireType() != wireType)) {
         throw new InvalidProtocolBufferException(
@@ -109,6 +126,12 @@ public final class Wire {
         return value;
       }
     }
+  }
+
+  private void requireSupported(boolean holds, String otherwise)
+      throws InvalidProtocolBufferException {
+    isOnlyUnsupported = !holds;
+    require(holds, otherwise);
   }
 
   private static void require(boolean holds, String otherwise)

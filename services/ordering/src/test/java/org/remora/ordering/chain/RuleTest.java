@@ -52,6 +52,7 @@ class RuleTest {
       case KEEP_NAME -> RuleTest::operatorJoinsAnotherBlock;
       case END_WHEN_ALL_LEFT -> RuleTest::liarLeaves;
       case CHECK_ENVELOPES -> RuleTest::liarOrdersBadEnvelopes;
+      case CHECK_FOR_PEERS -> MistakesTest::liarOrdersMistakes;
       case CURRENT_CONFIG -> RuleTest::updateOvertakesEnvelope;
       case VERDICTS_EXPIRE -> RuleTest::certificateExpiresAfterTheDoor;
       case NEEDS_CORRECT_SIGNER -> RuleTest::oneSignatureWouldSuffice;
