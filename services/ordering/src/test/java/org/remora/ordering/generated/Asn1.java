@@ -24,7 +24,7 @@ final class Asn1 {
 
   private Asn1() {}
 
-  static byte[] of(int tag, byte[]... parts) {
+  static byte[] tagged(int tag, byte[]... parts) {
     ByteArrayOutputStream body = new ByteArrayOutputStream();
     Arrays.stream(parts).forEach(body::writeBytes);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -42,15 +42,15 @@ final class Asn1 {
   }
 
   static byte[] text(int tag, String text) {
-    return of(tag, text.getBytes(ISO_8859_1));
+    return tagged(tag, text.getBytes(ISO_8859_1));
   }
 
   static byte[] sequence(byte[]... parts) {
-    return of(0x30, parts);
+    return tagged(0x30, parts);
   }
 
   static byte[] number(long value) {
-    return of(2, BigInteger.valueOf(value).toByteArray());
+    return tagged(2, BigInteger.valueOf(value).toByteArray());
   }
 
   static byte[] hex(String digits) {
@@ -73,22 +73,22 @@ final class Asn1 {
     if (!parts.isEmpty() && random.nextInt(6) > 0) {
       int at = random.nextInt(parts.size());
       parts.set(at, damage(parts.get(at), random));
-      return of(tag, parts.toArray(byte[][]::new));
+      return tagged(tag, parts.toArray(byte[][]::new));
     }
     int other = TAGS[random.nextInt(TAGS.length)];
     return switch (random.nextInt(10)) {
       case 0 -> NONE;
-      case 1 -> of(tag);
-      case 2 -> of(tag, body, body);
-      case 3 -> of(tag, body, of(other, hex("01")));
-      case 4 -> of(other, value);
-      case 5 -> of(tag, hex("ffffffffffffffffff"), body);
-      case 6, 7 -> of(other, body);
+      case 1 -> tagged(tag);
+      case 2 -> tagged(tag, body, body);
+      case 3 -> tagged(tag, body, tagged(other, hex("01")));
+      case 4 -> tagged(other, value);
+      case 5 -> tagged(tag, hex("ffffffffffffffffff"), body);
+      case 6, 7 -> tagged(other, body);
       default -> {
         if (body.length > 0) {
           body[random.nextInt(body.length)] ^= (byte) (1 << random.nextInt(8));
         }
-        yield of(tag, body);
+        yield tagged(tag, body);
       }
     };
   }

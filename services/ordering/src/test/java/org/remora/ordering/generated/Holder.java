@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.remora.ordering.generated.Asn1.NONE;
 import static org.remora.ordering.generated.Asn1.hex;
 import static org.remora.ordering.generated.Asn1.number;
-import static org.remora.ordering.generated.Asn1.of;
 import static org.remora.ordering.generated.Asn1.oid;
 import static org.remora.ordering.generated.Asn1.sequence;
+import static org.remora.ordering.generated.Asn1.tagged;
 import static org.remora.ordering.generated.Asn1.text;
 
 import com.google.protobuf.ByteString;
@@ -73,7 +73,7 @@ final class Holder {
     String version = choices.of("version", "1", "3");
     byte[] body =
         sequence(
-            of(0xa0, number(version.isEmpty() ? 2 : Long.parseLong(version))),
+            tagged(0xa0, number(version.isEmpty() ? 2 : Long.parseLong(version))),
             serial,
             signer.algorithm(),
             signer.subject,
@@ -81,7 +81,7 @@ final class Holder {
             subject,
             publicKey(),
             choices.has("unique id") ? hex("82020001") : NONE,
-            of(0xa3, sequence(damaged("extension", extensions))));
+            tagged(0xa3, sequence(damaged("extension", extensions))));
     pem = pem("CERTIFICATE", signer.document(choices, body), choices);
   }
 
@@ -106,8 +106,8 @@ final class Holder {
             + "c5".repeat(modulus.equals("short") ? 64 : 256)
             + (modulus.equals("even") ? "02" : "01");
     byte[] key =
-        sequence(of(2, hex(digits)), number(exponent.isEmpty() ? 3 : Long.parseLong(exponent)));
-    return sequence(sequence(oid("1.2.840.113549.1.1.1"), of(5)), of(3, hex("00"), key));
+        sequence(tagged(2, hex(digits)), number(exponent.isEmpty() ? 3 : Long.parseLong(exponent)));
+    return sequence(sequence(oid("1.2.840.113549.1.1.1"), tagged(5)), tagged(3, hex("00"), key));
   }
 
   private static byte[] time(String chosen, String ordinary) {
@@ -137,16 +137,16 @@ final class Holder {
             "two OUs");
     byte[] extra =
         switch (form) {
-          case "BMP" -> attribute("2.5.4.10", of(30, "B\u00fcro".getBytes(UTF_16BE)));
-          case "BMP surrogate" -> attribute("2.5.4.10", of(30, hex("d83dde00")));
+          case "BMP" -> attribute("2.5.4.10", tagged(30, "B\u00fcro".getBytes(UTF_16BE)));
+          case "BMP surrogate" -> attribute("2.5.4.10", tagged(30, hex("d83dde00")));
           case "numeric" -> attribute("2.5.4.5", text(18, "12 34"));
           case "numeric letters" -> attribute("2.5.4.5", text(18, "12a"));
           case "T61" -> attribute("2.5.4.10", text(20, "B\u00fcro"));
-          case "universal" -> attribute("2.5.4.10", of(28, hex("00000041")));
+          case "universal" -> attribute("2.5.4.10", tagged(28, hex("00000041")));
           case "visible" -> attribute("2.5.4.10", text(26, "a"));
           case "printable @" -> attribute("2.5.4.10", text(19, "a@b"));
-          case "bad UTF-8" -> attribute("2.5.4.10", of(12, hex("eda080")));
-          case "empty part" -> of(0x31);
+          case "bad UTF-8" -> attribute("2.5.4.10", tagged(12, hex("eda080")));
+          case "empty part" -> tagged(0x31);
           case "UUID" -> attribute(UUID, text(12, "a"));
           case "two OUs" -> attribute("2.5.4.11", text(12, "peer"));
           default -> NONE;
@@ -155,18 +155,19 @@ final class Holder {
     if (unit != null && !form.equals("no OU")) {
       boolean wide = form.equals("BMP OU");
       units =
-          attribute("2.5.4.11", wide ? of(30, (unit + "\0").getBytes(UTF_16BE)) : text(19, unit));
+          attribute(
+              "2.5.4.11", wide ? tagged(30, (unit + "\0").getBytes(UTF_16BE)) : text(19, unit));
     }
     byte[] name = attribute("2.5.4.3", text(12, form.equals("host") ? "a.org.test" : common));
     return form.equals("empty") ? sequence() : sequence(extra, units, name);
   }
 
   private static byte[] attribute(String type, byte[] value) {
-    return of(0x31, sequence(oid(type), value));
+    return tagged(0x31, sequence(oid(type), value));
   }
 
   static byte[] extension(String id, boolean critical, byte[] value) {
-    return sequence(oid(id), critical ? hex("0101ff") : NONE, of(4, value));
+    return sequence(oid(id), critical ? hex("0101ff") : NONE, tagged(4, value));
   }
 
   private List<byte[]> extensions(boolean isAuthority, Holder issuer) {
@@ -182,7 +183,8 @@ final class Holder {
     String id = choices.of("key id", "missing", "critical", "empty");
     if (!id.equals("missing")) {
       all.add(
-          extension("2.5.29.14", id.equals("critical"), of(4, id.equals("empty") ? NONE : keyId)));
+          extension(
+              "2.5.29.14", id.equals("critical"), tagged(4, id.equals("empty") ? NONE : keyId)));
     }
     byte[] names = alternativeName();
     if (names.length > 0) {
@@ -218,10 +220,10 @@ final class Holder {
             "critical other name");
     all.add(
         switch (kind) {
-          case "unknown" -> extension("1.2.3.4", critical, of(5));
-          case "UUID" -> extension(UUID, critical, of(5));
-          case "31 bits" -> extension("1.2.2147483647", critical, of(5));
-          case "32 bits" -> extension("1.2.2147483648", critical, of(5));
+          case "unknown" -> extension("1.2.3.4", critical, tagged(5));
+          case "UUID" -> extension(UUID, critical, tagged(5));
+          case "31 bits" -> extension("1.2.2147483647", critical, tagged(5));
+          case "32 bits" -> extension("1.2.2147483648", critical, tagged(5));
           case "twice" -> all.get(0);
           case "server" -> extension("2.5.29.37", critical, sequence(server));
           case "client" -> extension("2.5.29.37", critical, sequence(oid("1.3.6.1.5.5.7.3.2")));
@@ -230,9 +232,10 @@ final class Holder {
           case "policy twice" -> extension("2.5.29.32", critical, sequence(policy, policy));
           case "UUID policy" -> extension("2.5.29.32", critical, sequence(sequence(oid(UUID))));
           case "policy constraints" -> extension("2.5.29.36", critical, hex("3003800105"));
-          case "points" -> extension("2.5.29.31", critical, point(of(0xa0, uri, uri)));
+          case "points" -> extension("2.5.29.31", critical, point(tagged(0xa0, uri, uri)));
           case "relative point" ->
-              extension("2.5.29.31", critical, point(of(0xa1, sequence(server, text(12, "a")))));
+              extension(
+                  "2.5.29.31", critical, point(tagged(0xa1, sequence(server, text(12, "a")))));
           case "access", "UUID access" ->
               extension(
                   "1.3.6.1.5.5.7.1.1",
@@ -241,26 +244,27 @@ final class Holder {
                       sequence(oid(kind.equals("access") ? "1.3.6.1.5.5.7.48.1" : UUID), uri)));
           case "issuer id" -> extension("2.5.29.35", critical, issuer.fullKeyId());
           case "DNS constraint" -> constraints(0xa0, text(0x82, "org.test"));
-          case "IP constraint" -> constraints(0xa0, of(0x87, hex("0a000000ff000000")));
+          case "IP constraint" -> constraints(0xa0, tagged(0x87, hex("0a000000ff000000")));
           case "critical directory name" ->
-              extension("2.5.29.17", true, sequence(of(0xa4, subject)));
+              extension("2.5.29.17", true, sequence(tagged(0xa4, subject)));
           case "critical other name" ->
-              extension("2.5.29.17", true, sequence(of(0xa0, server, of(0xa0, text(12, "a")))));
+              extension(
+                  "2.5.29.17", true, sequence(tagged(0xa0, server, tagged(0xa0, text(12, "a")))));
           default -> NONE;
         });
     return all;
   }
 
   private byte[] fullKeyId() {
-    return sequence(of(0x80, keyId), of(0xa1, of(0xa4, subject)), hex("820105"));
+    return sequence(tagged(0x80, keyId), tagged(0xa1, tagged(0xa4, subject)), hex("820105"));
   }
 
   private static byte[] point(byte[] name) {
-    return sequence(sequence(of(0xa0, name)));
+    return sequence(sequence(tagged(0xa0, name)));
   }
 
   static byte[] constraints(int tag, byte[] base) {
-    return extension("2.5.29.30", true, sequence(of(tag, sequence(base))));
+    return extension("2.5.29.30", true, sequence(tagged(tag, sequence(base))));
   }
 
   private byte[] alternativeName() {
@@ -309,13 +313,13 @@ final class Holder {
             "no version",
             "large version",
             "no entry");
-    byte[] id = form.equals("full key id") ? fullKeyId() : sequence(of(0x80, keyId));
+    byte[] id = form.equals("full key id") ? fullKeyId() : sequence(tagged(0x80, keyId));
     byte[] reason =
         extension(form.equals("UUID reason") ? UUID : "2.5.29.21", false, hex("0a0101"));
     byte[] date = text(23, "210101000000Z");
     byte[] version = number(1);
     if (form.endsWith("version")) {
-      version = form.equals("no version") ? NONE : of(2, hex("010000000000000001"));
+      version = form.equals("no version") ? NONE : tagged(2, hex("010000000000000001"));
     }
     byte[] body =
         sequence(
@@ -327,7 +331,7 @@ final class Holder {
             form.equals("no entry")
                 ? NONE
                 : sequence(sequence(revoked.serial, date, sequence(reason))),
-            of(
+            tagged(
                 0xa0,
                 sequence(
                     extension(form.equals("UUID") ? UUID : "2.5.29.20", false, number(1)),
@@ -370,7 +374,7 @@ final class Holder {
           case "damaged" -> Asn1.damage(sequence(number(1), number(1)), form.random);
           default -> signature;
         };
-    return sequence(body, algorithm(), of(3, hex("00"), signature));
+    return sequence(body, algorithm(), tagged(3, hex("00"), signature));
   }
 
   private boolean isRsa() {
@@ -379,14 +383,14 @@ final class Holder {
 
   private byte[] algorithm() {
     if (isRsa() && hash.equals("PSS")) {
-      byte[] sha256 = sequence(oid("2.16.840.1.101.3.4.2.1"), of(5));
+      byte[] sha256 = sequence(oid("2.16.840.1.101.3.4.2.1"), tagged(5));
       byte[] mask = sequence(oid("1.2.840.113549.1.1.8"), sha256);
       return sequence(
           oid("1.2.840.113549.1.1.10"),
-          sequence(of(0xa0, sha256), of(0xa1, mask), of(0xa2, number(32))));
+          sequence(tagged(0xa0, sha256), tagged(0xa1, mask), tagged(0xa2, number(32))));
     } else if (isRsa()) {
       Map<String, Integer> ids = Map.of("SHA1", 5, "SHA224", 14, "SHA384", 12, "SHA512", 13);
-      return sequence(oid("1.2.840.113549.1.1." + ids.getOrDefault(hash, 11)), of(5));
+      return sequence(oid("1.2.840.113549.1.1." + ids.getOrDefault(hash, 11)), tagged(5));
     }
     Map<String, String> ids =
         Map.of("SHA1", "1", "SHA224", "3.1", "SHA384", "3.3", "SHA512", "3.4");
@@ -405,7 +409,7 @@ final class Holder {
     byte[] signed = message;
     if (isRsa() && form.equals("no NULL")) {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(message);
-      signed = sequence(sequence(oid("2.16.840.1.101.3.4.2.1")), of(4, digest));
+      signed = sequence(sequence(oid("2.16.840.1.101.3.4.2.1")), tagged(4, digest));
       name = "NONEwithRSA";
     } else if (isRsa()) {
       name += form.equals("PSS") ? "withRSAandMGF1" : "withRSA";
