@@ -12,14 +12,25 @@ import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
+import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.hyperledger.fabric.protos.orderer.AtomicBroadcastGrpc;
@@ -39,6 +50,8 @@ public final class GrpcPort implements AutoCloseable {
   private final Streams streams;
   private final ExecutorService checks;
   private final ExecutorService reads;
+  private final EventLoopGroup acceptor = loops("remora-grpc-accept", 1);
+  private final EventLoopGroup network = loops("remora-grpc", 0);
   private final Server server;
 
   /**
@@ -69,6 +82,9 @@ public final class GrpcPort implements AutoCloseable {
     InetSocketAddress listen = settings.clients().listen();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(listen)
+            .channelFactory(this::listener)
+            .bossEventLoopGroup(acceptor)
+            .workerEventLoopGroup(network)
             .directExecutor()
             .addService(service)
             .addStreamTracerFactory(streams)
@@ -102,6 +118,30 @@ public final class GrpcPort implements AutoCloseable {
     }
   }
 
+  /** With 0 threads it has two for each processor, which start when they are needed. */
+  private static EventLoopGroup loops(String name, int threads) {
+    return new MultiThreadIoEventLoopGroup(
+        threads,
+        new DefaultThreadFactory(name, true),
+        Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+  }
+
+  /** The listening socket. gRPC itself shows a connection only after its handshake. */
+  private ServerChannel listener() {
+    ServerChannel listener =
+        Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+    listener.pipeline().addLast(streams.connections.acceptor());
+    return listener;
+  }
+
+  static ThreadFactory daemons(String name) {
+    return task -> {
+      Thread thread = new Thread(task, name);
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+
   /** Its threads start when they are needed. It drops tasks once it is shut down. */
   private static ExecutorService pool(String name, int threads) {
     return new ThreadPoolExecutor(
@@ -110,11 +150,7 @@ public final class GrpcPort implements AutoCloseable {
         0,
         TimeUnit.SECONDS,
         new LinkedBlockingQueue<>(),
-        task -> {
-          Thread thread = new Thread(task, name);
-          thread.setDaemon(true);
-          return thread;
-        },
+        daemons(name),
         new ThreadPoolExecutor.DiscardPolicy());
   }
 
@@ -153,6 +189,9 @@ public final class GrpcPort implements AutoCloseable {
     }
     checks.shutdown();
     reads.shutdown();
+    for (EventLoopGroup loops : List.of(acceptor, network)) {
+      var unused = loops.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS);
+    }
   }
 
   /** Leaves messages encoded: a malformed request gets an answer, and a block is never parsed. */

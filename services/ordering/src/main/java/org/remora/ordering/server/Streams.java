@@ -41,6 +41,8 @@ final class Streams extends ServerStreamTracer.Factory {
   /** A stream that holds no more than this is never ended for lack of memory. */
   private static final int SMALL_BYTES = 16 * 1024;
 
+  final Connections connections;
+
   private final int streamsMax;
   private final long bytesMax;
   private final long blockBytesMax;
@@ -58,6 +60,7 @@ final class Streams extends ServerStreamTracer.Factory {
     this.blockBytesMax = blockBytesMax;
     this.streamsMax = streamsMax;
     this.bytesMax = bytesMax;
+    connections = new Connections(streamsMax);
   }
 
   /**
@@ -111,6 +114,7 @@ final class Streams extends ServerStreamTracer.Factory {
     private volatile boolean authorised;
     private volatile Context.CancellableContext context = Context.ROOT.withCancellation();
     private @Nullable RequestStream stream;
+    private Runnable releaseConnection = () -> {};
 
     @Override
     public Context filterContext(Context outer) {
@@ -136,7 +140,15 @@ final class Streams extends ServerStreamTracer.Factory {
 
     /** The stream has sent a request whose signature satisfies a policy of a channel. */
     void authorise() {
-      authorised = true;
+      if (authorised) {
+        return;
+      }
+      synchronized (Streams.this) {
+        authorised = true;
+        if (open.contains(this)) {
+          releaseConnection = connections.hold(Objects.requireNonNull(stream).call.getAttributes());
+        }
+      }
     }
 
     long bytes() {
@@ -215,7 +227,9 @@ final class Streams extends ServerStreamTracer.Factory {
       synchronized (Streams.this) {
         add(-bytes);
         holdBlock(0);
-        open.remove(this);
+        if (open.remove(this)) {
+          releaseConnection.run();
+        }
         ending.remove(this);
       }
     }
