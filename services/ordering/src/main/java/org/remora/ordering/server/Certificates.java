@@ -3,10 +3,16 @@ package org.remora.ordering.server;
 import com.google.protobuf.ByteString;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
-import io.grpc.TlsChannelCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.grpc.netty.NettySslContextChannelCredentials;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.cert.Certificate;
@@ -49,10 +55,12 @@ public final class Certificates implements AutoCloseable {
   private final Map<String, CredentialWatch> uses = new LinkedHashMap<>();
 
   private volatile SigningIdentity signer;
+  private volatile List<X509Certificate> ofCluster = List.of();
 
   // Only renew uses these.
   private List<String> taken = List.of();
   private String refusal = "";
+  private long clusterModified = -1;
   private String logged = "";
   private Instant loggedAt = Instant.MIN;
 
@@ -68,6 +76,25 @@ public final class Certificates implements AutoCloseable {
     add("participation", tlsOf(settings.participation()));
     add("operations", tlsOf(settings.operations()));
     add("fetching", settings.fetching());
+    readCluster();
+  }
+
+  /** No port presents this certificate. So it needs no key, and may have expired. */
+  private void readCluster() {
+    Path file = settings.clusterCertificate();
+    long modified = file == null ? 0 : file.toFile().lastModified();
+    if (file == null || modified == clusterModified) {
+      return;
+    }
+    clusterModified = modified;
+    try (InputStream in = Files.newInputStream(file)) {
+      ofCluster =
+          TlsCertificates.decode(ByteString.copyFrom(in.readNBytes(1 << 20))).stream()
+              .limit(1)
+              .toList();
+    } catch (IOException | MspException e) {
+      LOG.warn("cannot read the cluster certificate {}: {}", file, e.getMessage());
+    }
   }
 
   private static @Nullable Tls tlsOf(@Nullable Port port) {
@@ -130,6 +157,7 @@ public final class Certificates implements AutoCloseable {
   public synchronized void renew() {
     Instant now = Instant.now();
     String before = refusal;
+    readCluster();
     try {
       List<String> files = certificateFiles();
       SigningIdentity read = files.equals(taken) ? signer : readSigner(now);
@@ -171,7 +199,7 @@ public final class Certificates implements AutoCloseable {
   }
 
   /** Names each certificate that expires within 30 days, or has expired. */
-  List<String> warnings() {
+  public List<String> warnings() {
     return Stream.concat(
             signerWarning(Instant.now()).stream(),
             watches.values().stream().flatMap(watch -> watch.warning().stream()))
@@ -199,10 +227,11 @@ public final class Certificates implements AutoCloseable {
 
   /** The certificates by which a Raft channel may know this orderer. */
   public List<X509Certificate> ofConsenter() {
-    return Stream.of(uses.get("clients"), uses.get("fetching"))
-        .filter(Objects::nonNull)
-        .map(CredentialWatch::certificate)
-        .toList();
+    Stream<X509Certificate> presented =
+        Stream.of(uses.get("clients"), uses.get("fetching"))
+            .filter(Objects::nonNull)
+            .map(CredentialWatch::certificate);
+    return Stream.concat(presented, ofCluster.stream()).toList();
   }
 
   /** The credentials for connections to other orderers. They use TLS if this one does. */
@@ -225,10 +254,12 @@ public final class Certificates implements AutoCloseable {
   private static ChannelCredentials connecting(CredentialWatch own, List<X509Certificate> roots) {
     try {
       CredentialWatch.Managers managers = own.managers(roots);
-      return TlsChannelCredentials.newBuilder()
-          .keyManager(managers.keys())
-          .trustManager(managers.trust())
-          .build();
+      // Either end may have an Ed25519 key, which the native library does not support.
+      return NettySslContextChannelCredentials.create(
+          GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+              .keyManager(managers.keys())
+              .trustManager(managers.trust())
+              .build());
     } catch (IOException | GeneralSecurityException e) {
       throw new UncheckedIOException(new IOException(e.getMessage(), e));
     }

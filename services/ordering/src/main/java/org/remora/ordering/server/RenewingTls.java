@@ -5,6 +5,7 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -16,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.socket.tls.CredentialWatch;
 
 /**
- * The TLS of the gRPC port, in native code where Netty has it. A new connection gets the current
- * certificate, and the authorities of the current channels. Each change makes a whole new context,
- * because a resumed session would skip a replaced key or trust manager. Thread-safe.
+ * The TLS of the gRPC port, in native code where that supports all keys. A new connection gets the
+ * current certificate, and the authorities of the current channels. Each change makes a whole new
+ * context, because a resumed session would skip a replaced key or trust manager. Thread-safe.
  */
 final class RenewingTls extends SslContext {
   private final CredentialWatch watch;
@@ -40,8 +41,15 @@ final class RenewingTls extends SslContext {
     if (made == null || !sources.equals(madeFrom)) {
       try {
         CredentialWatch.Managers managers = watch.managers(further);
+        SslContextBuilder builder = SslContextBuilder.forServer(managers.keys());
+        // The native library neither makes nor verifies Ed25519 signatures, and any client may have
+        // such a key.
+        boolean isNative =
+            !mutual && managers.certificate().getPublicKey().getAlgorithm().matches("EC|RSA");
         made =
-            GrpcSslContexts.configure(SslContextBuilder.forServer(managers.keys()))
+            (isNative
+                    ? GrpcSslContexts.configure(builder)
+                    : GrpcSslContexts.configure(builder, SslProvider.JDK))
                 .trustManager(managers.trust())
                 .clientAuth(mutual ? ClientAuth.REQUIRE : ClientAuth.NONE)
                 .build();
