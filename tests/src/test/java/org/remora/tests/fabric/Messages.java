@@ -66,10 +66,11 @@ final class Messages {
     return transaction(creator, channel, ByteString.copyFrom(new byte[bytes]));
   }
 
-  /** A new transaction without actions. It is not for channels with real peers. */
+  /** A new transaction with one empty endorsed action. Peers commit it as invalid. */
   static Envelope transaction(Identity creator, String channel, ByteString text) {
-    return envelope(
-        creator, HeaderType.ENDORSER_TRANSACTION, channel, unknownField(text), header -> {});
+    ByteString data =
+        ByteString.copyFrom(new byte[] {0x0a, 4, 0x12, 2, 0x12, 0}).concat(unknownField(text));
+    return envelope(creator, HeaderType.ENDORSER_TRANSACTION, channel, data, header -> {});
   }
 
   /** An encoded field that no message of Fabric has. */
