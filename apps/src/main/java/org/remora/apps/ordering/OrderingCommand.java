@@ -51,11 +51,13 @@ import picocli.CommandLine.Spec;
           + " Fabric's orderer.yaml, and from ORDERER_ variables, which take precedence.",
       "Runs until it receives a termination signal. With --until-input-ends, it also stops when"
           + " standard input ends.",
-      "Exit code: 0 after a requested stop, 1 if it failed, 2 for bad usage or bad input.",
+      "Exit code: 0 after a requested stop, 1 if it failed, 2 for bad usage or bad input."
+          + " With --check-move: 0 if all channels can be moved, 1 if one has a problem.",
       "",
       "Examples:",
       "  remora ordering --group demo/group.yaml --number 1 --with-memory --join demo/demo.block",
-      "  remora ordering --group group.yaml --number 1 --config orderer.yaml --explain"
+      "  remora ordering --group group.yaml --number 1 --config orderer.yaml --explain",
+      "  remora ordering --group group.yaml --number 1 --check-move config.block"
     })
 public final class OrderingCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
@@ -89,7 +91,7 @@ public final class OrderingCommand implements Callable<Integer> {
       paramLabel = "FILE.block",
       description =
           "Joins the channel of this configuration block, as osnadmin does, unless it has joined"
-              + " with it before. May be repeated.")
+              + " with it before. It is refused if it could fork the channel. May be repeated.")
   private List<Path> joins = new ArrayList<>();
 
   @Option(
@@ -99,6 +101,23 @@ public final class OrderingCommand implements Callable<Integer> {
           "Also fetches missing blocks from this orderer, besides a channel's endpoints. May be"
               + " repeated.")
   private List<String> sources = new ArrayList<>();
+
+  @Option(
+      names = "--assume-stopped",
+      description =
+          "Vouches that the old orderers of a joined channel order nothing any more. A join then"
+              + " needs no maintenance mode and no answer from them. It is still refused if one of"
+              + " them has a later block.")
+  private boolean assumesStopped;
+
+  @Option(
+      names = "--check-move",
+      paramLabel = "FILE.block",
+      description =
+          "Fetches the whole history of this configuration block's channel from its running"
+              + " orderers, reports what would stop its move to this orderer, and exits without"
+              + " serving. May be repeated.")
+  private List<Path> moves = new ArrayList<>();
 
   @Option(
       names = "--cut-early",
@@ -117,15 +136,18 @@ public final class OrderingCommand implements Callable<Integer> {
       names = "--json",
       description =
           "Once the orderer listens, prints its number and addresses as one JSON object. With"
-              + " --explain, prints the report as JSON.")
+              + " --explain or --check-move, prints the report as JSON.")
   private boolean json;
 
   OrderingCommand() {}
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
+    if (!moves.isEmpty() && (explain || !joins.isEmpty())) {
+      throw new BadInputException("--check-move cannot be combined with --explain or --join");
+    }
     Group file = read();
-    if (!explain && hosting.isOnlyMemory(file, number)) {
+    if (!explain && moves.isEmpty() && hosting.isOnlyMemory(file, number)) {
       return hosting.runMemory(spec, file, number, json);
     }
     MemberStarter member = hosting.member(file, number);
@@ -138,10 +160,12 @@ public final class OrderingCommand implements Callable<Integer> {
     settings.check();
     try {
       List<Block> blocks = new ArrayList<>();
-      for (Path block : joins) {
-        blocks.add(module.readBlock(block));
+      for (Path block : moves.isEmpty() ? joins : moves) {
+        blocks.add(module.readBlock(block, moves.isEmpty()));
       }
-      return serve(member, settings, blocks);
+      return moves.isEmpty()
+          ? serve(member, settings, blocks)
+          : MoveReports.check(spec.commandLine(), settings, blocks, sources, json);
     } catch (IOException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
     }
@@ -205,6 +229,7 @@ public final class OrderingCommand implements Callable<Integer> {
         settings.start(
             member,
             cutsEarly,
+            assumesStopped,
             sources,
             blocks,
             block -> say(err, "replica " + number + " has joined channel " + block.channel()));

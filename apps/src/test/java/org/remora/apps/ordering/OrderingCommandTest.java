@@ -78,6 +78,8 @@ class OrderingCommandTest {
           ordering --number 4                     | allows only 1..3
           ordering --number 1 --config none.yaml  | none.yaml: no such file
           ordering --number 1 --fetch-from 7050   | --fetch-from must be HOST:PORT, not 7050
+          ordering --number 1 --check-move none   | none: no such file
+          ordering --number 1 --check-move a --explain | cannot be combined
           replica --number 1                      | this group is started with 'remora ordering'
           client backup file                      | has no backup and restore
           client restore file                     | has no backup and restore
@@ -148,10 +150,30 @@ class OrderingCommandTest {
         .containsEntry("replica", 1L)
         .containsEntry("clients", orderer(made, 1).get("clients"));
     awaitChannel(made, 1);
+    String check =
+        "ordering --number 1 --group DIR/group.yaml --check-move DIR/demo.block"
+            .replace("DIR", directory.toString());
+    Ran movable = Ran.remora(check);
+    assertThat(movable.out()).startsWith("channel demo: can be moved; blocks: 1 ");
+    assertThat(movable.code()).isZero();
+    Path config = directory.resolve("orderer-1.yaml");
+    Path peer = directory.resolve("crypto/peerOrganizations/org.test/peers/peer0.org.test/msp");
+    Path other =
+        Files.writeString(
+            directory.resolve("other.yaml"),
+            Files.readString(config)
+                .replace("OrdererMSP", "OrgMSP")
+                .replaceFirst("LocalMSPDir:.*", "LocalMSPDir: " + peer));
+    Ran asPeer = Ran.remora(check + " --json --config " + other);
+    assertThat(asPeer.out())
+        .startsWith("{\"movable\":false,\"channels\":[{\"channel\":\"demo\",\"height\":1,")
+        .contains("cannot sign", "could fetch no block", "could order no update");
+    assertThat(asPeer.code()).isEqualTo(1);
     Path blocks = directory.resolve("data/member-1/replica.blocks");
     assertThat(Ran.of("inspect", blocks.toString()).err()).contains("stop its orderer first");
     process.getOutputStream().close();
     assertThat(process.waitFor()).isZero();
+    assertThat(Ran.remora(check).out()).contains("no orderer delivers a valid block 0");
 
     Ran intact = Ran.of("inspect", directory.toString());
     assertThat(intact.out()).contains("intact; blocks\n  channel demo, height 1\n");

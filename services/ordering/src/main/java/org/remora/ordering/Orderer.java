@@ -14,6 +14,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
+import org.hyperledger.fabric.protos.common.Status;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminServer;
 import org.remora.admin.HostedService;
@@ -27,6 +28,7 @@ import org.remora.group.config.Ownership;
 import org.remora.memory.Value;
 import org.remora.ordering.chain.ChainException;
 import org.remora.ordering.chain.Chains;
+import org.remora.ordering.config.Refusal;
 import org.remora.ordering.ledger.Ledgers;
 import org.remora.ordering.server.Certificates;
 import org.remora.ordering.server.Channels;
@@ -160,8 +162,14 @@ public final class Orderer implements AutoCloseable {
    * is no error if this orderer has joined with the same block before. On the Byzantine log a new
    * channel begins when f + 1 orderers have joined it; this method does not wait for that.
    *
+   * <p>Before a channel begins in the group, the orderer asks the channel's endpoints and {@link
+   * OrdererSettings#sources}. It refuses the join if one of them has a later block. Unless {@link
+   * OrdererSettings#assumesStopped}, it also refuses a channel that they could continue, and waits
+   * until one of them has confirmed that a block other than 0 is the last one.
+   *
    * @param block block 0 of the channel, or its newest configuration block
-   * @throws IOException if the block is invalid, or another channel has its name
+   * @throws IOException if the block is invalid, another channel has its name, or the join would
+   *     fork the channel
    * @throws TimeoutException if the log cannot take the join now. The join may still take effect,
    *     and the call may be repeated
    */
@@ -174,7 +182,12 @@ public final class Orderer implements AutoCloseable {
     } catch (TimeoutException e) {
       throw new TimeoutException("the log has not taken the join in " + JOIN_SECONDS_MAX + " s");
     } catch (ExecutionException e) {
-      if (!(e.getCause() instanceof ChainException refusal)) {
+      if (e.getCause() instanceof Refusal fork) {
+        if (fork.status() == Status.SERVICE_UNAVAILABLE) {
+          throw new TimeoutException(fork.getMessage());
+        }
+        throw new IOException(fork.getMessage(), fork);
+      } else if (!(e.getCause() instanceof ChainException refusal)) {
         throw new IOException("the join has failed: " + e.getCause(), e);
       } else if (refusal.reason() == ChainException.Reason.UNAVAILABLE) {
         throw new TimeoutException(refusal.getMessage());
@@ -278,7 +291,7 @@ public final class Orderer implements AutoCloseable {
       chains.start(member.log());
       Replicas replicas = new Replicas(running, chains, certificates);
       replicas.tick(); // before any join
-      channels = new Channels(chains, member.log(), certificates);
+      channels = new Channels(chains, member.log(), certificates, ledgers, settings);
       ScheduledExecutorService worker = Executors.newScheduledThreadPool(2, Parts::thread);
       servers.add(worker::shutdownNow);
 

@@ -25,8 +25,10 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.ConfigGroup;
+import org.hyperledger.fabric.protos.common.Envelope;
 import org.hyperledger.fabric.protos.common.SignaturePolicyEnvelope;
 import org.hyperledger.fabric.protos.common.Status;
+import org.hyperledger.fabric.protos.orderer.BatchTimeout;
 import org.hyperledger.fabric.protos.orderer.ConsensusType;
 import org.hyperledger.fabric.protos.orderer.etcdraft.ConfigMetadata;
 import org.junit.jupiter.api.AfterEach;
@@ -175,6 +177,49 @@ class OperatorTest {
         .until(() -> get(CHANNELS + "/c"), text -> text.endsWith("\"active\",\"height\":2}"));
     Client.Delivery all = again.deliver("c", Client.seek(Client.at(0), Client.NEWEST));
     assertThat(all.envelopes()).containsExactly(second.getData().getData(0), sent.get(0));
+  }
+
+  private String update(Envelope envelope) throws Exception {
+    HttpRequest.Builder request = form("config-update-envelope", envelope.toByteString());
+    return ask(admin, request.PUT(request.build().bodyPublisher().orElseThrow()));
+  }
+
+  private Block fetch(String id) throws Exception {
+    var answer =
+        admin.send(
+            to(1, CHANNELS + "/c/blocks/" + id).build(), HttpResponse.BodyHandlers.ofByteArray());
+    assertThat(answer.statusCode()).isEqualTo(200);
+    assertThat(answer.headers().firstValue("Content-Type")).contains("application/octet-stream");
+    return Block.parseFrom(answer.body());
+  }
+
+  @Test
+  void osnadminUpdatesAChannelAndFetchesItsBlocks() throws Exception {
+    start(1);
+    Block genesis = orderers.join("c");
+    Client owner = orderers.client(1, orderers.network.ordererAdmin());
+    Client user = orderers.client(1);
+    List<String> path = List.of("Orderer");
+    ByteString timeout = BatchTimeout.newBuilder().setTimeout("30ms").build().toByteString();
+    assertThat(update(user.update(genesis, path, "BatchTimeout", old -> timeout)))
+        .startsWith("400 {\"error\":\"cannot update: ");
+    assertThat(update(user.messages("c", 1, 10).get(0))).startsWith("400").contains("no CONFIG_UP");
+    assertThat(update(owner.update(orderers.genesis("d"), path, "BatchTimeout", old -> timeout)))
+        .isEqualTo("405 {\"error\":\"cannot update: channel does not exist\"}");
+    assertThat(update(owner.update(genesis, path, "BatchTimeout", old -> timeout)))
+        .startsWith("201 " + CHANNELS + "/c {\"name\":\"c\"");
+    user.order(user.messages("c", 1, 10));
+
+    List<Block> all = user.deliver("c", Client.seek(Client.at(0), Client.at(1))).blocks();
+    assertThat(fetch("oldest")).isEqualTo(all.get(0));
+    assertThat(user.follow("c", 2).expect().getBlock()).isEqualTo(fetch("newest"));
+    assertThat(fetch("config")).isEqualTo(all.get(1)).isEqualTo(fetch("1"));
+    assertThat(get(CHANNELS + "/c/blocks/3")).startsWith("404").contains("the height is 3");
+    assertThat(get(CHANNELS + "/c/blocks/-1")).startsWith("404");
+    assertThat(get(CHANNELS + "/d/blocks/0")).startsWith("404");
+    assertThat(get(CHANNELS + "/c/blocks/last")).startsWith("400").contains("invalid block ID");
+    assertThat(ask(admin, to(1, CHANNELS + "/c/blocks/0").DELETE())).startsWith("405");
+    assertThat(ask(withoutCertificate(), to(1, CHANNELS + "/c/blocks/0"))).startsWith("401");
   }
 
   @Test

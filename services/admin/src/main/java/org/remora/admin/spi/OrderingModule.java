@@ -43,7 +43,12 @@ public interface OrderingModule {
    *
    * @throws IOException if no orderer could join a channel with it
    */
-  Block readBlock(Path file) throws IOException;
+  default Block readBlock(Path file) throws IOException {
+    return readBlock(file, true);
+  }
+
+  /** As {@link #readBlock(Path)}. Without {@code toJoin}, any readable configuration will do. */
+  Block readBlock(Path file, boolean toJoin) throws IOException;
 
   /**
    * Generates the keys and certificates of a development network, and block 0 of one channel.
@@ -77,6 +82,30 @@ public interface OrderingModule {
     }
   }
 
+  /**
+   * The result of the check before a channel is moved.
+   *
+   * @param height the number of blocks that were fetched and checked
+   * @param configurations how many of them are configurations
+   * @param bytes their size
+   * @param problems each would stop the move, or the first update after it
+   * @param notes further facts for the operator
+   */
+  record MoveReport(
+      String channel,
+      long height,
+      long configurations,
+      long bytes,
+      List<String> problems,
+      List<String> notes) {}
+
+  /** Follows a check of blocks. */
+  @FunctionalInterface
+  interface Progress {
+    /** So many blocks are checked, of the height that an orderer has reported. */
+    void checked(long blocks, long height);
+  }
+
   /** The settings of one orderer. */
   interface Config {
     /** The file that was read; empty if all settings come from the environment. */
@@ -93,9 +122,33 @@ public interface OrderingModule {
     List<InetSocketAddress> check();
 
     /**
+     * Fetches a channel's history with this orderer's identity, and checks that the orderer could
+     * continue it. It starts nothing, and writes no file.
+     *
+     * @param block any configuration block of the channel
+     * @param sources orderers to ask besides the block's endpoints, each as {@code HOST:PORT}
+     * @throws IOException if the orderer's certificates cannot be used
+     */
+    MoveReport checkMove(Block block, List<String> sources, Progress progress)
+        throws IOException, InterruptedException;
+
+    /** Starts the orderer, whose joins assume nothing about other ordering services. */
+    default Running start(
+        MemberStarter member,
+        boolean cutsEarly,
+        List<String> sources,
+        List<Block> blocks,
+        Consumer<Block> joined)
+        throws IOException {
+      return start(member, cutsEarly, false, sources, blocks, joined);
+    }
+
+    /**
      * Starts the orderer with its member.
      *
      * @param cutsEarly whether it cuts blocks without waiting for the channel's timeout
+     * @param assumesStopped whether the operator vouches that the old orderers of each joined
+     *     channel order nothing any more
      * @param sources further orderers to fetch blocks from, each as {@code HOST:PORT}
      * @param blocks the channels that it joins. Its host is serving once it has joined all
      * @param joined gets each of them after the join, on another thread
@@ -103,6 +156,7 @@ public interface OrderingModule {
     Running start(
         MemberStarter member,
         boolean cutsEarly,
+        boolean assumesStopped,
         List<String> sources,
         List<Block> blocks,
         Consumer<Block> joined)

@@ -16,6 +16,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.spi.OrderingModule;
+import org.remora.admin.spi.OrderingModule.MoveReport;
+import org.remora.admin.spi.OrderingModule.Progress;
 import org.remora.admin.spi.OrderingModule.Setting;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
@@ -34,6 +36,8 @@ import org.remora.socket.Endpoint;
 final class OrdererConfig implements OrderingModule.Config {
   private static final int PORT = 7050;
   private static final long RETRY_MILLIS = 100;
+  private static final long RETRY_MILLIS_MAX = 1000;
+  private static final String CLUSTER_CERTIFICATE = "General.Cluster.ServerCertificate";
   private static final String LOGGING = "FABRIC_LOGGING_SPEC";
 
   private final Group group;
@@ -80,6 +84,9 @@ final class OrdererConfig implements OrderingModule.Config {
         && group.toleratesLies()
         && yaml.flag(leaf.name(), false)) {
       return new Rule(Use.REFUSED, "on the Byzantine log every orderer checks the expiry");
+    } else if (leaf.name().equalsIgnoreCase(CLUSTER_CERTIFICATE)
+        && clusterCertificate().isEmpty()) {
+      return new Rule(Use.NOT_SUPPORTED, "it has no effect, because it names no file");
     } else if (rule.use() == Use.USED) {
       return switchedOff(leaf.name())
           .map(why -> new Rule(Use.NOT_SUPPORTED, "it has no effect, because " + why))
@@ -120,6 +127,7 @@ final class OrdererConfig implements OrderingModule.Config {
   public OrderingModule.Running start(
       MemberStarter member,
       boolean cutsEarly,
+      boolean assumesStopped,
       List<String> sources,
       List<OrderingModule.Block> blocks,
       Consumer<OrderingModule.Block> joined)
@@ -127,7 +135,10 @@ final class OrdererConfig implements OrderingModule.Config {
     Orderer orderer =
         Orderer.start(
             member,
-            toSettings().withCutsEarly(cutsEarly).withSources(sources),
+            toSettings()
+                .withCutsEarly(cutsEarly)
+                .withAssumesStopped(assumesStopped)
+                .withSources(sources),
             started -> {
               for (OrderingModule.Block block : blocks) {
                 join(started, block);
@@ -141,15 +152,21 @@ final class OrdererConfig implements OrderingModule.Config {
     return new OrderingModule.Running(orderer.host(), ports);
   }
 
+  @Override
+  public MoveReport checkMove(OrderingModule.Block block, List<String> sources, Progress progress)
+      throws IOException, InterruptedException {
+    return MoveCheck.run(toSettings().withSources(sources), group, block, progress);
+  }
+
   private static void join(Orderer orderer, OrderingModule.Block block)
       throws IOException, InterruptedException {
     byte[] bytes = block.bytes().toBytes();
-    while (true) {
+    for (long pause = RETRY_MILLIS; ; pause = Math.min(2 * pause, RETRY_MILLIS_MAX)) {
       try {
         orderer.join(bytes);
         return;
-      } catch (TimeoutException noLeaderYet) {
-        Thread.sleep(RETRY_MILLIS); // the log itself warns of the members that it waits for
+      } catch (TimeoutException notYet) {
+        Thread.sleep(pause); // the log and the join warn of the orderers that they wait for
       } catch (IOException e) {
         throw new IOException(
             "cannot join a channel with " + block.file() + ": " + e.getMessage(), e);
@@ -180,7 +197,16 @@ final class OrdererConfig implements OrderingModule.Config {
       settings = http("Admin").map(settings::withParticipation).orElse(settings);
     }
     settings = http("Operations").map(settings::withOperations).orElse(settings);
-    return tls == null ? settings : settings.withFetching(fetching(tls));
+    if (tls == null) {
+      return settings;
+    }
+    settings = settings.withFetching(fetching(tls));
+    return clusterCertificate().map(settings::withClusterCertificate).orElse(settings);
+  }
+
+  /** A missing file is no error, because a channel may list another certificate. */
+  private Optional<Path> clusterCertificate() {
+    return yaml.path(CLUSTER_CERTIFICATE).filter(Files::isRegularFile);
   }
 
   private Path blocks() {
@@ -232,7 +258,7 @@ final class OrdererConfig implements OrderingModule.Config {
 
   private @Nullable Tls tls(String section) {
     String prefix = section + ".TLS.";
-    boolean mutual = yaml.flag(prefix + "ClientAuthRequired", false);
+    boolean mutual = yaml.flag(prefix + "ClientAuthRequired", section.equals("Admin"));
     if (!yaml.flag(prefix + "Enabled", false)) {
       return null;
     }

@@ -39,7 +39,7 @@ public final class Ordering implements OrderingModule {
   }
 
   @Override
-  public Block readBlock(Path file) throws IOException {
+  public Block readBlock(Path file, boolean toJoin) throws IOException {
     int bytesMax = OrdererSettings.Limits.DEFAULT.joinBytes();
     byte[] bytes;
     try (InputStream in = Files.newInputStream(file)) {
@@ -51,11 +51,13 @@ public final class Ordering implements OrderingModule {
       throw new IOException(file + ": " + IoErrors.cause(e, "no such file"), e);
     }
     try {
-      ChannelConfig config =
-          ChannelConfig.ofBlock(Blocks.parse(UnsafeByteOperations.unsafeWrap(bytes)));
+      var block = Blocks.parse(UnsafeByteOperations.unsafeWrap(bytes));
+      ChannelConfig config = toJoin ? ChannelConfig.ofBlock(block) : ChannelConfig.ofHistory(block);
       return new Block(file, config.channel(), Value.of(bytes));
     } catch (Refusal e) {
-      throw new IOException("cannot join a channel with " + file + ": " + e.getMessage(), e);
+      String purpose = toJoin ? "join" : "check";
+      throw new IOException(
+          "cannot " + purpose + " a channel with " + file + ": " + e.getMessage(), e);
     }
   }
 

@@ -52,7 +52,8 @@ final class SettingRules {
       General.Throttling.Rate=0                    | = | no client is throttled
       General.Throttling.(Rate/InactivityTimeout)  | - | clients wait while the log is full, but have no rate of their own
       General.Cluster.Client(Certificate/PrivateKey) | + | presented when blocks are fetched from other orderers
-      General.Cluster.(ListenAddress/ListenPort/ServerCertificate/ServerPrivateKey) | = | the members connect as the group file says
+      General.Cluster.ServerCertificate            | + | Raft-type channels may list this orderer by it; no port presents it
+      General.Cluster.(ListenAddress/ListenPort/ServerPrivateKey) | = | the members connect as the group file says
       General.Cluster.CertExpirationWarningThreshold | - | the warnings begin 30 days before a certificate expires
       General.Cluster.(SendBufferSize/DialTimeout/RPCTimeout/Replication*) | = | it concerns the protocol between Fabric's orderers
       General.Backoff.(BaseDelay/Multiplier/MaxDelay) | = | it concerns the protocol between Fabric's orderers

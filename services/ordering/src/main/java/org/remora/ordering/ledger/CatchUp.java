@@ -27,7 +27,7 @@ final class CatchUp implements Runnable {
   private static final int SPAN_MAX = 1024;
 
   /** A source earns this much time with each correct byte: it must send 4 MB a second. */
-  private static final long NANOS_PER_BYTE = 250;
+  static final long NANOS_PER_BYTE = 250;
 
   /** The blocks from {@code from} to before {@code to}, and the hash of the last one's header. */
   record Gap(long from, long to, ByteString lastHash) {}
@@ -187,7 +187,7 @@ final class CatchUp implements Runnable {
 
   private Source ask(Source.Orderers orderers, String address, Source.Kind kind, Gap gap)
       throws IOException {
-    return Source.ask(ledgers, orderers, address, kind, gap.from, gap.to - 1, () -> {});
+    return Source.ask(ledgers.credentials, orderers, address, kind, gap.from, gap.to - 1, () -> {});
   }
 
   private void check(long number, ByteString fetched, ByteString named) throws IOException {

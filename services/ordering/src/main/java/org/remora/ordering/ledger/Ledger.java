@@ -74,6 +74,8 @@ public final class Ledger {
   private volatile String diskProblem = "";
   private volatile String damage = "";
   private volatile String delay = "";
+  private volatile String stall = "";
+  private volatile boolean lacksOnlySignatures;
 
   // Only the writer uses these.
   private @Nullable Future<?> fetching;
@@ -82,7 +84,6 @@ public final class Ledger {
   private long unrepairable = -1;
   private long retryAt = System.nanoTime();
   private long waitingSince = System.nanoTime();
-  private String stall = "";
   private long reportedHeights;
   private boolean wasBehind;
   private long behindSince;
@@ -175,10 +176,17 @@ public final class Ledger {
   /** Why no envelope of this channel should be accepted now; empty if all may. */
   public Optional<String> refusal() {
     LedgerStatus now = status();
-    if (now.state() != State.ACTIVE && !now.cause().isEmpty()) {
+    // An update of the endpoints or of the readers may be the only way to get the signatures.
+    boolean takesUpdates = now.state() == State.ONBOARDING && lacksOnlySignatures;
+    if (now.state() != State.ACTIVE && !now.cause().isEmpty() && !takesUpdates) {
       return Optional.of("channel " + key.name() + " is not active here: " + now.cause());
     }
     return ledgers.refusal().or(() -> Optional.of(diskProblem).filter(text -> !text.isEmpty()));
+  }
+
+  /** Why the next block has waited 10 s for its signatures; empty if none has. */
+  public String stall() {
+    return stall;
   }
 
   /**
@@ -544,6 +552,7 @@ public final class Ledger {
         causes.add(queue.hasDropped() ? "if no orderer has them, a restart replays them" : "");
       }
       causes.removeIf(String::isEmpty);
+      lacksOnlySignatures = causes.equals(List.of(stall));
       Instant expiry = ledgers.credentials.signer().get().notAfter();
       if (!causes.isEmpty() && Instant.now().isAfter(expiry)) {
         // The other orderers refuse its requests then, and their answer has no cause.

@@ -22,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hyperledger.fabric.protos.common.Block;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DirectorySync;
@@ -29,6 +30,7 @@ import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.LockFile;
+import org.remora.ordering.config.ChannelConfig;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -159,6 +161,25 @@ public final class Ledgers implements Closeable {
       channels.put(key, ledger);
     }
     return ledger;
+  }
+
+  /**
+   * Asks the sources and the endpoints of a channel, all at once, whether they continue after a
+   * configuration block. The future completes within 10 s, and fails only if this object is closed.
+   */
+  public CompletableFuture<List<Witness>> witnesses(Block block, ChannelConfig config) {
+    Source.Orderers orderers = Source.Orderers.of(credentials, List.of(config));
+    long deadline = System.nanoTime() + timeoutNanos;
+    List<CompletableFuture<Witness>> answers = new ArrayList<>();
+    for (String address : orderers.addresses()) {
+      answers.add(
+          CompletableFuture.supplyAsync(
+              () ->
+                  Witness.ask(credentials, orderers, address, block.getHeader(), config, deadline),
+              threads));
+    }
+    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> answers.stream().map(CompletableFuture::join).toList());
   }
 
   /** Ends a channel's ledger, and deletes its files in the background. */

@@ -99,7 +99,8 @@ final class SignatureExchange implements AutoCloseable {
       if (peer.source == null && !peer.isSelf && System.nanoTime() - peer.retryAt >= 0) {
         try {
           peer.source =
-              Source.ask(ledgers, orderers, address, Source.Kind.SIGNATURES, first, -1, wake);
+              Source.ask(
+                  ledgers.credentials, orderers, address, Source.Kind.SIGNATURES, first, -1, wake);
         } catch (IOException e) {
           peer.disconnect(IoErrors.reason(e));
         }

@@ -30,6 +30,7 @@ import org.hyperledger.fabric.protos.common.HeaderType;
 import org.hyperledger.fabric.protos.orderer.AtomicBroadcastGrpc;
 import org.hyperledger.fabric.protos.orderer.DeliverResponse;
 import org.hyperledger.fabric.protos.orderer.SeekInfo;
+import org.hyperledger.fabric.protos.orderer.SeekNewest;
 import org.hyperledger.fabric.protos.orderer.SeekPosition;
 import org.hyperledger.fabric.protos.orderer.SeekSpecified;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +67,12 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
     SIGNATURES(64, 1 << 20),
     /** Fabric 2 answers with whole blocks. */
     HEADERS(1, MESSAGE_BYTES_MAX),
-    BLOCKS(1, MESSAGE_BYTES_MAX);
+    BLOCKS(1, MESSAGE_BYTES_MAX),
+    /** The headers that another ordering service shows to peers, with their signatures. */
+    SHOWN_HEADERS(1, MESSAGE_BYTES_MAX),
+    /** The same, but an orderer without a leader answers 503. */
+    LIVE_HEADERS(1, MESSAGE_BYTES_MAX),
+    SHOWN_BLOCKS(1, MESSAGE_BYTES_MAX);
 
     private final int ahead;
     private final int bytesMax;
@@ -74,6 +80,18 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
     Kind(int ahead, int bytesMax) {
       this.ahead = ahead;
       this.bytesMax = bytesMax;
+    }
+
+    private boolean hasData() {
+      return this == BLOCKS || this == SHOWN_BLOCKS;
+    }
+
+    private String view() {
+      return switch (this) {
+        case SIGNATURES -> Ledger.SIGNED_VIEW;
+        case HEADERS, BLOCKS -> Ledger.STORED_VIEW;
+        case SHOWN_HEADERS, LIVE_HEADERS, SHOWN_BLOCKS -> "shown";
+      };
     }
   }
 
@@ -90,6 +108,9 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
     }
   }
 
+  /** As the first and the last block of a request, this asks for the newest one. */
+  static final long NEWEST = Long.MIN_VALUE;
+
   private final Kind kind;
   private final Runnable onNews;
   private final ManagedChannel connection;
@@ -99,6 +120,7 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
   private final ArrayDeque<Block> arrived = new ArrayDeque<>();
   private long expected;
   private @Nullable String failure;
+  private boolean isNotFound;
 
   /**
    * Asks for the blocks from {@code first} to {@code last}, which is unsigned. Does not block.
@@ -106,7 +128,7 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
    * @param onNews is called after each block, and when the request has failed
    */
   static Source ask(
-      Ledgers ledgers,
+      Credentials credentials,
       Orderers orderers,
       String address,
       Kind kind,
@@ -114,7 +136,6 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
       long last,
       Runnable onNews)
       throws IOException {
-    Credentials credentials = ledgers.credentials;
     SeekInfo seek =
         SeekInfo.newBuilder()
             .setStart(position(first))
@@ -123,9 +144,12 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
                 kind == Kind.SIGNATURES
                     ? SeekInfo.SeekBehavior.BLOCK_UNTIL_READY
                     : SeekInfo.SeekBehavior.FAIL_IF_NOT_READY)
-            .setErrorResponse(SeekInfo.SeekErrorResponse.BEST_EFFORT)
+            .setErrorResponse(
+                kind == Kind.LIVE_HEADERS
+                    ? SeekInfo.SeekErrorResponse.STRICT
+                    : SeekInfo.SeekErrorResponse.BEST_EFFORT)
             .setContentType(
-                kind == Kind.BLOCKS
+                kind.hasData()
                     ? SeekInfo.SeekContentType.BLOCK
                     : SeekInfo.SeekContentType.HEADER_WITH_SIG)
             .build();
@@ -137,9 +161,9 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
             seek.toByteString(),
             Instant.now(),
             credentials.tlsCertHash().get());
-    Source source = new Source(connect(ledgers, orderers, address, kind), kind, first, onNews);
+    Source source = new Source(connect(credentials, orderers, address, kind), kind, first, onNews);
     Metadata headers = new Metadata();
-    headers.put(VIEW, kind == Kind.SIGNATURES ? Ledger.SIGNED_VIEW : Ledger.STORED_VIEW);
+    headers.put(VIEW, kind.view());
     source.call.start(source, headers);
     source.call.request(kind.ahead);
     source.call.sendMessage(request);
@@ -155,13 +179,16 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
   }
 
   private static SeekPosition position(long number) {
+    if (number == NEWEST) {
+      return SeekPosition.newBuilder().setNewest(SeekNewest.getDefaultInstance()).build();
+    }
     return SeekPosition.newBuilder()
         .setSpecified(SeekSpecified.newBuilder().setNumber(number))
         .build();
   }
 
   private static ManagedChannel connect(
-      Ledgers ledgers, Orderers orderers, String address, Kind kind) throws IOException {
+      Credentials credentials, Orderers orderers, String address, Kind kind) throws IOException {
     int colon = address.lastIndexOf(':');
     if (colon <= 0 || !address.substring(colon + 1).matches("\\d{1,5}")) {
       throw new IOException("the address is not of the form host:port");
@@ -170,7 +197,7 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
       return Grpc.newChannelBuilderForAddress(
               address.substring(0, colon).replaceAll("^\\[|]$", ""),
               Integer.parseInt(address.substring(colon + 1)),
-              ledgers.credentials.tls().apply(readable(orderers.roots)))
+              credentials.tls().apply(readable(orderers.roots)))
           .maxInboundMessageSize(kind.bytesMax)
           .keepAliveTime(2, TimeUnit.MINUTES) // Fabric allows one ping a minute
           .disableRetry()
@@ -202,6 +229,11 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
     return arrived.peek();
   }
 
+  /** Whether the request has ended with the answer 404. */
+  synchronized boolean isNotFound() {
+    return isNotFound;
+  }
+
   /** Drops the block that {@link #peek} has returned. */
   void pop() {
     synchronized (this) {
@@ -217,7 +249,8 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
       while ((block = peek()) == null) {
         long left = deadline - System.nanoTime();
         if (left <= 0) {
-          throw new TimeoutException("it is too slow: block " + expected + " did not come in time");
+          String name = expected == NEWEST ? "the newest block" : "block " + expected;
+          throw new TimeoutException("it is too slow: " + name + " did not come in time");
         }
         TimeUnit.NANOSECONDS.timedWait(this, left);
       }
@@ -232,11 +265,11 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
       Block block = parse(message);
       synchronized (this) {
         long number = block.getHeader().getNumber();
-        if (number != expected) {
+        if (number != expected && expected != NEWEST) {
           throw new IOException("it sent block " + number + " in place of " + expected);
         }
         if (failure == null) {
-          expected++;
+          expected = number + 1;
           arrived.add(block);
           notifyAll();
         }
@@ -252,6 +285,9 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
     countFields(message, 2);
     DeliverResponse response = DeliverResponse.parseFrom(message);
     if (!response.hasBlock()) {
+      synchronized (this) {
+        isNotFound |= failure == null && response.getStatusValue() == 404;
+      }
       throw new IOException("it answers " + response.getStatusValue() + " " + response.getStatus());
     }
     Block sent = response.getBlock();
@@ -269,7 +305,7 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
     if (sent.getMetadata().getMetadataCount() > 0) {
       block.getMetadataBuilder().addMetadata(sent.getMetadata().getMetadata(0));
     }
-    if (kind == Kind.BLOCKS) {
+    if (kind.hasData()) {
       block.getDataBuilder().addAllData(sent.getData().getDataList());
     }
     return block.build();

@@ -10,21 +10,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.hyperledger.fabric.protos.common.Consenter;
 import org.hyperledger.fabric.protos.common.Envelope;
+import org.hyperledger.fabric.protos.common.HeaderType;
 import org.hyperledger.fabric.protos.common.Status;
 import org.remora.log.Log;
 import org.remora.memory.remote.LogThrottle;
+import org.remora.ordering.OrdererSettings;
 import org.remora.ordering.chain.Answer;
 import org.remora.ordering.chain.Broadcast;
 import org.remora.ordering.chain.Chains;
 import org.remora.ordering.chain.Channel;
 import org.remora.ordering.config.ChannelConfig;
+import org.remora.ordering.config.OrdererRights;
 import org.remora.ordering.config.ParsedEnvelope;
 import org.remora.ordering.config.Refusal;
 import org.remora.ordering.ledger.AwakeClock;
 import org.remora.ordering.ledger.Ledger;
 import org.remora.ordering.ledger.LedgerStatus;
+import org.remora.ordering.ledger.Ledgers;
 import org.remora.ordering.msp.MspException;
 import org.remora.ordering.msp.Wire;
 import org.slf4j.Logger;
@@ -75,10 +78,16 @@ public final class Channels {
   private final AwakeClock clock = new AwakeClock(System::nanoTime, LogMonitor.HALT_NANOS / 3);
 
   private final Certificates certificates;
+  private final Joins joins;
   private final LogThrottle throttle = new LogThrottle();
 
   /** By channel, why this orderer is no consenter of it. Usually empty. */
   private volatile Map<String, String> exclusions = Map.of();
+
+  /**
+   * Whether a channel had an {@link #obstacle} at the last tick. It saves parsing each envelope.
+   */
+  private volatile boolean hasObstacles;
 
   // Guarded by this.
   private Map<String, Relation> relations = Map.of();
@@ -86,7 +95,13 @@ public final class Channels {
   private List<X509Certificate> authorities = List.of();
 
   /** Creates the view of these chains, which run on that log. */
-  public Channels(Chains chains, Log log, Certificates certificates) {
+  public Channels(
+      Chains chains,
+      Log log,
+      Certificates certificates,
+      Ledgers ledgers,
+      OrdererSettings settings) {
+    joins = new Joins(chains, log, ledgers, settings.assumesStopped());
     this.chains = chains;
     this.log = new LogMonitor(log::summary, clock.now());
     this.certificates = certificates;
@@ -125,12 +140,12 @@ public final class Channels {
       Relation now =
           known != null && known.inputs.equals(inputs)
               ? known
-              : new Relation(inputs, exclusion(config));
+              : new Relation(inputs, exclusion(config, certificates));
       next.put(channel.name(), now);
       if (!now.exclusion.isEmpty()) {
         excluded.put(channel.name(), now.exclusion);
         if (!exclusions.containsKey(channel.name())) {
-          LOG.warn("{}. It refuses the channel's envelopes", now.exclusion);
+          LOG.warn("{}. It refuses the channel's transactions", now.exclusion);
         }
       } else if (exclusions.containsKey(channel.name())) {
         LOG.info("this orderer is a consenter of channel {} now", channel.name());
@@ -138,34 +153,26 @@ public final class Channels {
     }
     relations = next;
     exclusions = excluded;
+    hasObstacles = next.keySet().stream().anyMatch(name -> !obstacle(name).isEmpty());
+  }
+
+  /** Why this orderer takes no transactions of a channel; empty if it does. */
+  private String obstacle(String name) {
+    String stall = chains.channel(name).flatMap(Channel::ledger).map(Ledger::stall).orElse("");
+    return exclusions.getOrDefault(
+        name, stall.isEmpty() ? "" : "channel " + name + " can show no new block: " + stall);
   }
 
   /** Why a configuration does not make this orderer a consenter; empty if it does. */
-  private String exclusion(ChannelConfig config) {
-    List<X509Certificate> own = certificates.ofConsenter();
+  public static String exclusion(ChannelConfig config, Certificates certificates) {
     boolean isListed =
         config.bft()
             ? config.consenterId(certificates.signer()).isPresent()
-            : own.isEmpty()
-                || config.consenters().isEmpty()
-                || config.consenters().stream().anyMatch(each -> names(each, own));
+            : OrdererRights.lists(config, certificates.ofConsenter());
     return isListed
         ? ""
         : "this orderer is not a consenter of channel %s: configuration %s does not list its %s certificate"
             .formatted(config.channel(), config.sequence(), config.bft() ? "signing" : "TLS");
-  }
-
-  /** Compares subjects and keys, so that a renewed certificate needs no new configuration. */
-  private static boolean names(Consenter consenter, List<X509Certificate> own) {
-    for (X509Certificate listed : Certificates.decode(consenter.getServerTlsCert())) {
-      for (X509Certificate each : own) {
-        if (listed.getSubjectX500Principal().equals(each.getSubjectX500Principal())
-            || listed.getPublicKey().equals(each.getPublicKey())) {
-          return true;
-        }
-      }
-    }
-    return false;
   }
 
   /** The TLS authorities of all organisations of all channels. */
@@ -214,10 +221,11 @@ public final class Channels {
   /**
    * Joins a channel, and waits until its first block can be read or something delays that.
    *
-   * @return fails as {@link Chains#join}
+   * @return fails as {@link Chains#join}, or with a {@link Refusal} if the block is invalid or the
+   *     join could fork the channel
    */
   public CompletableFuture<Channel> join(ByteString block) {
-    return chains.join(block).thenCompose(Channels::opened);
+    return joins.join(block).thenCompose(Channels::opened);
   }
 
   private static CompletableFuture<Channel> opened(Channel channel) {
@@ -266,11 +274,12 @@ public final class Channels {
   CompletableFuture<Answer> submit(Broadcast door, ByteString request, boolean moreFollows) {
     try {
       Envelope envelope = envelope(request);
-      Map<String, String> excluded = exclusions;
-      if (!excluded.isEmpty()) {
+      if (hasObstacles) {
         ParsedEnvelope parsed = ParsedEnvelope.of(envelope);
-        String why = excluded.get(parsed.channel());
-        if (why != null) {
+        String why = obstacle(parsed.channel());
+        // An update passes, because it may be the repair: it can list this orderer again, or name
+        // the endpoints that have the signatures.
+        if (!why.isEmpty() && parsed.type() != HeaderType.CONFIG_UPDATE_VALUE) {
           return CompletableFuture.completedFuture(
               new Answer(Status.SERVICE_UNAVAILABLE, why, parsed.channel(), parsed.type()));
         }

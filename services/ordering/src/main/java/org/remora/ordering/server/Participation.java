@@ -10,6 +10,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.hyperledger.fabric.protos.common.HeaderType;
+import org.hyperledger.fabric.protos.common.Status;
 import org.remora.admin.HttpException;
 import org.remora.admin.HttpPort;
 import org.remora.admin.Request;
@@ -17,9 +24,14 @@ import org.remora.admin.Response;
 import org.remora.admin.Route;
 import org.remora.memory.Value;
 import org.remora.ordering.OrdererSettings;
+import org.remora.ordering.chain.Answer;
 import org.remora.ordering.chain.ChainException;
+import org.remora.ordering.config.Blocks;
 import org.remora.ordering.config.ChannelConfig;
+import org.remora.ordering.config.ParsedEnvelope;
 import org.remora.ordering.config.Refusal;
+import org.remora.ordering.ledger.Ledger;
+import org.remora.ordering.ledger.LedgerStatus;
 import org.remora.ordering.server.Channels.Info;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,21 +43,30 @@ import org.slf4j.LoggerFactory;
  * GET    /participation/v1/channels        200 and the names of the channels
  * POST   /participation/v1/channels        201: joins the channel of the form's part config-block;
  *                                          405 if it is joined already
+ * PUT    /participation/v1/channels        201: orders the update in the form's part
+ *                                          config-update-envelope; 405 for an unknown channel
  * GET    /participation/v1/channels/NAME   200 and its relation, status and height; or 404
  * DELETE /participation/v1/channels/NAME   204: leaves the channel and deletes its blocks; or 404
+ * GET    .../channels/NAME/blocks/ID       200 and the block: newest, oldest, config or a number
  * </pre>
  *
- * <p>A join or a removal goes through the log. So it gets 503 while the log makes no progress, and
- * may still take effect afterwards. The list gets 503 until the orderer has caught up with the log.
+ * <p>A join, an update or a removal goes through the log. So it gets 503 while the log makes no
+ * progress, and may still take effect afterwards. The list gets 503 until the orderer has caught up
+ * with the log.
  */
 public final class Participation {
   private static final Logger LOG = LoggerFactory.getLogger(Participation.class);
   private static final String BASE = "/participation/v1/channels";
-  private static final String PART = "config-block";
+  private static final Pattern BLOCK = Pattern.compile("([^/]+)/blocks/([^/]+)");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Channels channels;
   private final Executor worker;
+
+  /** A disk that hangs must not hold up the worker. The thread ends when it is idle. */
+  private final Executor reader =
+      new ThreadPoolExecutor(
+          0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), GrpcPort.daemons("remora-fetch"));
 
   private Participation(Channels channels, Executor worker) {
     this.channels = channels;
@@ -66,7 +87,10 @@ public final class Participation {
       Executor worker)
       throws IOException {
     Route route =
-        Route.of("GET POST DELETE", "/participation/*", new Participation(channels, worker)::handle)
+        Route.of(
+                "GET POST PUT DELETE",
+                "/participation/*",
+                new Participation(channels, worker)::handle)
             .body("a request of the participation API", () -> bytesMax)
             .timeout(TIMEOUT);
     return HttpPort.startForJson(
@@ -79,10 +103,14 @@ public final class Participation {
     if (name.isEmpty() && !path.equals(BASE)) {
       throw new HttpException(404, "unknown path; the channels are at " + BASE);
     }
-    return switch (request.method() + (name.isEmpty() ? " all" : " one")) {
+    Matcher block = BLOCK.matcher(name);
+    String target = name.isEmpty() ? " all" : block.matches() ? " block" : " one";
+    return switch (request.method() + target) {
       case "GET all" -> CompletableFuture.completedFuture(list());
       case "GET one" -> CompletableFuture.completedFuture(describe(200, checked(name)));
       case "POST all" -> join(request);
+      case "PUT all" -> update(request);
+      case "GET block" -> fetch(checked(block.group(1)), block.group(2));
       case "DELETE one" -> remove(checked(name));
       default -> throw new HttpException(405, "invalid request method: " + request.method());
     };
@@ -150,7 +178,7 @@ public final class Participation {
 
   private CompletableFuture<Response> join(Request request) {
     refuseIfHalted("cannot join: ");
-    return CompletableFuture.supplyAsync(() -> block(request), worker)
+    return CompletableFuture.supplyAsync(() -> part(request, "config-block"), worker)
         .thenComposeAsync(channels::join, worker)
         .thenApplyAsync(
             channel -> {
@@ -161,14 +189,93 @@ public final class Participation {
         .exceptionally(why -> refuse("cannot join: ", why));
   }
 
-  private static ByteString block(Request request) {
+  private static ByteString part(Request request, String name) {
     Map<String, Value> parts = request.formParts();
-    Value block = parts.get(PART);
-    if (block == null || parts.size() > 1) {
+    Value content = parts.get(name);
+    if (content == null || parts.size() > 1) {
       throw new HttpException(
-          400, "the form must have the one part " + PART + ", but has " + parts.keySet());
+          400, "the form must have the one part " + name + ", but has " + parts.keySet());
     }
-    return ByteString.copyFrom(block.asBuffer());
+    return ByteString.copyFrom(content.asBuffer());
+  }
+
+  private CompletableFuture<Response> update(Request request) {
+    refuseIfHalted("cannot update: ");
+    return CompletableFuture.supplyAsync(() -> part(request, "config-update-envelope"), worker)
+        .thenCompose(this::order)
+        .thenApplyAsync(
+            answer -> {
+              if (answer.status() != Status.SUCCESS) {
+                throw new HttpException(code(answer.status()), "cannot update: " + answer.info());
+              }
+              return describe(201, answer.channel()).withLocation(BASE + "/" + answer.channel());
+            },
+            worker);
+  }
+
+  /** The update takes the way of Broadcast, with all its checks. */
+  private CompletableFuture<Answer> order(ByteString envelope) {
+    ParsedEnvelope update;
+    try {
+      update = ParsedEnvelope.of(Channels.envelope(envelope));
+    } catch (Refusal e) {
+      throw new HttpException(400, "invalid config update envelope: " + e.getMessage());
+    }
+    if (update.type() != HeaderType.CONFIG_UPDATE_VALUE) {
+      throw new HttpException(400, "invalid config update envelope: it is no CONFIG_UPDATE");
+    } else if (!channels.chains.hasCaughtUp()) {
+      throw new HttpException(503, "cannot update: " + Channels.NOT_CAUGHT_UP);
+    } else if (channels.chains.channel(update.channel()).isEmpty()) {
+      throw new HttpException(405, "cannot update: channel does not exist");
+    }
+    return channels.submit(channels.chains.broadcast(), envelope, false);
+  }
+
+  private CompletableFuture<Response> fetch(String name, String id) {
+    if (!id.matches("newest|oldest|config|[+-]?[0-9]{1,18}")) {
+      throw new HttpException(
+          400, "invalid block ID: it must be newest, oldest, config or a number");
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            Ledger ledger = channels.toRead(name, false).ledger().orElseThrow();
+            return Response.bytes(200, Value.of(read(ledger, id).toByteArray()));
+          } catch (Refusal e) {
+            throw new HttpException(code(e.status()), "cannot fetch: " + e.getMessage());
+          } catch (IOException e) {
+            throw new HttpException(503, "cannot fetch: " + e.getMessage());
+          }
+        },
+        reader);
+  }
+
+  private ByteString read(Ledger ledger, String id) throws IOException, Refusal {
+    boolean isLoading =
+        !channels.chains.hasCaughtUp() || ledger.status().state() == LedgerStatus.State.ONBOARDING;
+    var blocks = ledger.blocks(null);
+    long height = blocks.height();
+    long number =
+        switch (id) {
+          case "oldest" -> 0;
+          case "newest", "config" -> height - 1;
+          default -> Long.parseLong(id);
+        };
+    // The last block of a ledger that is being loaded may be very old.
+    if (isLoading && (number >= height || id.matches("newest|config"))) {
+      throw new IOException("this orderer is still loading the channel's blocks");
+    } else if (number < 0 || number >= height) {
+      throw new Refusal(
+          Status.NOT_FOUND, "there is no block " + number + "; the height is " + height);
+    } else if (id.equals("config")) {
+      number = Blocks.lastConfig(Blocks.parse(blocks.read(number, true)));
+    }
+    return blocks.read(number, false);
+  }
+
+  /** Fabric answers 400 to a missing signature too. */
+  private static int code(Status status) {
+    return status == Status.FORBIDDEN ? 400 : status.getNumber();
   }
 
   private CompletableFuture<Response> remove(String name) {
@@ -193,6 +300,9 @@ public final class Participation {
 
   private static Response refuse(String prefix, Throwable thrown) {
     Throwable why = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+    if (why instanceof Refusal fork) {
+      throw new HttpException(code(fork.status()), prefix + fork.getMessage());
+    }
     if (!(why instanceof ChainException refusal)) {
       throw new CompletionException(why);
     }

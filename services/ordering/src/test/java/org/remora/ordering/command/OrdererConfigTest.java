@@ -145,6 +145,24 @@ class OrdererConfigTest {
   }
 
   @Test
+  void theAdminPortDemandsClientCertificatesByDefault() throws IOException {
+    OrdererSettings settings =
+        read("General: {LocalMSPID: A}\nAdmin: {ListenAddress: ':1', TLS: {Enabled: true,"
+                + " Certificate: a.crt, PrivateKey: a.key, ClientRootCAs: [ca.crt]}}")
+            .toSettings();
+    assertThat(settings.participation().tls().mutual()).isTrue();
+  }
+
+  @Test
+  void theClusterCertificateIsUsedIfItExists() throws IOException {
+    assertThat(read(ALL).settings())
+        .map(Setting::toString)
+        .anyMatch(line -> line.startsWith("General.Cluster.ServerCertificate: not supported"));
+    Files.createFile(at("x"));
+    assertThat(read(ALL).toSettings().clusterCertificate()).isEqualTo(at("x"));
+  }
+
+  @Test
   void neitherLetterCaseNorEncodingMatters() throws IOException {
     OrdererSettings expected = read(ALL).toSettings();
     String text = ALL.replace("General", "general").replace("ListenPort", "LISTENPORT");

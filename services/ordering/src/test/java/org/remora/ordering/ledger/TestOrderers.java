@@ -295,8 +295,10 @@ final class TestOrderers implements AutoCloseable {
       Status status = served == null ? Status.NOT_FOUND : Status.SUCCESS;
       try {
         SeekInfo seek = SeekInfo.parseFrom(Payload.parseFrom(request.getPayload()).getData());
-        long last = seek.getStop().getSpecified().getNumber();
-        for (long number = seek.getStart().getSpecified().getNumber();
+        long newest =
+            served != null && seek.getStart().hasNewest() ? served.blocks(view).height() - 1 : 0;
+        long last = newest + seek.getStop().getSpecified().getNumber();
+        for (long number = newest + seek.getStart().getSpecified().getNumber();
             served != null && Long.compareUnsigned(number, last) <= 0;
             number++) {
           Blocks blocks = served.blocks(view);
@@ -305,6 +307,9 @@ final class TestOrderers implements AutoCloseable {
             Await.await("block " + next)
                 .within(Duration.ofHours(1))
                 .until(() -> next < blocks.height() || served.hasEnded() || call.isCancelled());
+          } else if (number >= blocks.height()) {
+            status = Status.NOT_FOUND;
+            break;
           }
           boolean headerOnly = seek.getContentType() != SeekInfo.SeekContentType.BLOCK;
           Block block = lie.apply(Block.parseFrom(blocks.read(number, headerOnly)));

@@ -1,0 +1,55 @@
+package org.remora.ordering.chain;
+
+import com.google.protobuf.ByteString;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.hyperledger.fabric.protos.common.Block;
+import org.remora.log.Log;
+import org.remora.memory.Value;
+import org.remora.ordering.config.Blocks;
+import org.remora.ordering.config.ChannelConfig;
+import org.remora.ordering.config.Refusal;
+
+/** Predicts what a {@link Chains#join} would do, and changes nothing. */
+public final class FirstBlocks {
+  private FirstBlocks() {}
+
+  /**
+   * Checks that a group of this size could begin a channel with a block, if its orderers are the
+   * channel's consenters.
+   */
+  public static void check(Block block, int replicas, boolean toleratesLies) throws Refusal {
+    int faults = toleratesLies ? (replicas - 1) / 2 : 0;
+    Chains.Settings group = new Chains.Settings(1, replicas, faults, toleratesLies, false, true);
+    ChannelConfig config = Directory.configOfFirst(block, group, Chains.RULES);
+    List<Integer> members = IntStream.rangeClosed(1, replicas).boxed().toList();
+    new Crew(config, members, Map.of(), group, Chains.RULES).requirePossible();
+  }
+
+  /** Checks that the log of a running orderer would accept a block as a channel's first. */
+  public static void check(Block block, Chains chains) throws Refusal {
+    Directory.configOfFirst(block, chains.settings, Chains.RULES);
+  }
+
+  /**
+   * Whether a join with a block would begin a chain, or vote for that. The answer reflects all that
+   * the log has decided before this call.
+   *
+   * @return fails as {@link Log#read}
+   */
+  public static CompletableFuture<Boolean> wouldBegin(
+      Chains chains, Log log, String name, Block block) {
+    ByteString hash = Blocks.hash(block.getHeader());
+    CompletableFuture<Boolean> begins = new CompletableFuture<>();
+    // The first read catches up. Any read runs the readers, also one that was asked earlier.
+    return log.read(Value.EMPTY)
+        .thenCompose(
+            caughtUp -> {
+              chains.machine.readers.add(all -> begins.complete(all.wouldBegin(name, hash)));
+              return log.read(Value.EMPTY);
+            })
+        .thenCompose(read -> begins);
+  }
+}
