@@ -1,5 +1,7 @@
 package org.remora.ordering;
 
+import org.remora.ordering.network.ChannelProfile;
+import org.remora.ordering.network.Organization;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.remora.tests.support.Await.await;
 
@@ -60,6 +62,28 @@ class RepairTest {
       owner.order(List.of(endpoints(group, owner, wrong, open)));
       await("the block that waited").until(() -> user.follow("c", 2).expect().hasBlock());
       awaitService(user);
+    }
+  }
+
+  @Test
+  void aChannelWhoseSignersAreGoneRefusesBeforeAnyBlockWaits() throws Exception {
+    try (Orderers group = new Orderers(directory, 2, false).startAll(false)) {
+      Block genesis = group.network.genesis(ChannelProfile.bft("c").withSignatures(2));
+      group.get(1).join(genesis.toByteArray());
+      Path second = group.settings(2, false).msp();
+      Path kept = Files.move(second, directory.resolve("kept"));
+      Files.createSymbolicLink(second, group.settings(1, false).msp());
+      group.get(2).close();
+      group.start(2, group.settings(2, false));
+      // A message of an unknown signer is never ordered, so no block waits.
+      Client stranger = group.client(1, Organization.create("X", "x.test", false).enroll("x", Role.CLIENT, List.of()));
+      awaitRefusal(stranger, "cannot satisfy its policy BlockValidation");
+
+      group.get(2).close();
+      Files.delete(second);
+      Files.move(kept, second);
+      group.start(2, group.settings(2, false));
+      awaitService(group.client(1));
     }
   }
 

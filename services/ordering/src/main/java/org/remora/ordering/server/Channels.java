@@ -1,5 +1,7 @@
 package org.remora.ordering.server;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
@@ -158,9 +160,14 @@ public final class Channels {
 
   /** Why this orderer takes no transactions of a channel; empty if it does. */
   private String obstacle(String name) {
-    String stall = chains.channel(name).flatMap(Channel::ledger).map(Ledger::stall).orElse("");
+    String why = chains.channel(name).map(this::lackOfSignatures).orElse("");
     return exclusions.getOrDefault(
-        name, stall.isEmpty() ? "" : "channel " + name + " can show no new block: " + stall);
+        name, why.isEmpty() ? "" : "channel " + name + " can show no new block: " + why);
+  }
+
+  /** A configuration may show at once that signers are missing. Otherwise a waiting block does. */
+  private String lackOfSignatures(Channel channel) {
+    return channel.ledger().map(own -> chains.cannotSign(channel).orElse(own.stall())).orElse("");
   }
 
   /** Why a configuration does not make this orderer a consenter; empty if it does. */
@@ -213,8 +220,11 @@ public final class Channels {
           case FAILED -> State.FAILED;
           case REMOVED -> State.INACTIVE;
         };
+    String lack = channel.ledger().flatMap(any -> chains.cannotSign(channel)).orElse("");
     String cause =
-        exclusion + (exclusion.isEmpty() || blocks.cause().isEmpty() ? "" : "; ") + blocks.cause();
+        Stream.of(exclusion, lack, blocks.cause())
+            .filter(each -> !each.isEmpty())
+            .collect(Collectors.joining("; "));
     return new Info(channel.name(), exclusion.isEmpty(), state, blocks.height(), cause);
   }
 

@@ -202,7 +202,7 @@ public final class Participation {
   private CompletableFuture<Response> update(Request request) {
     refuseIfHalted("cannot update: ");
     return CompletableFuture.supplyAsync(() -> part(request, "config-update-envelope"), worker)
-        .thenCompose(this::order)
+        .thenComposeAsync(this::order, worker)
         .thenApplyAsync(
             answer -> {
               if (answer.status() != Status.SUCCESS) {

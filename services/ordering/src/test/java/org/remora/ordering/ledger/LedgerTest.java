@@ -347,6 +347,17 @@ class LedgerTest {
     assertThat(node.ledger.delay()).isEmpty();
   }
 
+  @Test
+  void aRestartWithManyUnsignedBlocksStillTakesTheRepair() throws Exception {
+    create(BFT).decide(1100);
+    Node node = orderers.node(1).start().apply().durable().start().restore();
+    await(
+        "a ledger that waits for signatures, and refuses no update",
+        () -> node.ledger.status().cause().contains("too few") && node.ledger.refusal().isEmpty());
+    assertThat(node.ledger.status().state()).isEqualTo(State.ONBOARDING);
+    assertThat(node.ledger.stall()).contains("block 1 has too few signatures");
+  }
+
   private static void flip(Path path, long offset) throws IOException {
     try (UninterruptibleFile file = UninterruptibleFile.writing(path)) {
       file.write(new byte[] {(byte) ~file.from(offset).read()}, offset);
