@@ -1,7 +1,5 @@
 package org.remora.ordering;
 
-import org.remora.ordering.network.ChannelProfile;
-import org.remora.ordering.network.Organization;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.remora.tests.support.Await.await;
 
@@ -20,7 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.ordering.OrdererSettings.Port;
 import org.remora.ordering.OrdererSettings.Tls;
 import org.remora.ordering.config.ChannelConfig;
+import org.remora.ordering.network.ChannelProfile;
 import org.remora.ordering.network.Enrollment;
+import org.remora.ordering.network.Organization;
 import org.remora.ordering.network.Organization.Role;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
@@ -76,7 +76,9 @@ class RepairTest {
       group.get(2).close();
       group.start(2, group.settings(2, false));
       // A message of an unknown signer is never ordered, so no block waits.
-      Client stranger = group.client(1, Organization.create("X", "x.test", false).enroll("x", Role.CLIENT, List.of()));
+      Client stranger =
+          group.client(
+              1, Organization.create("X", "x.test", false).enroll("x", Role.CLIENT, List.of()));
       awaitRefusal(stranger, "cannot satisfy its policy BlockValidation");
 
       group.get(2).close();

@@ -1,7 +1,5 @@
 package org.remora.ordering.server;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
@@ -12,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hyperledger.fabric.protos.common.Envelope;
 import org.hyperledger.fabric.protos.common.HeaderType;
 import org.hyperledger.fabric.protos.common.Status;
