@@ -6,6 +6,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.remora.group.Group;
 import org.remora.socket.Endpoint;
 
@@ -20,7 +21,17 @@ public record Trust(
   /** The trust of a group. */
   public static Trust of(Group group) {
     return new Trust(
-        group.toleratesLies(), group.replicas(), group.memories(), group.lyingMemories());
+        group.toleratesLies(),
+        present(group, group.replicas()),
+        present(group, group.memories()),
+        group.lyingMemories());
+  }
+
+  private static List<Endpoint> present(Group group, List<Endpoint> members) {
+    return IntStream.range(0, members.size())
+        .filter(at -> !group.removed().contains(at + 1))
+        .mapToObj(members::get)
+        .toList();
   }
 
   /** See {@link Group#trusts}. */

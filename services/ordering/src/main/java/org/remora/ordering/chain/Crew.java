@@ -94,7 +94,7 @@ final class Crew {
 
   /** Refuses a configuration that fails whichever identities the unknown members have. */
   void requirePossible() throws Refusal {
-    Optional<String> lack = lackOfEndpoints().or(() -> lack(signers.values(), unknown.size()));
+    Optional<String> lack = lack(signers.values(), unknown.size()).or(this::lackOfEndpoints);
     if (lack.isPresent()) {
       throw new Refusal(Status.BAD_REQUEST, "the channel could not go on: " + lack.get());
     }
