@@ -10,6 +10,7 @@ import org.remora.log.Log;
 import org.remora.memory.Value;
 import org.remora.ordering.config.Blocks;
 import org.remora.ordering.config.ChannelConfig;
+import org.remora.ordering.config.PeerRules;
 import org.remora.ordering.config.Refusal;
 
 /** Predicts what a {@link Chains#join} would do, and changes nothing. */
@@ -24,13 +25,14 @@ public final class FirstBlocks {
     int faults = toleratesLies ? (replicas - 1) / 2 : 0;
     Chains.Settings group = new Chains.Settings(1, replicas, faults, toleratesLies, false, true);
     ChannelConfig config = Directory.configOfFirst(block, group, Chains.RULES);
+    PeerRules.checkJoin(config);
     List<Integer> members = IntStream.rangeClosed(1, replicas).boxed().toList();
     new Crew(config, members, Map.of(), group, Chains.RULES).requirePossible();
   }
 
-  /** Checks that the log of a running orderer would accept a block as a channel's first. */
+  /** Checks that the group of a running orderer may begin a channel with a block. */
   public static void check(Block block, Chains chains) throws Refusal {
-    Directory.configOfFirst(block, chains.settings, Chains.RULES);
+    PeerRules.checkJoin(Directory.configOfFirst(block, chains.settings, Chains.RULES));
   }
 
   /**
