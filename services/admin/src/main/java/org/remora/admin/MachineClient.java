@@ -142,7 +142,7 @@ public final class MachineClient {
     if (!group.toleratesLies()) {
       return AdminClient.of(group, group.admins(), 1, admin.patience).lead(replica);
     }
-    ByzantineGroup keys = ByzantineGroup.of(administered());
+    int faults = Succession.faults(administered());
     long end = System.nanoTime() + admin.patience.toNanos();
     Set<Long> tried = new HashSet<>();
     try (SignedClient client = administrator()) {
@@ -155,7 +155,7 @@ public final class MachineClient {
           return !tried.isEmpty();
         } else if (!serving.contains(replica)) {
           why = "it does not serve" + admin.silence(replica).map(cause -> ": " + cause).orElse("");
-        } else if (now.leader() > 0 && serving.size() > keys.log().faults()) {
+        } else if (now.leader() > 0 && serving.size() > faults) {
           why = "the others do not keep it as their leader";
           // Each attempt deposes a leader, so a liar that refuses to lead must not get many.
           if (tried.add(now.term()) && tried.size() > LEAD_ATTEMPTS) {
@@ -190,17 +190,12 @@ public final class MachineClient {
 
   /** The newest Byzantine group. No key is generated without that of its administrator. */
   private Group administered() throws AdminException, InterruptedException {
-    ByzantineGroup keys = ByzantineGroup.of(group);
-    if (keys.log().administrator() == 0) {
-      throw new GroupException(
-          group + " began without the setting 'administrator', so nobody may change it");
-    }
-    keys.ofClient(keys.log().administrator());
+    var unused = Succession.administrator(group);
     return refresh();
   }
 
   private SignedClient administrator() {
-    return SignedClient.of(group, ByzantineGroup.of(group).log().administrator(), admin.patience);
+    return SignedClient.of(group, Succession.administrator(group), admin.patience);
   }
 
   private Group moveTo(Group next) {
@@ -216,7 +211,7 @@ public final class MachineClient {
     int number = planned.replica();
     Replacement change = planned.adds() ? planned : planned.revoking(revoker.keysOf(group, number));
     Group next = Successions.after(group, change);
-    int needed = ByzantineGroup.of(next).log().quorum(next.memories().size());
+    int needed = Succession.quorum(next);
     long end = System.nanoTime() + admin.patience.toNanos();
     while (true) {
       List<Optional<String>> statuses = admin.statuses();

@@ -40,6 +40,28 @@ public final class Succession {
 
   private Succession() {}
 
+  /** The number of the client that may change a group. Its private key must be at hand. */
+  public static int administrator(Group group) {
+    ByzantineGroup keys = ByzantineGroup.of(group);
+    int number = keys.log().administrator();
+    if (number == 0) {
+      throw new GroupException(
+          group + " began without the setting 'administrator', so nobody may change it");
+    }
+    keys.ofClient(number);
+    return number;
+  }
+
+  /** How many replicas of a group may lie. */
+  public static int faults(Group group) {
+    return ByzantineGroup.of(group).log().faults();
+  }
+
+  /** How many memories a group needs. */
+  public static int quorum(Group group) {
+    return ByzantineGroup.of(group).log().quorum(group.memories().size());
+  }
+
   /** The machines of a group, on either log. The removed ones keep their last addresses. */
   public static List<Seat> seats(Group group) {
     try {
