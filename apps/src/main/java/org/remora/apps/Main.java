@@ -1,5 +1,6 @@
 package org.remora.apps;
 
+import org.remora.apps.node.ClusterCommand;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -79,6 +80,7 @@ public final class Main implements Runnable {
           QualifyCommand.class,
           PlanCommand.class,
           NodeCommand.class,
+          ClusterCommand.class,
           AgreeCommand.class,
           CheckCommand.class,
           CampaignCommand.class,

@@ -1,5 +1,7 @@
 package org.remora.crash;
 
+import static org.remora.crash.hybrid.SequenceProcess.mix;
+
 import org.remora.crash.hybrid.KnownValues;
 import org.remora.memory.Coin;
 import org.remora.memory.Value;
@@ -59,13 +61,5 @@ public final class HybridCoin {
       hash = mix(hash + value.byteAt(i));
     }
     return hash;
-  }
-
-  /** The finaliser of SplitMix64, after a step of its sequence. */
-  private static long mix(long bits) {
-    long mixed = bits + 0x9E3779B97F4A7C15L;
-    mixed = (mixed ^ mixed >>> 30) * 0xBF58476D1CE4E5B9L;
-    mixed = (mixed ^ mixed >>> 27) * 0x94D049BB133111EBL;
-    return mixed ^ mixed >>> 31;
   }
 }

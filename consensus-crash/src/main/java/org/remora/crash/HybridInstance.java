@@ -43,8 +43,6 @@ public final class HybridInstance {
   private final HybridCoin coin;
   private final int rounds;
   private final boolean resends;
-  private final List<Region> values = new ArrayList<>();
-  private final List<Region> words = new ArrayList<>();
 
   private HybridInstance(
       Instance instance,
@@ -71,23 +69,6 @@ public final class HybridInstance {
                 + members
                 + " processes share");
       }
-      Permission permission =
-          new Permission(ProcessSet.none(), ProcessSet.none(), neighbourhoods.set(q));
-      values.add(
-          Region.of(
-              Instances.region(instance),
-              "values",
-              neighbourhoods.processes(),
-              instance.valueBytes(),
-              permission,
-              LegalChange.NEVER));
-      words.add(
-          Region.ofWords(
-              Instances.secondRegion(instance),
-              "objects",
-              (int) registers,
-              permission,
-              LegalChange.NEVER));
     }
   }
 
@@ -146,7 +127,7 @@ public final class HybridInstance {
    * This instance for processes that may restart before they join it. The earlier run of such a
    * process may have taken messages of the instance. So every process asks the others when it
    * joins, and they repeat their votes or the decision. That costs one more broadcast per process,
-   * and the answers.
+   * and the answers. A process that then hears of a second decision throws on its event loop.
    */
   public HybridInstance withResending() {
     return new HybridInstance(instance, neighbourhoods, objects, coin, rounds, true);
@@ -168,7 +149,11 @@ public final class HybridInstance {
 
   /** The regions at one memory: the values, and the words of the consensus objects. */
   public List<Region> regions(int memory) {
-    return List.of(values.get(memory - 1), words.get(memory - 1));
+    Permission permission = new Permission(ProcessSet.none(), ProcessSet.none(), neighbourhoods.set(memory));
+    int registers = (int) (2L * rounds * objects.registers(neighbourhoods.size(memory)));
+    return List.of(
+        Region.of(Instances.region(instance), "values", neighbourhoods.processes(), instance.valueBytes(), permission, LegalChange.NEVER),
+        Region.ofWords(Instances.secondRegion(instance), "objects", registers, permission, LegalChange.NEVER));
   }
 
   /**
@@ -206,8 +191,10 @@ public final class HybridInstance {
    */
   public Consensus rejoin(ProcessContext process, Value decided) {
     Instances.check(instance, decided);
-    HybridBenOr part = joinUnder(HybridRules.KEPT, process);
+    fits(process.processes(), process.memories());
+    HybridBenOr part = new HybridBenOr(process, new Setup(), HybridRules.KEPT);
     part.recall(decided);
+    part.start();
     return part;
   }
 
@@ -272,14 +259,14 @@ public final class HybridInstance {
 
     @Override
     public Region values(int neighbour) {
-      return values.get(neighbour - 1);
+      return regions(neighbour).get(0);
     }
 
     @Override
     public AgreedWords objects(
         ProcessContext process, Memory memory, HybridRules rules, Consumer<String> failed) {
       int neighbour = memory.number();
-      Region region = words.get(neighbour - 1);
+      Region region = regions(neighbour).get(1);
       Runnable refused =
           () ->
               failed.accept(

@@ -91,10 +91,18 @@ final class GuestCaller implements Network.Ticking {
     }
   }
 
+  boolean isOpen() {
+    Calling now = connection;
+    return now != null && now.open;
+  }
+
+  boolean hasFailed() {
+    return !trouble.isEmpty();
+  }
+
   /** Why the process cannot be called now; empty if it can. */
   String trouble() {
-    Calling now = connection;
-    return isDisconnected || (now != null && now.open)
+    return isDisconnected || isOpen()
         ? ""
         : "process %d at %s: %s"
             .formatted(to, destination, trouble.isEmpty() ? "not connected yet" : trouble);

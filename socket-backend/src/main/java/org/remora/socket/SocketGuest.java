@@ -89,6 +89,17 @@ public final class SocketGuest extends ForwardingProcess implements Node {
     process.guests = clients;
   }
 
+  /** Whether a call to a process would be sent now. On the event loop only. */
+  public boolean isConnected(int number) {
+    own.loop().check();
+    return callers.get(number - 1).isOpen();
+  }
+
+  /** Whether a process is not connected after a failed attempt. On the event loop only. */
+  public boolean hasFailed(int number) {
+    return !isConnected(number) && callers.get(number - 1).hasFailed();
+  }
+
   /** Says for each process that cannot be called now why that is so. On the event loop only. */
   public List<String> troubles() {
     own.loop().check();

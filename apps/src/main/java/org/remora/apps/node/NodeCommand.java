@@ -1,5 +1,8 @@
 package org.remora.apps.node;
 
+import java.net.InetSocketAddress;
+import org.remora.group.config.ListenAddress;
+import org.remora.admin.HttpPort;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -38,9 +41,10 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "node",
     description = {
-      "Runs a node of a planned cluster, which agrees on a value by hybrid-ben-or.",
-      "The node consists of a process and a memory. It prints the decision, and keeps running"
-          + " for the other nodes until it is terminated."
+      "Runs a node of a planned cluster, which agrees on values by hybrid-ben-or.",
+      "The node consists of a process and a memory, and runs until it is terminated. It takes part"
+          + " in the decisions of 'remora cluster'. It also joins one numbered instance, a single"
+          + " decision beside those, and prints its value."
     },
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
@@ -56,6 +60,8 @@ import picocli.CommandLine.Spec;
       "  Plan five nodes, and run three of them in one JVM:",
       "    remora plan --nodes 5 --degree 2 --output plan.json",
       "    remora plan deploy plan.json",
+      "    remora node --plan plan.json --number 1-3",
+      "  One numbered instance:",
       "    remora node --plan plan.json --number 1-3 --propose red --linger 0",
       "  A memory that outlives its process:",
       "    remora node --plan plan.json --number 4 --only memory",
@@ -78,7 +84,7 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--plan",
       paramLabel = "FILE",
       required = true,
-      description = "The plan. The files of 'remora plan deploy' must lie beside it.")
+      description = "The cluster's first plan. The files of 'remora plan deploy' must lie beside it.")
   private Path plan = Path.of("plan.json");
 
   @Option(
@@ -93,7 +99,7 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--propose",
       paramLabel = "VALUE",
       description =
-          "The value to propose, of at most 1,024 bytes. Without it the node adopts the first value"
+          "The value to propose in the instance, of at most 1,024 bytes. Without it the node adopts the first value"
               + " that it receives. At least one running node must propose.")
   private @Nullable String proposal;
 
@@ -101,7 +107,7 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--instance",
       paramLabel = "K",
       description =
-          "Which decision to take part in, 1 (the default) to 500. Each is made only once.")
+          "Which instance to take part in, 1 (the default) to 500. Each is made only once.")
   private @Nullable Integer instance;
 
   @Option(
@@ -116,8 +122,15 @@ public final class NodeCommand implements Callable<Integer> {
       paramLabel = "DIR",
       description =
           "Where the nodes keep their state; plan.data for plan.json by default. A node that has"
-              + " lost its state must not start again while others of its cluster have theirs.")
+              + " lost its state needs 'remora cluster change --replace'.")
   private @Nullable Path directory;
+
+  @Option(
+      names = "--admin",
+      paramLabel = "ADDRESS",
+      description =
+          "Serves /status, /health and /metrics over HTTP, without authentication: at PORT for this machine only, or at tcp:HOST:PORT.")
+  private @Nullable String admin;
 
   @Option(
       names = "--timeout",
@@ -137,21 +150,25 @@ public final class NodeCommand implements Callable<Integer> {
 
   private final List<SparseNode> nodes = new ArrayList<>();
 
-  /** The decision of each node, once it is printed; empty if no process runs. */
+  /** The decision of each node, once it is printed; empty unless an option asks for it. */
   private final List<CompletableFuture<Void>> decisions = new ArrayList<>();
 
   NodeCommand() {}
 
   @Override
+  @SuppressWarnings("try") // the port only has to be open
   public Integer call() {
     checkOptions();
+    InetSocketAddress address = adminAddress();
     try (Ending ending = new Ending(spec)) {
       try {
         Deployment deployment = new Deployment(plan);
         SparseCluster cluster = deployment.read();
         start(cluster, directory == null ? deployment.directory() : directory);
-        ending.await(false);
-        return await(cluster, ending);
+        try (HttpPort port = address == null ? null : NodePort.start(address, nodes)) {
+          ending.await(false);
+          return await(ending);
+        }
       } catch (GroupException | IOException e) {
         throw new BadInputException(String.valueOf(e.getMessage()));
       } finally {
@@ -162,21 +179,41 @@ public final class NodeCommand implements Callable<Integer> {
   }
 
   private void checkOptions() {
-    if (only == Part.MEMORY
-        && (proposal != null || instance != null || timeout != null || linger != null)) {
+    if (only == Part.MEMORY && (usesInstance() || admin != null)) {
       throw new BadInputException(
-          "--propose, --instance, --timeout and --linger need a process, but --only memory runs"
+          "--propose, --instance, --timeout, --linger and --admin need a process, but --only memory runs"
               + " none");
     }
-    if (proposal != null && Value.of(proposal).length() > SparseCluster.VALUE_BYTES_MAX) {
-      throw new BadInputException(
-          String.format(
-              "--propose: a value may have %,d bytes at most, not %,d",
-              SparseCluster.VALUE_BYTES_MAX, Value.of(proposal).length()));
+    if (proposal != null) {
+      var unused = checked("--propose", proposal);
     }
     RangeConverter.within("--instance", instance(), 1, SparseCluster.INSTANCES_MAX);
     RangeConverter.within("--timeout", timeout == null ? 1 : timeout, 1, SECONDS_MAX);
     RangeConverter.within("--linger", linger == null ? 0 : linger, 0, SECONDS_MAX);
+  }
+
+  static Value checked(String name, String text) {
+    Value value = Value.of(text);
+    if (value.length() > SparseCluster.VALUE_BYTES_MAX) {
+      throw new BadInputException(
+          String.format(
+              "%s: a value may have %,d bytes at most, not %,d",
+              name, SparseCluster.VALUE_BYTES_MAX, value.length()));
+    }
+    return value;
+  }
+
+  private @Nullable InetSocketAddress adminAddress() {
+    try {
+      return admin == null ? null : ListenAddress.forClients(admin);
+    } catch (IllegalArgumentException e) {
+      throw new BadInputException("--admin: " + e.getMessage());
+    }
+  }
+
+  /** Whether an option asks for the decision of the numbered instance. */
+  private boolean usesInstance() {
+    return proposal != null || instance != null || timeout != null || linger != null;
   }
 
   private int instance() {
@@ -206,12 +243,12 @@ public final class NodeCommand implements Callable<Integer> {
     long files = 0;
     for (int number : chosen) {
       int members = cluster.graph().size(number);
-      files += only == Part.PROCESS ? 0 : members;
+      files += only == Part.PROCESS || cluster.isOverRdma() ? 0 : members;
       files += only == Part.MEMORY ? 0 : members + 2L * (cluster.nodes() - 1);
     }
     OpenFiles.need(
         "these nodes",
-        (cluster.isOverRdma() ? 0 : files) + (long) OpenFiles.OF_NODE * chosen.size(),
+        files + (long) OpenFiles.OF_NODE * chosen.size(),
         "run fewer nodes in one JVM");
     for (int number : chosen) {
       SparseNode.Settings settings = cluster.node(number, state);
@@ -220,24 +257,22 @@ public final class NodeCommand implements Callable<Integer> {
       }
       nodes.add(settings.start());
     }
-    if (cluster.isOverRdma() && only == null) {
-      say(
-          "warning: a memory behind an RDMA card can start only once. To restart the process, for"
-              + " example for another --instance, run the memory apart with --only memory");
-    }
-    // Only now: a process that has joined cannot vote in this instance after a failed start.
     for (SparseNode node : nodes) {
-      Consensus part = only == Part.MEMORY ? null : node.join(instance());
-      printStart(cluster, node.number());
+      boolean joins = only != Part.MEMORY && (usesInstance() || node.cluster().generation() == 0);
+      Consensus part = joins ? node.join(instance()) : null;
+      printStart(node.cluster(), node.number());
       if (part != null) {
         CompletableFuture<Value> decided =
             proposal == null ? part.decision() : part.propose(Value.of(proposal));
-        decisions.add(decided.thenAccept(value -> printDecision(node.number(), value)));
+        var printed = decided.thenAccept(value -> printDecision(node.number(), value));
+        if (usesInstance()) {
+          decisions.add(printed);
+        }
       }
     }
   }
 
-  private int await(SparseCluster cluster, Ending ending) {
+  private int await(Ending ending) {
     long start = System.nanoTime();
     long undecidedUntil = 0;
     long reported = 0;
@@ -264,7 +299,7 @@ public final class NodeCommand implements Callable<Integer> {
         boolean late = timeout != null && seconds >= timeout;
         if (late || seconds >= 2 * reported + REPORT_SECONDS) {
           reported = seconds;
-          sayWhyUndecided(cluster, undecided, seconds);
+          sayWhyUndecided(undecided.cluster(), undecided, seconds);
         }
         if (late) {
           return ExitCode.FAILS;

@@ -81,7 +81,8 @@ final class PlanDeployCommand extends PlanTask {
     } else {
       out.println("addresses  " + deployment.addresses() + " (" + cluster.nodes() + " nodes)");
       out.println("key        " + deployment.key() + " (keep it secret)");
-      out.println("start      remora node --plan " + file + " --number N --propose VALUE");
+      out.println("start      remora node --plan " + file + " --number N");
+      out.println("use        remora cluster --plan " + file + " propose VALUE");
     }
     out.flush();
     return ExitCode.HOLDS;

@@ -76,16 +76,51 @@ class NodeCommandTest {
         .contains("node 2 decided: blue");
   }
 
-  /** Processes 1 and 2 have proposed red before their restart. */
   @Integration
   @Test
-  void aRestartedProcessDoesNotVoteAgain() {
+  void aRestartedProcessVotesAgainWithItsFirstProposal() {
     Ran few = node("--number 1-2 --propose red --timeout 1");
     assertThat(few.code()).isEqualTo(1);
     assertThat(few.err()).contains("node 1 has no decision after", " of 5 processes");
-    assertThat(node("--number 1-3 --propose blue --timeout 2").out()).doesNotContain("decided");
-    // The memories of 1 and 3 have kept their contents, and processes 4 and 5 vote for them.
-    assertThat(node("--number 1-5 --propose green --linger 0").code()).isZero();
+    assertThat(node("--number 1-2 --propose blue --timeout 1").code()).isEqualTo(1);
+    assertThat(node("--number 1-3 --linger 0").lines()).contains("node 3 decided: red");
+  }
+
+  @Integration
+  @Test
+  void aNodeThatHasWaitedProposesAfterItsRestart() throws IOException {
+    try (SparseNode second = settings(2).start();
+        SparseNode third = settings(3).start()) {
+      var unused = List.of(second.join(1), third.join(1));
+      assertThat(node("--number 1 --timeout 1").code()).isEqualTo(1);
+      assertThat(node("--number 1 --propose red --linger 0").lines()).contains("node 1 decided: red");
+    }
+  }
+
+  @Integration
+  @Test
+  void aNodeAnswersForEveryDecisionInItsDirectory() throws Exception {
+    assertThat(node("--number 1-3 --propose red --instance 7 --linger 0").code()).isZero();
+              try (SparseNode third = settings(3).start();
+                  SparseNode fifth = settings(5).start()) {
+                assertThat(fifth.join(7).decision().get(100, SECONDS)).isEqualTo(Value.of("red"));
+                assertThat(third.failure()).isEmpty();
+              }
+  }
+
+  @Integration
+  @Test
+  void twoDecisionsThatMeetStopTheNodes() throws IOException {
+    assertThat(node("--number 1-3 --propose red --linger 0").code()).isZero();
+    Files.move(files.directory().resolve("node-3"), folder.resolve("lost"));
+    assertRefused(node("--number 3-5 --propose blue --linger 0"), "node 3 has run before", "--replace 3");
+    // Both witnesses are gone: the file beside the plan, and the nodes that have met node 3.
+    Files.move(folder.resolve("ring.started"), folder.resolve("forgotten"));
+    assertThat(node("--number 3-5 --propose blue --linger 0").lines()).contains("node 4 decided: blue");
+    Ran all = node("--number 1-5 --linger 100");
+    assertThat(all.code()).isEqualTo(1);
+    assertThat(all.err()).contains("instance 1 has two values");
+    assertThat(all.lines()).doesNotContain("node 1 decided: blue", "node 4 decided: red");
   }
 
   @Integration
@@ -140,6 +175,7 @@ class NodeCommandTest {
     Files.delete(journal);
     assertRefused(node("--number 1"), "the memory of node 1 has run before", "--only process");
     assertThat(journal).doesNotExist();
+    Files.move(folder.resolve("ring.started"), folder.resolve("forgotten"));
     files.read().node(1, folder.resolve("other")).onlyMemory().start().close();
     Files.copy(folder.resolve("other/node-1/memory.journal"), journal);
     assertRefused(node("--number 1"), "memory 1 has lost its contents");
@@ -162,7 +198,7 @@ class NodeCommandTest {
   @Test
   void aFailedStartDoesNotCostTheVote() throws IOException {
     try (SparseNode running = settings(2).start()) {
-      assertRefused(node("--number 1-" + running.number()), "cannot listen on unix:");
+      assertRefused(node("--number 1-" + running.number()), "the process of node 2 runs already");
     }
     assertThat(files.directory().resolve("node-1/instance-1.started")).doesNotExist();
   }
@@ -241,7 +277,7 @@ class NodeCommandTest {
     }
     Files.writeString(files.plan(), path);
     assertRefused(deploy("tcp:host:7400"), "1,001 nodes are too many", "at most 1,000");
-    assertRefused(deploy("rdma:host:7400"), "at most 500");
+    assertRefused(deploy("rdma:host:7400"), "at most 1,000");
     assertRefused(node("--number 1"), "1,001 nodes are too many");
   }
 

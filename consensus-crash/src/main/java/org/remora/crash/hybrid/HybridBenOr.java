@@ -212,7 +212,10 @@ public final class HybridBenOr implements Consensus {
         });
   }
 
-  /** Takes a decision that an earlier run of this process has made, and tells the others. */
+  /**
+   * Takes a decision that an earlier run of this process has made, and tells the others. Call it
+   * before {@link #start}, so that no message overtakes it.
+   */
   public void recall(Value decided) {
     process.execute(() -> decide(decided));
   }
@@ -375,6 +378,12 @@ public final class HybridBenOr implements Consensus {
     if (decision.isDone()) {
       if (message instanceof HybridMessage.Ask && !decision.isCompletedExceptionally()) {
         links.send(from, new HybridMessage.Decided(decision.join()).encode());
+      } else if (message instanceof HybridMessage.Decided other
+          && setup.resends()
+          && !decision.isCompletedExceptionally()
+          && !other.value().equals(decision.join())
+          && rules.stopsAtAnotherDecision()) {
+        throw DecisionExchange.conflict("instance " + setup.instance().number(), process.self(), from);
       }
       return;
     }

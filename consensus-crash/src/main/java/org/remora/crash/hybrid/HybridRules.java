@@ -6,7 +6,7 @@ import org.remora.memory.EarlierRuns;
 import org.remora.memory.Value;
 
 /**
- * The safety rules of {@link HybridBenOr}, each with its reason. Each rule is a method.
+ * The safety rules of {@link HybridBenOr} and {@link SequenceProcess}, each with its reason. Each rule is a method.
  *
  * <p>Each {@link Mutation} overrides a rule, to test the checkers.
  */
@@ -90,5 +90,55 @@ public class HybridRules implements RightToVote.Rule {
   /** The result of the coin: one of the proposed values. */
   public Value flipped(Value proposed) {
     return proposed;
+  }
+
+  /**
+   * Whether a vote replaces the one in a {@link VoteCell}: only if its tag is higher. After an
+   * earlier tag, the cell would vote a second time in the phases between.
+   */
+  public boolean replacesVote(long tagInCell, long offered) {
+    return offered > tagInCell;
+  }
+
+  /**
+   * Whether a process writes its vote to the register that the word does not point to. Otherwise a
+   * crash before the swap leaves a word without its vote, and readers would wait for good.
+   */
+  public boolean alternatesRegisters() {
+    return true;
+  }
+
+  /**
+   * Whether a reader compares the tag in a register with that in the word. The register may hold a
+   * later offer of its owner, which the node never casts.
+   */
+  public boolean checksRegisters() {
+    return true;
+  }
+
+  /**
+   * Whether a process reads the word again after a swap with an unknown outcome. The swap may have
+   * taken effect, and the process would then overwrite the register that the word points to.
+   */
+  public boolean readsAfterUnknownSwaps() {
+    return true;
+  }
+
+  /** Whether a process ignores the votes of other plans. Majorities of two plans need not meet. */
+  public boolean votesOnlyInItsPlan() {
+    return true;
+  }
+
+  /**
+   * Whether a process proposes a value again only when it knows all decisions since its last
+   * attempt. One of these may have the value, which would then be decided twice.
+   */
+  public boolean proposesOnlyWithoutGaps() {
+    return true;
+  }
+
+  /** Whether a process stops at a decision that differs from its own. It would spread the fork. */
+  public boolean stopsAtAnotherDecision() {
+    return true;
   }
 }

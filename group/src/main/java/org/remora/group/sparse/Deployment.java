@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -32,7 +34,8 @@ import org.remora.topology.GraphFiles;
 /**
  * A plan with the files that its nodes need. For {@code plan.json} these lie beside it: {@code
  * plan.addresses.csv} with the columns {@code number,name,process,memory}, and {@code plan.key}
- * with a secret in hexadecimal. Any graph file of the planner can stand for the plan.
+ * with a secret in hexadecimal. Any graph file of the planner can stand for the plan. After a change
+ * of plan these files stay as they are, and {@code plan.current} has the plan that holds.
  *
  * @param plan the file of the plan
  */
@@ -67,6 +70,70 @@ public record Deployment(Path plan) {
     return beside(".data");
   }
 
+  /** The file with the plan that holds after a change: {@code plan.current} for {@code plan.json}. */
+  public Path current() {
+    return beside(".current");
+  }
+
+  /**
+   * Writes {@link #current}, for new nodes and for clients.
+   *
+   * @param decided a cluster whose plan is decided
+   */
+  public void save(SparseCluster decided) throws IOException {
+    if (decided.generation() > read().generation()) {
+      NodeDirectory.writePlan(decided, current());
+    }
+  }
+
+  /**
+   * The cluster of these files under another plan, as {@link SparseCluster#next}.
+   *
+   * @param next the next plan, such as one of {@code plan grow}; null keeps the graph. If a file of
+   *     addresses lies beside it, all nodes get those
+   * @param replaced the nodes that get a new machine
+   * @param pattern as in {@link #write}, for added and replaced nodes. With null, replaced nodes
+   *     keep their addresses
+   * @throws GroupException if a file or the pattern cannot be used, or a node would change its number
+   */
+  public SparseCluster next(@Nullable Path next, ProcessSet replaced, @Nullable String pattern) {
+    SparseCluster now = read();
+    Deployment other = next == null ? null : new Deployment(next);
+    GraphFiles.GraphFile file = other == null ? null : other.graph();
+    List<String> names = file == null ? now.names() : file.labels();
+    SparseCluster.checkSize(names.size());
+    boolean hasAddresses = other != null && Files.exists(other.addresses());
+    if (other != null && hasAddresses && pattern != null) {
+      throw new GroupException(other.addresses() + " has the addresses, so no pattern can give them");
+    }
+    List<Addresses> given =
+        other != null && hasAddresses ? other.readAddresses(names) : pattern == null ? List.of() : assigned(names, pattern);
+    List<Endpoint> processes = new ArrayList<>();
+    List<Endpoint> memories = new ArrayList<>();
+    for (int node = 1; node <= names.size(); node++) {
+      boolean isNew = node > now.nodes() || replaced.contains(node);
+      String name = node > now.nodes() ? "" : now.names().get(node - 1);
+      if (!isNew && !name.isEmpty() && !name.equals(names.get(node - 1))) {
+        throw new GroupException(
+            "node %s is %s, but %s in %s. A node keeps its number, unless it is replaced".formatted(node, name, names.get(node - 1), next));
+      } else if (hasAddresses || (isNew && pattern != null)) {
+        Addresses at = given.get(node - 1);
+        if (at.process.startsWith(RDMA) != now.isOverRdma() || at.memory.startsWith(RDMA) != now.isOverRdma()) {
+          throw new GroupException("a cluster keeps its transport: either all addresses begin with rdma:, or none");
+        }
+        processes.add(endpoint(at.process));
+        memories.add(endpoint(at.memory));
+      } else if (node > now.nodes()) {
+        throw new GroupException("node " + node + " is new, and needs addresses (--listen)");
+      } else {
+        processes.add(now.processes().get(node - 1));
+        memories.add(now.memories().get(node - 1));
+      }
+    }
+    Neighbourhoods graph = file == null ? now.graph() : neighbourhoods(file.graph());
+    return now.next(graph, processes, memories, replaced).from(names, now.starts());
+  }
+
   private Path beside(String ending) {
     return plan.resolveSibling(
         String.valueOf(plan.getFileName()).replaceFirst("\\.[^.]*$", "") + ending);
@@ -98,7 +165,7 @@ public record Deployment(Path plan) {
    */
   public SparseCluster write(String pattern) throws IOException {
     GraphFiles.GraphFile graph = graph();
-    SparseCluster.checkSize(graph.graph().nodes(), pattern.startsWith(RDMA));
+    SparseCluster.checkSize(graph.graph().nodes());
     List<Addresses> nodes = assigned(graph.labels(), pattern);
     StringBuilder table = new StringBuilder("number,name,process,memory\n");
     for (int i = 0; i < nodes.size(); i++) {
@@ -189,13 +256,13 @@ public record Deployment(Path plan) {
   }
 
   /**
-   * Reads the plan, the addresses and the key.
+   * Reads the plan, the addresses and the key, and the {@link #current} plan if there is one.
    *
    * @throws GroupException if a file is missing or wrong; the message names the file and the line
    */
   public SparseCluster read() {
     GraphFiles.GraphFile graph = graph();
-    SparseCluster.checkSize(graph.graph().nodes(), false);
+    SparseCluster.checkSize(graph.graph().nodes());
     for (Path file : List.of(addresses(), key())) {
       if (!Files.exists(file)) {
         throw new GroupException(
@@ -205,20 +272,29 @@ public record Deployment(Path plan) {
                 + "', and copy it to every node");
       }
     }
+    SparseCluster first = cluster(graph, readAddresses(graph.labels()), readKey());
+    try {
+      return NodeDirectory.readPlan(first, current()).orElse(first);
+    } catch (IOException e) {
+      throw new GroupException("cannot read " + current() + ": " + e);
+    }
+  }
+
+  private List<Addresses> readAddresses(List<String> names) {
     Map<Integer, Addresses> nodes = new TreeMap<>();
     reading(
         addresses(),
         () -> {
           GraphFiles.readCsv(
-              addresses(), (line, header, row) -> add(nodes, graph.labels(), line, header, row));
+              addresses(), (line, header, row) -> add(nodes, names, line, header, row));
           return nodes;
         });
-    for (int number = 1; number <= graph.labels().size(); number++) {
+    for (int number = 1; number <= names.size(); number++) {
       if (!nodes.containsKey(number)) {
         throw new GroupException(addresses() + " has no row for node " + number + " of the plan");
       }
     }
-    return cluster(graph, List.copyOf(nodes.values()), readKey());
+    return List.copyOf(nodes.values());
   }
 
   private void add(
@@ -275,9 +351,11 @@ public record Deployment(Path plan) {
     List<Endpoint> processes = nodes.stream().map(node -> endpoint(node.process)).toList();
     List<Endpoint> memories = nodes.stream().map(node -> endpoint(node.memory)).toList();
     try {
-      return rdma
-          ? SparseCluster.overRdma(shared, processes, memories, key)
-          : SparseCluster.overSockets(shared, processes, memories, key);
+      SparseCluster cluster =
+          rdma
+              ? SparseCluster.overRdma(shared, processes, memories, key)
+              : SparseCluster.overSockets(shared, processes, memories, key);
+      return cluster.from(graph.labels(), beside(".started").toAbsolutePath());
     } catch (GroupException e) {
       throw new GroupException(addresses() + ": " + e.getMessage());
     }

@@ -2,6 +2,13 @@ package org.remora.group.sparse;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
+import java.util.stream.Stream;
+import java.util.TreeSet;
+import java.util.Set;
+import java.util.List;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -16,41 +23,65 @@ import org.remora.memory.disk.StartFile;
 import org.remora.memory.files.DurableFiles;
 
 /**
- * The files of one node. They keep its process and its memory from voting twice in an instance.
+ * The files of one node. They keep it from voting twice. Thread-safe.
  *
  * <ul>
  *   <li>{@code owner}: {@code remora node}, the format version, the number of the node, and a hash
- *       of the cluster's graph and key.
+ *       of the cluster's first graph and key. A later machine adds the generation of its plan.
  *   <li>{@code memory.incarnation}: the record of the memory's first start.
- *   <li>{@code memory.journal}: the contents of a memory behind sockets.
- *   <li>{@code instance-K.started}: exists once the process has joined instance K.
- *   <li>{@code instance-K.decided}: the decision and its CRC32C, in hexadecimal.
+ *   <li>{@code memory.journal}: the contents of the memory.
+ *   <li>{@code decisions}: the {@link DecisionFile}.
+ *   <li>{@code plan}: the plan that the node follows, unless that is the first. {@code plan-ID}:
+ *       each plan that was proposed.
+ *   <li>{@code known-nodes}: the number and the generation of each machine that the node has met.
+ *   <li>{@code instance-K.started}: exists once the process has joined instance K. {@code
+ *       instance-K.joined} comes before it, from a release that notes its proposal.
+ *   <li>{@code instance-K.proposed}, {@code instance-K.decided}: a value and its CRC32C, in
+ *       hexadecimal.
  * </ul>
  */
 final class NodeDirectory {
   private static final String FORMAT = "remora node 1 ";
   private static final HexFormat HEX = HexFormat.of();
 
+  private static final Pattern INSTANCE = Pattern.compile("instance-([1-9][0-9]{0,2})[.](started|decided)");
+
   private final Path path;
+
+  /** The lines of {@code known-nodes}, and how many of them are on the disk. */
+  private final Set<String> known = new ConcurrentSkipListSet<>();
+
+  private int knownOnDisk;
 
   private NodeDirectory(Path path) {
     this.path = path;
   }
 
+  /** Whether a node has started with this parent directory before. */
+  static boolean exists(Path parent, int number) {
+    return Files.exists(parent.resolve("node-" + number).resolve("owner"));
+  }
+
+  /** Names a node's machine among those of all clusters. */
+  static String owner(SparseCluster cluster, int number) {
+    int since = cluster.since(number);
+    return number + " " + HEX.formatHex(cluster.derived("owner"), 0, 16) + (since == 0 ? "" : " " + since);
+  }
+
   /**
    * Opens the directory of a node, and creates it at the first start.
    *
-   * @throws GroupException if it belongs to another node or cluster
+   * @throws GroupException if it belongs to another node or cluster, or to a replaced machine
    */
   static NodeDirectory open(Path parent, SparseCluster cluster, int number) throws IOException {
-    Path path = parent.resolve("node-" + number);
+    NodeDirectory directory = new NodeDirectory(parent.resolve("node-" + number));
+    Path path = directory.path;
     Path file = path.resolve("owner");
-    String owner = FORMAT + number + " " + HEX.formatHex(cluster.derived("owner"), 0, 16);
     try {
       // If the directory vanished in a power failure, the next start would look like the first.
       DurableFiles.createPrivateDirectories(path);
       if (!Files.exists(file)) {
-        write(file, owner);
+        write(file, FORMAT + owner(cluster, number));
       }
     } catch (FileSystemException e) {
       throw new IOException("cannot write to the directory " + path + ": " + e, e);
@@ -59,14 +90,98 @@ final class NodeDirectory {
     if (!found.startsWith(FORMAT)) {
       throw new GroupException(file + " is damaged, or has the format of a later release");
     }
-    if (!found.equals(owner)) {
+    if (!found.startsWith(FORMAT + number + " " + HEX.formatHex(cluster.derived("owner"), 0, 16))) {
       throw new GroupException(
           path
               + " belongs to another node, or to a cluster with another graph or key; give a new"
-              + " cluster a new directory");
+              + " cluster a new directory, or change its plan by 'remora cluster change'");
     }
-    return new NodeDirectory(path);
+    SparseCluster newest = directory.newest(cluster);
+    if (number > newest.nodes()) {
+      throw new GroupException("node " + number + " was removed by plan " + newest.generation());
+    } else if (!found.equals(FORMAT + owner(newest, number))) {
+      throw new GroupException(
+          "%s is not of the machine that is node %s in plan %s. A new machine needs the newest plan, and starts without a directory"
+              .formatted(path, number, newest.generation()));
+    }
+    if (Files.exists(directory.knownFile())) {
+      read(directory.knownFile()).lines().forEach(directory.known::add);
+      directory.knownOnDisk = directory.known.size();
+    }
+    return directory;
   }
+
+  Path decisions() {
+    return path.resolve("decisions");
+  }
+
+  Path lock() throws IOException {
+    return path.toRealPath().resolve("process.lock");
+  }
+
+  // Plans.
+
+  /** The cluster under the plan that this node follows, if that is newer. */
+  SparseCluster newest(SparseCluster cluster) throws IOException {
+    return readPlan(cluster, path.resolve("plan")).map(cluster::newer).orElse(cluster);
+  }
+
+  /** Notes that this node follows a plan that is decided. */
+  void follow(SparseCluster cluster) throws IOException {
+    if (cluster.generation() > 0) {
+      keepPlan(cluster);
+      writePlan(cluster, path.resolve("plan"));
+    }
+  }
+
+  Optional<SparseCluster> plan(SparseCluster cluster, long id) throws IOException {
+    return readPlan(cluster, planFile(id));
+  }
+
+  void keepPlan(SparseCluster cluster) throws IOException {
+    writePlan(cluster, planFile(cluster.planId()));
+  }
+
+  private Path planFile(long id) {
+    return path.resolve("plan-" + HEX.toHexDigits(id));
+  }
+
+  static void writePlan(SparseCluster cluster, Path file) throws IOException {
+    DurableFiles.replace(file.toAbsolutePath(), out -> out.write(cluster.encode().toBytes()));
+  }
+
+  static Optional<SparseCluster> readPlan(SparseCluster cluster, Path file) throws IOException {
+    try {
+      return Files.exists(file) ? Optional.of(cluster.decode(Value.of(Files.readAllBytes(file)))) : Optional.empty();
+    } catch (GroupException e) {
+      throw new GroupException(file + ": " + e.getMessage() + "; replace it by the copy of another machine");
+    }
+  }
+
+  // The machines that this node has met.
+
+  private Path knownFile() {
+    return path.resolve("known-nodes");
+  }
+
+  void know(int number, int since) {
+    known.add(number + " " + since);
+  }
+
+  boolean knows(int number, int since) {
+    return known.contains(number + " " + since);
+  }
+
+  /** Writes the known machines, if there are new ones. */
+  synchronized void keepKnown() throws IOException {
+    List<String> lines = List.copyOf(known);
+    if (lines.size() > knownOnDisk) {
+      write(knownFile(), String.join("\n", lines));
+      knownOnDisk = lines.size();
+    }
+  }
+
+  // The memory.
 
   Path incarnation() {
     return path.resolve("memory.incarnation");
@@ -76,14 +191,50 @@ final class NodeDirectory {
     return path.resolve("memory.journal");
   }
 
-  /** Records that the process joins an instance, and returns whether it has done so before. */
-  EarlierRuns join(int instance) throws IOException {
-    return StartFile.record(path.resolve("instance-" + instance + ".started"));
+  // Numbered instances.
+
+  /** The instances that the process has joined. */
+  Set<Integer> instances() throws IOException {
+    Set<Integer> numbers = new TreeSet<>();
+    try (Stream<Path> files = Files.list(path)) {
+      files
+          .map(file -> INSTANCE.matcher("" + file.getFileName()))
+          .filter(Matcher::matches)
+          .forEach(name -> numbers.add(Integer.valueOf(name.group(1))));
+    }
+    return numbers;
+  }
+
+  private Path file(int instance, String ending) {
+    return path.resolve("instance-" + instance + "." + ending);
+  }
+
+  /** Records that the process joins an instance. Returns whether its proposals there are known. */
+  boolean join(int instance) throws IOException {
+    if (!Files.exists(file(instance, "started"))) {
+      var unused = StartFile.record(file(instance, "joined"));
+    }
+    var unused = StartFile.record(file(instance, "started"));
+    return Files.exists(file(instance, "joined"));
+  }
+
+  /** Keeps a proposal, unless there is an earlier one. Returns the one that counts. */
+  Value propose(int instance, Value value) throws IOException {
+    Value first = proposal(instance).orElse(value);
+    write(file(instance, "proposed"), line(first)); // An earlier run may not have forced its name.
+    return first;
+  }
+
+  Optional<Value> proposal(int instance) throws IOException {
+    return value(file(instance, "proposed"), "delete it and " + file(instance, "joined") + ": the node then only votes there");
   }
 
   /** The decision that an earlier run has kept. */
   Optional<Value> decision(int instance) throws IOException {
-    Path file = decisionFile(instance);
+    return value(file(instance, "decided"), "without this file the node learns the decision from the others");
+  }
+
+  private static Optional<Value> value(Path file, String cure) throws IOException {
     if (!Files.exists(file)) {
       return Optional.empty();
     }
@@ -94,16 +245,11 @@ final class NodeDirectory {
         return Optional.of(decided);
       }
     }
-    throw new IOException(
-        file + " is damaged; without this file the node learns the decision from the others");
+    throw new IOException(file + " is damaged; " + cure);
   }
 
   void keep(int instance, Value decided) throws IOException {
-    write(decisionFile(instance), line(decided));
-  }
-
-  private Path decisionFile(int instance) {
-    return path.resolve("instance-" + instance + ".decided");
+    write(file(instance, "decided"), line(decided));
   }
 
   private static String line(Value value) {

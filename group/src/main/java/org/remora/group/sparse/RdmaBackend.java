@@ -1,5 +1,8 @@
 package org.remora.group.sparse;
 
+import org.remora.socket.SocketGuest;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -19,7 +22,8 @@ final class RdmaBackend implements Backend {
       throws IOException {
     return MemoryHost.of(number, cluster.nodes(), resolved(cluster.memories().get(number - 1)))
         .authentication(authentication(cluster, cluster.nodes() + number))
-        .definers(cluster.graph().set(number))
+        .definers(cluster.definers(number))
+        .regions(cluster.sequence().regions(number))
         .incarnationFile(directory.incarnation())
         .start();
   }
@@ -32,6 +36,11 @@ final class RdmaBackend implements Backend {
         .authentication(authentication(cluster, number))
         .onlyMemories(cluster.graph().set(number))
         .start();
+  }
+
+  @Override
+  public Runnable serve(SparseCluster cluster, Node process, Function<Value, CompletableFuture<Value>> answers) throws IOException {
+    return SocketGuest.Port.open(process, cluster.commands(process.self()), cluster.security(), Commands.CALL_BYTES_MAX, answers)::close;
   }
 
   private static PeerAuthentication authentication(SparseCluster cluster, int member) {

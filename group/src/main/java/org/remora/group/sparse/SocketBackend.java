@@ -1,5 +1,8 @@
 package org.remora.group.sparse;
 
+import org.remora.memory.Value;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.io.IOException;
 import org.remora.memory.Host;
 import org.remora.memory.Node;
@@ -14,9 +17,10 @@ final class SocketBackend implements Backend {
   @Override
   public Host memory(SparseCluster cluster, int number, NodeDirectory directory)
       throws IOException {
-    return MemoryHost.of(number, cluster.memories().get(number - 1), security(cluster))
-        .definers(cluster.graph().set(number))
-        .connectionsMax(cluster.nodes())
+    return MemoryHost.of(number, cluster.memories().get(number - 1), cluster.security())
+        .definers(cluster.definers(number))
+        .regions(cluster.sequence().regions(number))
+        .connectionsMax(SparseCluster.NODES_MAX)
         .durable(new Durability(directory.journal(), Durability.Policy.EACH))
         .incarnationFile(directory.incarnation())
         .start();
@@ -25,13 +29,16 @@ final class SocketBackend implements Backend {
   @Override
   public Node process(SparseCluster cluster, int number) throws IOException {
     SocketProcess.Group group = new SocketProcess.Group(cluster.processes(), cluster.memories());
-    return SocketProcess.of(number, group, security(cluster))
+    return SocketProcess.of(number, group, cluster.security())
         .onlyMemories(cluster.graph().set(number))
+        .epoch(cluster.epoch(number))
         .looks(0) // a decision is too rare to poll for
         .start();
   }
 
-  private static Security security(SparseCluster cluster) {
-    return PreSharedKeys.ofGroup(cluster.derived("connections"));
+  @Override
+  public Runnable serve(SparseCluster cluster, Node process, Function<Value, CompletableFuture<Value>> answers) {
+    ((SocketProcess) process).serveGuests(Commands.CALL_BYTES_MAX, answers);
+    return () -> {};
   }
 }

@@ -2,6 +2,22 @@ package org.remora.group.sparse;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.zip.CRC32C;
+import org.remora.memory.MalformedValueException;
+import org.jspecify.annotations.Nullable;
+import java.util.stream.IntStream;
+import java.util.Collections;
+import java.util.BitSet;
+import java.util.ArrayList;
+import java.io.IOException;
+import java.time.Duration;
+import org.remora.socket.Security;
+import org.remora.memory.Run;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+import org.remora.memory.Value;
+import org.remora.crash.HybridSequence;
+import org.remora.memory.ProcessSet;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -25,14 +41,19 @@ import org.remora.socket.PreSharedKeys;
  * consists of a process and a memory. A process connects to the memories of its node and of its
  * neighbours only, but exchanges messages with all processes. Immutable.
  *
- * <p>The credentials of the nodes depend on the key and on the graph. So nodes with different plans
- * cannot connect to each other.
+ * <p>The credentials of the nodes depend on the key and on the first graph. So a cluster gets
+ * another plan only by {@link #next} and a decision.
  */
 public final class SparseCluster {
-  /** The most nodes over sockets. A process accepts a connection from each other one. */
+  /** The most nodes. A process accepts a connection from each other one. */
   public static final int NODES_MAX = 1_000;
 
-  /** The most nodes over RDMA. A process locks 248 KiB of message buffers for each other one. */
+  /**
+   * The most nodes that earlier releases ran over RDMA.
+   *
+   * @deprecated {@link #NODES_MAX} holds for both transports
+   */
+  @Deprecated
   public static final int NODES_MAX_OVER_RDMA = 500;
 
   /** The largest size of a proposal, in bytes. */
@@ -44,6 +65,18 @@ public final class SparseCluster {
   /** A process waits 5 to 200 ms for the votes of slow memories. */
   private static final Instance.Timing TIMING = new Instance.Timing(1, 1, 5_000_000, 200_000_000);
 
+  /** A process repeats a request for votes after this time. */
+  private static final long TIMEOUT_NANOS = 200_000_000;
+
+  /** The epochs of later machines would not fit into a {@link Run}. */
+  private static final int GENERATION_MAX = 10_000;
+
+  private static final int PLAN_FORMAT = 1;
+  static final int PLAN_BYTES_MAX = 900_000;
+
+  static final String NO_INSTANCES =
+      "numbered instances end with the first change of plan: propose to the sequence of decisions instead";
+
   private static final String HMAC = "HmacSHA256";
 
   private final Neighbourhoods graph;
@@ -51,21 +84,58 @@ public final class SparseCluster {
   private final List<Endpoint> memories;
   private final boolean rdma;
 
-  /** Depends on the key and on the graph. */
-  private final byte[] secret;
+  private final Origin origin;
+  private final History history;
+
+  /** The names of the nodes in the plan's file; empty where they are unknown. */
+  private final List<String> names;
+
+  private final Value encoded;
+  private final long planId;
+
+  /**
+   * The part that no plan changes.
+   *
+   * @param secret depends on the key and on the first graph
+   * @param founders the size of the first plan
+   * @param starts the folder that notes the first starts of nodes on this machine; null for none
+   */
+  private record Origin(Value secret, int founders, @Nullable Path starts) {}
+
+  /**
+   * The place of a plan among all.
+   *
+   * @param generation the number of changes so far
+   * @param before the id of the previous plan
+   * @param since by node, the generation that has brought its machine
+   */
+  private record History(int generation, long before, List<Integer> since) {}
 
   private SparseCluster(
       Neighbourhoods graph,
       List<Endpoint> processes,
       List<Endpoint> memories,
-      byte[] key,
-      boolean rdma) {
+      boolean rdma,
+      Origin origin,
+      History history,
+      List<String> names) {
     this.graph = graph;
     this.processes = List.copyOf(processes);
     this.memories = List.copyOf(memories);
     this.rdma = rdma;
-    checkSize(graph.processes(), rdma);
+    this.origin = origin;
+    this.history = history;
+    this.names = List.copyOf(names);
+    checkSize(graph.processes());
     checkAddresses();
+    encoded = history.generation == 0 ? Value.EMPTY : write();
+    planId = history.generation == 0 ? firstPlanId() : ByteBuffer.wrap(mac(origin.secret.toBytes()).doFinal(encoded.toBytes())).getLong();
+  }
+
+  private static SparseCluster first(
+      Neighbourhoods graph, List<Endpoint> processes, List<Endpoint> memories, byte[] key, boolean rdma) {
+    int nodes = graph.processes();
+    checkSize(nodes);
     if (key.length < PreSharedKeys.KEY_BYTES_MIN) {
       throw new GroupException(
           "the key has "
@@ -81,7 +151,7 @@ public final class SparseCluster {
       graph.set(node).stream().forEach(row::putInt);
       mac.update(row.flip());
     }
-    secret = mac.doFinal();
+    return new SparseCluster(graph, processes, memories, rdma, new Origin(Value.of(mac.doFinal()), nodes, null), new History(0, 0, Collections.nCopies(nodes, 0)), Collections.nCopies(nodes, ""));
   }
 
   /**
@@ -95,31 +165,27 @@ public final class SparseCluster {
    */
   public static SparseCluster overSockets(
       Neighbourhoods graph, List<Endpoint> processes, List<Endpoint> memories, byte[] key) {
-    return new SparseCluster(graph, processes, memories, key, false);
+    return first(graph, processes, memories, key, false);
   }
 
   /**
-   * A cluster whose memories and messages use RDMA, like {@link #overSockets}. The addresses have
-   * the form of TCP, and are those of cards. The cards must support compare-and-swap.
-   *
-   * @throws GroupException also if there are more than {@value #NODES_MAX_OVER_RDMA} nodes
+   * A cluster whose memories use RDMA, like {@link #overSockets}. The addresses have the form of
+   * TCP, and are those of cards. The cards must support compare-and-swap. Messages go over TCP.
    */
   public static SparseCluster overRdma(
       Neighbourhoods graph, List<Endpoint> processes, List<Endpoint> memories, byte[] key) {
-    return new SparseCluster(graph, processes, memories, key, true);
+    return first(graph, processes, memories, key, true);
   }
 
-  static void checkSize(int nodes, boolean rdma) {
-    int most = rdma ? NODES_MAX_OVER_RDMA : NODES_MAX;
-    if (nodes > most) {
+  static void checkSize(int nodes) {
+    if (nodes > NODES_MAX) {
       throw new GroupException(
           String.format(
               Locale.ROOT,
-              "%,d nodes are too many to run over %s: every node exchanges messages with every"
+              "%,d nodes are too many to run: every node has a connection for messages to every"
                   + " other, so at most %,d are possible",
               nodes,
-              rdma ? "RDMA" : "sockets",
-              most));
+              NODES_MAX));
     }
   }
 
@@ -183,6 +249,200 @@ public final class SparseCluster {
     return new SparseNode.Settings(this, number, directory);
   }
 
+  /**
+   * Connects a client to all nodes.
+   *
+   * @param timeout of each call
+   * @throws IOException if the system has no file descriptor left
+   */
+  public SparseClient client(Duration timeout) throws IOException {
+    return client(ProcessSet.all(nodes()), timeout);
+  }
+
+  /** As {@link #client(Duration)}, for some nodes. */
+  public SparseClient client(ProcessSet asked, Duration timeout) throws IOException {
+    if (asked.isEmpty() || !asked.without(ProcessSet.all(nodes())).isEmpty()) {
+      throw new GroupException("the cluster has the nodes 1 to " + nodes() + ", not " + asked);
+    }
+    return new SparseClient(this, asked, timeout);
+  }
+
+  // Changes of plan.
+
+  /** How many changes of plan have led to this cluster. */
+  public int generation() {
+    return history.generation;
+  }
+
+  /**
+   * This cluster under another plan, for {@link SparseNode#change}. Each node keeps its number and
+   * its directory. Nodes are added or removed at the end. A node that gets other addresses stops,
+   * and is to be started there.
+   *
+   * @param replaced the nodes that get a new machine, without a directory
+   * @throws GroupException as {@link #overSockets}
+   */
+  public SparseCluster next(Neighbourhoods other, List<Endpoint> ofProcesses, List<Endpoint> ofMemories, ProcessSet replaced) {
+    int generation = history.generation + 1;
+    if (generation > GENERATION_MAX) {
+      throw new GroupException("a cluster can change its plan " + GENERATION_MAX + " times");
+    } else if (!replaced.without(ProcessSet.all(other.processes())).isEmpty()) {
+      throw new GroupException("the next plan has the nodes 1 to " + other.processes() + ", not " + replaced);
+    }
+    List<Integer> since = new ArrayList<>();
+    List<String> known = new ArrayList<>();
+    for (int node = 1; node <= other.processes(); node++) {
+      since.add(node > nodes() || replaced.contains(node) ? generation : since(node));
+      known.add(node > nodes() ? "" : names.get(node - 1));
+    }
+    return new SparseCluster(other, ofProcesses, ofMemories, rdma, origin, new History(generation, planId, since), known);
+  }
+
+  /** This cluster with the names of its plan's file, and a folder for first starts. */
+  SparseCluster from(List<String> labels, @Nullable Path starts) {
+    return new SparseCluster(graph, processes, memories, rdma, new Origin(origin.secret, origin.founders, starts), history, labels);
+  }
+
+  List<String> names() {
+    return names;
+  }
+
+  @Nullable Path starts() {
+    return origin.starts;
+  }
+
+  int founders() {
+    return origin.founders;
+  }
+
+  /** The generation of the plan that has brought a node's machine. */
+  int since(int node) {
+    return history.since.get(node - 1);
+  }
+
+  long planId() {
+    return planId;
+  }
+
+  long firstPlanId() {
+    return ByteBuffer.wrap(derived("first plan")).getLong();
+  }
+
+  boolean follows(SparseCluster before) {
+    return history.generation > 0 && history.before == before.planId;
+  }
+
+  SparseCluster newer(SparseCluster other) {
+    return other.generation() > generation() ? other : this;
+  }
+
+  /** The nodes that are new, replaced or moved since an earlier plan, and are to be started. */
+  public ProcessSet arrivals(SparseCluster before) {
+    return ProcessSet.all(nodes()).without(keptFrom(before));
+  }
+
+  /** The nodes that have the same machine at the same addresses in an earlier plan. */
+  ProcessSet keptFrom(SparseCluster before) {
+    return ProcessSet.of(
+        IntStream.rangeClosed(1, Math.min(nodes(), before.nodes()))
+            .filter(node -> since(node) == before.since(node))
+            .filter(node -> processes.get(node - 1).equals(before.processes.get(node - 1)))
+            .filter(node -> memories.get(node - 1).equals(before.memories.get(node - 1)))
+            .toArray());
+  }
+
+  /** The bytes of a later plan, for {@link #decode}; empty for the first one. They have no secret. */
+  Value encode() {
+    return encoded;
+  }
+
+  private Value write() {
+    ValueWriter out = new ValueWriter().putInt(PLAN_FORMAT).putLong(firstPlanId());
+    out.putInt(history.generation).putLong(history.before).putInt(nodes());
+    for (int node = 1; node <= nodes(); node++) {
+      BitSet neighbours = new BitSet();
+      graph.set(node).stream().forEach(neighbours::set);
+      neighbours.clear(node);
+      out.putInt(since(node)).putValue(Value.of(names.get(node - 1)));
+      out.putValue(Value.of(processes.get(node - 1).toString()));
+      out.putValue(Value.of(memories.get(node - 1).toString()));
+      out.putValue(Value.of(neighbours.toByteArray()));
+    }
+    Value plan = out.putLong(checksum(out.toValue())).toValue();
+    if (plan.length() > PLAN_BYTES_MAX) {
+      throw new GroupException("the names and addresses of the plan exceed " + PLAN_BYTES_MAX + " bytes");
+    }
+    return plan;
+  }
+
+  private static long checksum(Value bytes) {
+    CRC32C sum = new CRC32C();
+    sum.update(bytes.asBuffer());
+    return sum.getValue();
+  }
+
+  /**
+   * This cluster under the plan that {@link #encode} has written.
+   *
+   * @throws GroupException if that is damaged, or of another cluster or release
+   */
+  SparseCluster decode(Value plan) {
+    int end = plan.length() - Long.BYTES;
+    if (end < Integer.BYTES + Long.BYTES || new ValueReader(plan.slice(end, Long.BYTES)).takeLong() != checksum(plan.slice(0, end))) {
+      throw new GroupException("the plan is damaged");
+    }
+    ValueReader in = new ValueReader(plan);
+    if (in.takeInt() != PLAN_FORMAT) {
+      throw new GroupException("the plan has the format of a later release");
+    } else if (in.takeLong() != firstPlanId()) {
+      throw new GroupException("the plan belongs to a cluster with another first graph or key");
+    }
+    History read = new History(in.takeInt(), in.takeLong(), new ArrayList<>());
+    int[][] neighbours = new int[in.takeInt()][];
+    List<String> labels = new ArrayList<>();
+    List<Endpoint> ofProcesses = new ArrayList<>();
+    List<Endpoint> ofMemories = new ArrayList<>();
+    for (int i = 0; i < neighbours.length; i++) {
+      read.since.add(in.takeInt());
+      labels.add(in.takeValue().asText());
+      ofProcesses.add(Endpoint.parse(in.takeValue().asText()));
+      ofMemories.add(Endpoint.parse(in.takeValue().asText()));
+      neighbours[i] = BitSet.valueOf(in.takeValue().toBytes()).stream().toArray();
+    }
+    return new SparseCluster(Neighbourhoods.of(neighbours), ofProcesses, ofMemories, rdma, origin, read, labels);
+  }
+
+  // The settings of a node's parts.
+
+  /** The plan, as the algorithm sees it. Outsiders cannot predict its coin. */
+  HybridSequence.Plan sequence() {
+    long coin = ByteBuffer.wrap(derived("coin of the sequence")).getLong();
+    return new HybridSequence.Plan(planId, graph, NODES_MAX, this::since, coin, TIMEOUT_NANOS);
+  }
+
+  /**
+   * The processes that may define the regions of numbered instances at a memory. Safety: a later
+   * machine must not serve those, or it would vote in the place of the earlier one.
+   */
+  ProcessSet definers(int node) {
+    return generation() == 0 ? graph.set(node) : ProcessSet.none();
+  }
+
+  /** The epoch of a new run of a process. No run of a replaced machine can outbid it. */
+  long epoch(int node) {
+    return Run.firstEpochOf(since(node)) + System.currentTimeMillis();
+  }
+
+  /** The socket at which a process answers clients. A card leaves the memory's TCP port free. */
+  Endpoint commands(int node) {
+    return (rdma ? memories : processes).get(node - 1);
+  }
+
+  /** The credentials for sockets. */
+  Security security() {
+    return PreSharedKeys.ofGroup(derived("connections"));
+  }
+
   /** The parameters of an instance. Outsiders cannot predict its coin. */
   HybridInstance instance(int number) {
     if (number < 1 || number > INSTANCES_MAX) {
@@ -196,7 +456,7 @@ public final class SparseCluster {
 
   /** 32 bytes that only the nodes of this cluster can compute. */
   byte[] derived(String purpose) {
-    return mac(secret).doFinal(purpose.getBytes(UTF_8));
+    return mac(origin.secret.toBytes()).doFinal(purpose.getBytes(UTF_8));
   }
 
   private static Mac mac(byte[] key) {

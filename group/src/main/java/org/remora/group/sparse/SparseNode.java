@@ -3,70 +3,68 @@ package org.remora.group.sparse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.Map;
+import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Consensus;
-import org.remora.crash.HybridInstance;
+import org.remora.crash.HybridSequence;
+import org.remora.crash.HybridSequence.Entry;
 import org.remora.group.GroupException;
-import org.remora.memory.EarlierRuns;
-import org.remora.memory.ForwardingProcess;
+import org.remora.log.LogStatus.Health;
 import org.remora.memory.Host;
-import org.remora.memory.Links;
 import org.remora.memory.Node;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.files.LockFile;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A running node of a {@link SparseCluster}: its process, its memory, or both. Thread-safe.
  *
- * <p>The cluster decides one value in each numbered instance. An instance decides if and only if
- * more than half of the nodes have a live memory, and a process that has {@linkplain #join joined}:
- * their own, or that of a neighbour. One of the processes must propose.
+ * <p>The cluster makes a sequence of decisions. A value that is {@linkplain #propose proposed} at
+ * one node is enough, and every node learns the {@linkplain #decision decisions} in order. The
+ * sequence goes on if and only if more than half of the nodes have a live memory, and a live process
+ * of their own or at a neighbour.
  *
- * <p>A restarted process only learns the decisions of the instances that it had joined, and votes
- * in all others. A memory behind sockets keeps its contents. A memory that has lost them, as one
- * behind an RDMA card does when it stops, refuses to start again. All this relies on the node's
- * directory. <b>A node that has lost its directory must stay stopped</b>, because it could vote a
- * second time.
+ * <p>A node with its directory may restart at any time. One that has lost it is refused, until a
+ * {@linkplain #change change of plan} replaces its machine. A process that hears of a decision that
+ * differs from its own stops with a {@link #failure}.
+ *
+ * <p>Futures complete on the process's event loop, so do not block there. They fail when the process
+ * stops. The methods that return one throw an {@link IllegalStateException} at a node that was
+ * started without its process.
  */
 public final class SparseNode implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SparseNode.class);
 
-  private final SparseCluster cluster;
   private final int number;
   private final NodeDirectory directory;
-  private final @Nullable Node process;
-  private final @Nullable Host memory;
-  private final Map<Integer, Consensus> instances = new HashMap<>();
+  private final Backend backend;
+  private volatile SparseCluster cluster;
+  private volatile @Nullable Host memory;
 
-  /** The calls of {@link #reach} without an answer, and why the process has ended. */
-  private final Set<CompletableFuture<Reach>> asked = ConcurrentHashMap.newKeySet();
+  /** Null without a process. */
+  private volatile @Nullable Parts parts;
 
-  private volatile @Nullable Throwable ended;
+  private volatile @Nullable NodeProcess process;
+  private volatile @Nullable Throwable failure;
 
-  private SparseNode(
-      Settings settings, NodeDirectory directory, @Nullable Node process, @Nullable Host memory) {
-    cluster = settings.cluster;
-    number = settings.number;
+  /** Guards the replacement of the process. */
+  private final Object changing = new Object();
+
+  private boolean isStopped;
+
+  /** The parts of the process that outlive a change of plan. */
+  private record Parts(LockFile lock, DecisionFile decisions, HybridSequence sequence, Commands commands) {}
+
+  private SparseNode(SparseCluster cluster, int number, NodeDirectory directory) {
+    this.cluster = cluster;
+    this.number = number;
     this.directory = directory;
-    this.process = process;
-    this.memory = memory;
-    if (process != null) {
-      process.onEnd(
-          why -> {
-            ended = why;
-            asked.forEach(reach -> reach.completeExceptionally(why));
-          });
-    }
+    backend = cluster.isOverRdma() ? new RdmaBackend() : new SocketBackend();
   }
 
   /**
@@ -82,135 +80,201 @@ public final class SparseNode implements AutoCloseable {
     return number;
   }
 
+  /** The cluster under the plan that this node follows now. */
+  public SparseCluster cluster() {
+    return cluster;
+  }
+
   /** The host of the node's memory; empty if it was started without. */
   public Optional<Host> memory() {
     return Optional.ofNullable(memory);
   }
 
   /**
-   * Takes part in an instance, with or without a proposal. Every call for one instance returns the
-   * same object. Its futures complete on the process's event loop, so do not block there. They fail
-   * when the process stops.
+   * Proposes a value until the cluster has decided it, once. The proposals of one node are decided
+   * in their order. If the future fails because the process stops, the value may still be decided.
    *
-   * @param instance 1 to {@value SparseCluster#INSTANCES_MAX}
-   * @throws IOException if the node's directory cannot be read or written
-   * @throws IllegalStateException if the node was started without its process
+   * @return the decision, when it is on this node's disk. Fails at once if {@value
+   *     HybridSequence#WAITING_MAX} proposals wait here
+   * @throws IllegalArgumentException if the value has more than {@value
+   *     SparseCluster#VALUE_BYTES_MAX} bytes
    */
-  public synchronized Consensus join(int instance) throws IOException {
-    Consensus part = instances.get(instance);
-    if (part == null) {
-      part = joinNew(instance);
-      instances.put(instance, part);
-    }
-    return part;
-  }
-
-  private Consensus joinNew(int instance) throws IOException {
-    Node running = process();
-    HybridInstance parameters = cluster.instance(instance);
-    Optional<Value> kept = directory.decision(instance);
-    // On the disk before the first vote, so that the next run knows of this one.
-    EarlierRuns earlier = directory.join(instance);
-    ProcessContext run =
-        new ForwardingProcess(running) {
-          @Override
-          public EarlierRuns earlierRuns() {
-            return earlier;
-          }
-        };
-    if (kept.isPresent()) {
-      return parameters.rejoin(run, kept.get());
-    }
-    // Each neighbour defines the regions: a memory must serve them even if its process never runs.
-    cluster.graph().set(number).stream()
-        .forEach(node -> parameters.regions(node).forEach(region -> running.define(node, region)));
-    Consensus part = parameters.join(run);
-    return new Kept(part, part.decision().thenApply(decided -> keep(instance, decided)));
-  }
-
-  private Value keep(int instance, Value decided) {
-    try {
-      directory.keep(instance, decided);
-    } catch (IOException e) {
-      // The decision holds all the same.
-      LOG.warn(
-          "node {} cannot store the decision of instance {}, and must learn it from the others"
-              + " after a restart: {}",
-          number,
-          instance,
-          e.toString());
-    }
-    return decided;
-  }
-
-  /** Reports a decision only after it is on the disk. */
-  private record Kept(Consensus part, CompletableFuture<Value> stored) implements Consensus {
-    @Override
-    public CompletableFuture<Value> propose(Value value) {
-      var unused = part.propose(value);
-      return decision();
-    }
-
-    @Override
-    public CompletableFuture<Value> decision() {
-      return stored.copy();
-    }
-
-    @Override
-    public void close() {
-      part.close();
-    }
+  public CompletableFuture<Entry> propose(Value value) {
+    return parts().sequence.propose(value);
   }
 
   /**
-   * The connections of the process now. The future fails if the process has stopped.
-   *
-   * @throws IllegalStateException if the node was started without its process
+   * Waits for the decision with an index, from 1, and for all earlier ones. Each is on this node's
+   * disk by then. Some {@linkplain Entry#changesPlan change the plan}, and have no value.
    */
-  @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
-  public CompletableFuture<Reach> reach() {
-    Node running = process();
-    CompletableFuture<Reach> reach = new CompletableFuture<>();
-    asked.add(reach);
-    var unused = reach.whenComplete((answer, failure) -> asked.remove(reach));
-    Throwable why = ended;
-    if (why != null) {
-      reach.completeExceptionally(why);
+  public CompletableFuture<Entry> decision(long index) {
+    if (index < 1) {
+      throw new IllegalArgumentException("the first decision has the index 1, not " + index);
     }
-    running.execute(
-        () -> {
-          Links links = running.links(0, Value::toString);
-          long memories =
-              cluster.graph().set(number).stream()
-                  .filter(node -> running.memory(node).isReachable())
-                  .count();
-          long processes =
-              IntStream.rangeClosed(1, cluster.nodes())
-                  .filter(node -> node == number || links.unreachableNanos(node) == 0)
-                  .count();
-          reach.complete(new Reach((int) memories, (int) processes));
-        });
-    return reach;
+    return parts().decisions.await(index);
   }
 
-  private Node process() {
-    if (process == null) {
+  /**
+   * Lets the cluster decide that another plan makes all later decisions. The running nodes follow
+   * by themselves. Start the new ones afterwards, from {@code next}.
+   *
+   * @param next from {@link SparseCluster#next} of the present plan
+   * @return the decision; also if it was made before. Fails with a {@link GroupException} if the
+   *     cluster has another plan, or if the next one could not decide without new or stopped nodes
+   */
+  public CompletableFuture<Entry> change(SparseCluster next) {
+    Parts own = parts();
+    Optional<Entry> earlier = own.decisions.changeTo(next.planId());
+    if (earlier.isPresent()) {
+      return CompletableFuture.completedFuture(earlier.get());
+    }
+    NodeProcess now = process();
+    return now.offer(next)
+        .thenCompose(
+            offered ->
+                own.sequence
+                    .change(now.cluster.planId(), next.planId())
+                    .exceptionally(
+                        thrown ->
+                            own.decisions
+                                .changeTo(next.planId()) // Another node may have proposed the same.
+                                .orElseThrow(() -> new GroupException("" + Objects.requireNonNullElse(thrown.getCause(), thrown).getMessage()))));
+  }
+
+  /**
+   * Takes part in a numbered instance, with or without a proposal. Instances are single decisions
+   * beside the sequence, for which enough nodes must call this method. A restarted node joins its
+   * instances again by itself, and its first proposal in each stays its proposal. After a change of
+   * plan a node only learns their decisions.
+   *
+   * @param instance 1 to {@value SparseCluster#INSTANCES_MAX}
+   * @return the same object for every call with one instance, until the plan changes
+   * @throws IOException if the node's directory cannot be read or written
+   */
+  public Consensus join(int instance) throws IOException {
+    return process().instances.join(instance);
+  }
+
+  /** The connections of the process now. The future fails if the process has stopped. */
+  public CompletableFuture<Reach> reach() {
+    return process().reach();
+  }
+
+  /** The state of the process now. The future does not fail. */
+  public CompletableFuture<NodeStatus> status() {
+    NodeProcess now = process();
+    return now.status()
+        .exceptionally(
+            ended ->
+                now.isReplaced && failure().isEmpty()
+                    ? now.status(Health.BEHIND, "it follows a change of plan", 0, 0)
+                    : now.status(Health.ENDED, failure().map(Throwable::getMessage).orElse("it is closed"), 0, 0));
+  }
+
+  private NodeProcess process() {
+    NodeProcess now = process;
+    if (now == null) {
       throw new IllegalStateException("node " + number + " was started without its process");
     }
-    return process;
+    return now;
+  }
+
+  private Parts parts() {
+    var unused = process();
+    return Objects.requireNonNull(parts);
   }
 
   /** The reason why the process or the memory has stopped by itself; empty if neither has. */
   public Optional<Throwable> failure() {
-    return Optional.ofNullable(process)
-        .flatMap(Node::failure)
+    return Optional.ofNullable(failure)
+        .or(() -> Optional.ofNullable(process).flatMap(now -> now.node.failure()))
         .or(() -> memory().flatMap(Host::failure));
+  }
+
+  private void openParts() throws IOException {
+    LockFile lock = LockFile.claim(directory.lock());
+    try {
+      if (lock == null || !LockFile.tryLock(lock.open())) {
+        throw new IOException("the process of node " + number + " runs already, with " + directory.decisions());
+      }
+      DecisionFile decisions = DecisionFile.open(directory.decisions());
+      HybridSequence sequence = new HybridSequence(cluster.firstPlanId(), decisions);
+      parts = new Parts(lock, decisions, sequence, new Commands(this, directory, decisions, sequence));
+    } finally {
+      if (parts == null && lock != null) {
+        lock.close();
+      }
+    }
+  }
+
+  /** Starts the process under the present plan, with its connections. */
+  private NodeProcess connect() throws IOException {
+    Parts own = Objects.requireNonNull(parts);
+    Node node = backend.process(cluster, number);
+    NodeProcess started = new NodeProcess(cluster, node, directory, own.decisions, own.sequence, this::followSoon);
+    process = started;
+    node.onEnd(
+        why -> {
+          if (!started.isReplaced) {
+            end(own, node.failure().orElse(why));
+          }
+        });
+    return started;
+  }
+
+  private static void end(Parts own, Throwable why) {
+    own.sequence.end(why);
+    own.decisions.end(why);
+  }
+
+  /** The event loop cannot wait for its own end. */
+  private void followSoon(SparseCluster next) {
+    Thread thread = new Thread(() -> follow(next), "remora-plan of node " + number);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private void follow(SparseCluster next) {
+    synchronized (changing) {
+      if (isStopped) {
+        return;
+      }
+      try {
+        directory.follow(next);
+        if (!next.keptFrom(cluster).contains(number)) {
+          throw new GroupException(
+              number > next.nodes() || next.since(number) != cluster.since(number)
+                  ? "plan " + next.generation() + " has removed or replaced this machine; switch it off"
+                  : "plan " + next.generation() + " has moved it to " + next.processes().get(number - 1) + "; start it there with its directory");
+        }
+        process().isReplaced = true;
+        process().close();
+        cluster = next;
+        connect().start(backend, parts().commands);
+        LOG.info("node {} follows plan {}, with {} nodes", number, next.generation(), next.nodes());
+      } catch (IOException | RuntimeException e) {
+        failure = e;
+        end(parts(), e);
+        stopProcess();
+      }
+    }
   }
 
   /** Stops the process. The memory lives on, so the neighbours still vote on its behalf. */
   public void stopProcess() {
-    if (process != null) {
-      process.close();
+    synchronized (changing) {
+      Parts own = parts;
+      if (isStopped || own == null) {
+        return;
+      }
+      isStopped = true;
+      Optional.ofNullable(process).ifPresent(NodeProcess::close);
+      try (LockFile lock = own.lock;
+          DecisionFile decisions = own.decisions) {
+        directory.keepKnown();
+      } catch (IOException e) {
+        LOG.warn("node {} did not stop cleanly: {}", number, e.toString());
+      }
     }
   }
 
@@ -250,27 +314,37 @@ public final class SparseNode implements AutoCloseable {
     }
 
     /**
-     * Starts the node. It connects to the others in the background, in any order of their starts.
+     * Starts the node, under the newest plan of the cluster and the directory. It connects to the
+     * others in the background, in any order of their starts. Without a directory it first asks the
+     * running nodes whether it has run before, for a few seconds at most.
      *
      * @throws IOException if it cannot listen at its addresses, or cannot use its directory
-     * @throws GroupException if the directory is that of another node or cluster, or if the memory
-     *     has lost its contents
+     * @throws GroupException if the directory is lost or that of another node or cluster, or if the
+     *     memory has lost its contents
      */
     public SparseNode start() throws IOException {
+      FirstStart.refuseLostDirectory(cluster, number, directory);
       NodeDirectory files = NodeDirectory.open(directory, cluster, number);
+      SparseCluster newest = files.newest(cluster);
+      files.follow(newest);
+      FirstStart.record(newest, number);
       if (withMemory) {
         refuseLostMemory(files);
       }
-      Backend backend = cluster.isOverRdma() ? new RdmaBackend() : new SocketBackend();
-      // The process first: if it fails to start, a memory that can start only once is not spent.
-      Node process = withProcess ? backend.process(cluster, number) : null;
+      SparseNode node = new SparseNode(newest, number, files);
       try {
-        return new SparseNode(
-            this, files, process, withMemory ? backend.memory(cluster, number, files) : null);
-      } catch (IOException | RuntimeException e) {
-        if (process != null) {
-          process.close();
+        if (withProcess) {
+          node.openParts();
         }
+        // Both addresses first: a start that fails must not have voted.
+        NodeProcess process = withProcess ? node.connect() : null;
+        node.memory = withMemory ? node.backend.memory(newest, number, files) : null;
+        if (process != null) {
+          process.start(node.backend, node.parts().commands);
+        }
+        return node;
+      } catch (IOException | RuntimeException e) {
+        node.close();
         throw e;
       }
     }
@@ -278,16 +352,13 @@ public final class SparseNode implements AutoCloseable {
     /** The host would refuse too, but only after it has made a new journal. */
     private void refuseLostMemory(NodeDirectory files) throws IOException {
       Path record = files.incarnation();
-      if (Files.exists(record)
-          && Files.size(record) > 0
-          && (cluster.isOverRdma() || !Files.exists(files.journal()))) {
+      if (Files.exists(record) && Files.size(record) > 0 && !Files.exists(files.journal())) {
         throw new GroupException(
             "the memory of node "
                 + number
-                + " has run before, and "
-                + (cluster.isOverRdma() ? "RDMA keeps no contents" : "its journal is missing")
-                + ". It must stay stopped, or it could vote twice; start only the process of"
-                + " this node (--only process)");
+                + " has run before, and its journal is missing. It could vote twice; start only the"
+                + " process of this node (--only process), or "
+                + FirstStart.replacement(number));
       }
     }
   }

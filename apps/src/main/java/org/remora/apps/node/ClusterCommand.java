@@ -1,0 +1,274 @@
+package org.remora.apps.node;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.remora.admin.LossJson;
+import org.remora.admin.text.JsonText;
+import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.CommandLineText;
+import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.OutputFile;
+import org.remora.apps.common.RangeConverter;
+import org.remora.crash.HybridSequence.Entry;
+import org.remora.group.GroupException;
+import org.remora.group.sparse.Deployment;
+import org.remora.group.sparse.NodeStatus;
+import org.remora.group.sparse.SparseClient;
+import org.remora.group.sparse.SparseCluster;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.Spec;
+
+/** {@code remora cluster}: uses and changes the running nodes of a plan. */
+@Command(
+    name = "cluster",
+    description = "Proposes values to the running nodes of a plan, reads their decisions, and changes the plan.",
+    sortOptions = false,
+    usageHelpWidth = 100,
+    synopsisSubcommandLabel = "ACTION",
+    footer = {
+      "",
+      "Exit code: 0 on success; 1 if the nodes do not answer or decide; 2 for bad usage or bad input.",
+      "",
+      "Examples:",
+      "  remora cluster --plan plan.json propose red",
+      "  remora cluster --plan plan.json decisions"
+    })
+public final class ClusterCommand implements Runnable {
+  @Spec private CommandSpec spec;
+
+  @Option(
+      names = "--plan",
+      scope = ScopeType.INHERIT,
+      paramLabel = "FILE",
+      description = "The cluster's first plan, beside the files of 'remora plan deploy'. Required.")
+  private @Nullable Path plan;
+
+  @Option(names = "--node", scope = ScopeType.INHERIT, paramLabel = "N", description = "Asks only this node.")
+  private @Nullable Integer node;
+
+  @Option(
+      names = "--timeout",
+      scope = ScopeType.INHERIT,
+      paramLabel = "SECONDS",
+      defaultValue = "10",
+      description = "The longest wait for an answer (default ${DEFAULT-VALUE}).")
+  private int timeout;
+
+  @Option(names = "--json", scope = ScopeType.INHERIT, description = "Prints one JSON object.")
+  private boolean json;
+
+  @Option(names = {"-h", "--help"}, usageHelp = true, scope = ScopeType.INHERIT, description = "Prints this help.")
+  @SuppressWarnings("UnusedVariable") // picocli reads it
+  private boolean help;
+
+  ClusterCommand() {}
+
+  @Override
+  public void run() {
+    throw new BadInputException("an action is missing: propose, decisions, status or change; see --help");
+  }
+
+  private Deployment files() {
+    if (plan == null) {
+      throw new BadInputException("--plan is needed: cluster --plan FILE ACTION");
+    }
+    return new Deployment(plan);
+  }
+
+  private interface Action {
+    int run(SparseClient client) throws IOException, InterruptedException, TimeoutException;
+  }
+
+  /** {@code advice} follows a timeout. */
+  private int ask(String advice, Action action) {
+    RangeConverter.within("--timeout", timeout, 1, Integer.MAX_VALUE);
+    try {
+      try (SparseClient client = connect(files().read())) {
+        return action.run(client);
+      }
+    } catch (TimeoutException e) {
+      spec.commandLine().getErr().println("remora cluster: " + e.getMessage() + "; " + advice);
+      return ExitCode.FAILS;
+    } catch (IOException e) {
+      throw new BadInputException(OutputFile.reason(e));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return ExitCode.FAILS;
+    }
+  }
+
+  private SparseClient connect(SparseCluster cluster) throws IOException {
+    ProcessSet asked = node == null ? ProcessSet.all(cluster.nodes()) : ProcessSet.of(RangeConverter.within("--node", node, 1, cluster.nodes()));
+    return cluster.client(asked, Duration.ofSeconds(timeout));
+  }
+
+  private int print(JsonText.Fields fields, List<String> lines) {
+    PrintWriter out = spec.commandLine().getOut();
+    (json ? List.of(JsonText.object(fields)) : lines).forEach(out::println);
+    out.flush();
+    return ExitCode.HOLDS;
+  }
+
+  private static void write(Entry entry, JsonGenerator object) throws IOException {
+    object.writeNumberField("index", entry.index());
+    object.writeStringField("value", entry.changesPlan() ? null : entry.value().asText());
+  }
+
+  private static String line(Entry entry) {
+    return "decision " + entry.index() + (entry.changesPlan() ? " changes the plan" : ": " + entry.value().asText().replaceAll("\\p{Cc}", "?"));
+  }
+
+  @Command(
+      name = "propose",
+      description = "Lets the cluster decide a value of at most 1,024 bytes, and prints its index.",
+      footer = {"", "Examples:", "  remora cluster --plan plan.json propose red"})
+  int propose(@Parameters(paramLabel = "VALUE") String text) {
+    Value value = NodeCommand.checked("VALUE", text);
+    return ask(
+        "the value may still be decided. See 'remora cluster status'",
+        client -> {
+          Entry entry = client.propose(value);
+          return print(object -> write(entry, object), List.of(line(entry)));
+        });
+  }
+
+  @Command(
+      name = "decisions",
+      description = "Prints the decisions that one node has learned, in order.",
+      footer = {"", "Examples:", "  remora cluster --plan plan.json decisions --after 100"})
+  int decisions(
+      @Option(names = "--after", paramLabel = "INDEX", description = "Leaves out the decisions up to this one.") long after) {
+    if (after < 0) {
+      throw new BadInputException("--after must be at least 0, not " + after);
+    }
+    return ask(
+        "is a node running?",
+        client -> {
+          List<Entry> all = new ArrayList<>();
+          for (List<Entry> page = client.decisions(after); !page.isEmpty(); page = client.decisions(after + all.size())) {
+            all.addAll(page);
+          }
+          return print(
+              object -> {
+                object.writeArrayFieldStart("decisions");
+                for (Entry entry : all) {
+                  object.writeStartObject();
+                  write(entry, object);
+                  object.writeEndObject();
+                }
+                object.writeEndArray();
+              },
+              all.stream().map(ClusterCommand::line).toList());
+        });
+  }
+
+  @Command(
+      name = "status",
+      description = "Prints the state of each node, and notes a changed plan beside the first one. Exits with 1 unless a node could decide.",
+      footer = {"", "Examples:", "  remora cluster --plan plan.json status"})
+  int status() {
+    return ask(
+        "is a node running?",
+        first -> {
+          SparseCluster cluster = first.cluster();
+          save(cluster);
+          SortedMap<Integer, NodeStatus> all;
+          try (SparseClient client = connect(cluster)) {
+            all = client.statuses();
+          }
+          List<Integer> silent =
+              ProcessSet.all(cluster.nodes()).stream().filter(each -> !all.containsKey(each) && (node == null || node == each)).boxed().toList();
+          List<String> lines = new ArrayList<>(all.values().stream().map(NodePort::line).toList());
+          if (!silent.isEmpty()) {
+            lines.add("no answer: " + list(silent));
+          }
+          print(
+              object -> {
+                NodePort.write(all.values(), object);
+                LossJson.write("noAnswer", silent, object);
+              },
+              lines);
+          return all.values().stream().anyMatch(status -> status.health().serves()) ? ExitCode.HOLDS : ExitCode.FAILS;
+        });
+  }
+
+  private static String list(List<Integer> numbers) {
+    return numbers.stream().map(String::valueOf).collect(Collectors.joining(","));
+  }
+
+  private void save(SparseCluster cluster) {
+    try {
+      files().save(cluster);
+    } catch (IOException e) {
+      throw OutputFile.notWritable("the cluster's present plan", files().current(), OutputFile.reason(e));
+    }
+  }
+
+  @Command(
+      name = "change",
+      description = "Lets the cluster decide on another plan, or on new machines for some nodes. The running nodes follow by themselves. If it is interrupted, run it again.",
+      sortOptions = false,
+      footer = {
+        "",
+        "Examples:",
+        "  remora cluster --plan plan.json change --replace 3",
+        "  remora cluster --plan plan.json change next.json --listen 'tcp:{name}.example.org:7400'"
+      })
+  int change(
+      @Parameters(paramLabel = "NEXT", arity = "0..1", description = "The next plan, as from 'remora plan grow'.") @Nullable Path next,
+      @Option(names = "--replace", split = ",", paramLabel = "N", description = "The nodes that get a new machine, without a directory.") @Nullable List<Integer> replaced,
+      @Option(names = "--listen", paramLabel = "PATTERN", description = "The addresses of added and replaced nodes, as for 'remora plan deploy'. Without it, replaced nodes keep theirs.") @Nullable String listen) {
+    if (next == null && replaced == null) {
+      throw new BadInputException("change needs a next plan, or --replace");
+    }
+    int[] numbers =
+        replaced == null ? new int[0] : replaced.stream().mapToInt(each -> RangeConverter.within("--replace", each, 1, SparseCluster.NODES_MAX)).toArray();
+    SparseCluster before = files().read();
+    SparseCluster after = files().next(next, ProcessSet.of(numbers), listen);
+    return ask(
+        "the change may still be decided. Run the same command again",
+        client -> {
+          Entry entry;
+          try {
+            entry = client.change(after);
+          } catch (GroupException refusal) {
+            SparseCluster now = client.cluster();
+            save(now);
+            throw now.generation() <= before.generation()
+                ? refusal
+                : new GroupException("the plan was changed meanwhile, and " + files().current() + " has it now. Repeat the command if you still want this change");
+          }
+          save(after);
+          List<Integer> arriving = after.arrivals(before).stream().boxed().toList();
+          List<String> lines = new ArrayList<>(List.of("decision %s changes to plan %s, with %s nodes".formatted(entry.index(), after.generation(), after.nodes())));
+          if (!arriving.isEmpty()) {
+            Deployment all = files();
+            lines.add("  copy: " + String.join(" ", "" + all.plan(), "" + all.addresses(), "" + all.key(), "" + all.current()));
+            lines.add("  run:  remora node --plan " + CommandLineText.quoted("" + all.plan()) + " --number N, for N in " + list(arriving));
+          }
+          return print(
+              object -> {
+                object.writeNumberField("index", entry.index());
+                object.writeNumberField("plan", after.generation());
+                object.writeStringField("file", "" + files().current());
+                LossJson.write("start", arriving, object);
+              },
+              lines);
+        });
+  }
+}

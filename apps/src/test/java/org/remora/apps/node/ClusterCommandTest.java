@@ -1,0 +1,237 @@
+package org.remora.apps.node;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.remora.admin.HttpPort;
+import org.remora.apps.Ran;
+import org.remora.group.sparse.Deployment;
+import org.remora.group.sparse.SparseNode;
+import org.remora.log.LogStatus.Health;
+import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
+
+/** {@code remora cluster} and the sequence of decisions, on five nodes in this JVM. */
+class ClusterCommandTest {
+  @TempDir private Path folder;
+  private Deployment files;
+  private final Map<Integer, SparseNode> nodes = new TreeMap<>();
+
+  @BeforeEach
+  void deploy() {
+    files = new Deployment(folder.resolve("plan.json"));
+    assertThat(Ran.remora("plan --nodes 5 --degree 2 --output " + files.plan()).code()).isZero();
+    assertThat(Ran.remora("plan deploy " + files.plan() + " --listen unix:" + folder).code()).isZero();
+  }
+
+  @AfterEach
+  void stop() {
+    nodes.values().forEach(SparseNode::close);
+  }
+
+  private void start(int... numbers) throws IOException {
+    for (int number : numbers) {
+      nodes.put(number, files.read().node(number, files.directory()).start());
+    }
+  }
+
+  private Ran cluster(String action) {
+    return Ran.remora("cluster --plan " + files.plan() + " " + action + (action.contains("--timeout") ? "" : " --timeout 60"));
+  }
+
+  private String succeed(String action) {
+    Ran ran = cluster(action);
+    assertThat(ran.code()).as(ran.toString()).isZero();
+    return ran.out().strip();
+  }
+
+  private void refused(String action, int code, String why) {
+    Ran ran = cluster(action);
+    assertThat(ran.err()).contains(why).hasLineCount(1);
+    assertThat(ran.code()).isEqualTo(code);
+  }
+
+  private Value decision(int node, long index) throws Exception {
+    return nodes.get(node).decision(index).get(60, SECONDS).value();
+  }
+
+  private void awaitHealth(Health health, int node) {
+    await("node " + node + " " + health).until(() -> nodes.get(node).status().get(), now -> now.health() == health);
+  }
+
+  private Path ring(String name, int size) throws IOException {
+    StringBuilder links = new StringBuilder("node_a,node_b\n");
+    for (int node = 1; node <= size; node++) {
+      links.append(node).append(',').append(node % size + 1).append('\n');
+    }
+    return Files.writeString(folder.resolve(name), links);
+  }
+
+  @Test
+  void oneProposalIsEnoughAndALateNodeLearnsAllInOrder() throws Exception {
+    start(1, 2, 4);
+    assertThat(succeed("propose red")).isEqualTo("decision 1: red");
+    assertThat(nodes.get(4).propose(Value.of("a\nb")).get(60, SECONDS).index()).isEqualTo(2);
+    assertThat(succeed("propose red --json --node 2")).isEqualTo("{\"index\":3,\"value\":\"red\"}");
+    start(5);
+    assertThat(decision(5, 3)).isEqualTo(Value.of("red"));
+    assertThat(succeed("decisions --node 5 --after 1").lines()).containsExactly("decision 2: a?b", "decision 3: red");
+  }
+
+  @Integration
+  @Test
+  void aProposalWaitsForAMajorityAndSurvivesARestartOfAll() throws Exception {
+    start(1, 2);
+    refused("propose red --timeout 1", 1, "may still be decided");
+    assertThat(cluster("status").out()).contains("node 1: CUT_OFF", "a decision needs 3", "no answer: 3,4,5");
+    var waiting = nodes.get(1).propose(Value.of("lost"));
+    stop();
+    assertThat(waiting).isCompletedExceptionally();
+    start(1, 2, 3);
+    assertThat(decision(3, 1)).as("the memories had the first proposal").isEqualTo(Value.of("red"));
+    assertThat(succeed("propose blue")).isEqualTo("decision 2: blue");
+  }
+
+  @Integration
+  @Test
+  void aLostDirectoryIsRefusedUntilItsMachineIsReplaced() throws Exception {
+    start(1, 2, 3, 4, 5);
+    awaitHealth(Health.UP, 1);
+    succeed("propose red");
+    nodes.remove(3).close();
+    Path own = files.directory().resolve("node-3");
+    Files.move(own, folder.resolve("old"));
+    assertThatThrownBy(() -> start(3)).hasMessageContaining("plan.started");
+    Files.move(folder.resolve("plan.started"), folder.resolve("reinstalled"));
+    assertThatThrownBy(() -> start(3)).hasMessageMatching("node 3 has run before, as node . knows.*");
+
+    // Node 5 misses the change, and the command is repeated after an interruption.
+    nodes.remove(5).close();
+    assertThat(succeed("change --replace 3")).contains("decision 2 changes to plan 1", "for N in 3");
+    Files.delete(files.current());
+    assertThat(succeed("change --replace 3")).contains("decision 2 changes to plan 1");
+    Files.move(folder.resolve("old"), own);
+    assertThatThrownBy(() -> start(3)).hasMessageContaining("is not of the machine that is node 3 in plan 1");
+    Files.move(own, folder.resolve("old"));
+    start(3);
+    Files.delete(files.current());
+    start(5);
+    await("the new plan").until(() -> nodes.get(5).cluster().generation() == 1);
+    nodes.remove(1).close();
+    nodes.remove(2).close();
+    assertThat(succeed("propose blue")).isEqualTo("decision 3: blue");
+    assertThat(decision(3, 1)).isEqualTo(Value.of("red"));
+    refused("change --replace 4", 2, "the plan was changed meanwhile");
+    assertThat(files.read().generation()).isOne();
+  }
+
+  @Integration
+  @Test
+  void theClusterGrowsAndShrinks() throws Exception {
+    start(1, 2, 3, 4, 5);
+    awaitHealth(Health.UP, 1);
+    for (SparseNode node : nodes.values()) {
+      var unused = node.join(1).propose(Value.of("numbered"));
+    }
+    nodes.get(1).join(1).decision().get(60, SECONDS);
+    succeed("propose red");
+    String listen = " --listen unix:" + folder;
+    refused("change " + ring("seven.csv", 7), 2, "node 6 is new, and needs addresses");
+    refused("change " + ring("large.csv", 12) + listen, 2, "only 5 of 12 nodes");
+    var during = nodes.get(2).propose(Value.of("during"));
+    assertThat(succeed("change " + folder + "/seven.csv" + listen)).contains("with 7 nodes", "for N in 6,7");
+    during.get(60, SECONDS);
+    start(6, 7);
+    for (int node = 1; node <= 7; node++) {
+      awaitHealth(Health.UP, node);
+    }
+    assertThat(succeed("propose blue --node 7")).isEqualTo("decision 4: blue");
+    assertThat(nodes.get(6).join(1).decision().get(60, SECONDS)).isEqualTo(Value.of("numbered"));
+    assertThatThrownBy(() -> nodes.get(6).join(2).propose(Value.of("late")).get()).hasMessageContaining("numbered instances end");
+
+    succeed("change " + ring("six.csv", 6) + " --node 1");
+    await("the stop of node 7").until(() -> nodes.get(7).failure().isPresent());
+    assertThat(nodes.get(7).status().get().detail()).contains("has removed or replaced this machine");
+    assertThat(succeed("propose green")).isEqualTo("decision 6: green");
+    assertThat(decision(6, 1)).isEqualTo(Value.of("red"));
+  }
+
+  @Integration
+  @Test
+  void aDamagedFileOfDecisionsIsKeptAndFilledAgain() throws Exception {
+    start(1, 2, 3);
+    for (String value : List.of("red", "green", "blue")) {
+      succeed("propose " + value);
+    }
+    decision(3, 3);
+    nodes.remove(3).close();
+    Path file = files.directory().resolve("node-3/decisions");
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[70] ^= 1;
+    Files.write(file, bytes);
+    start(3);
+    assertThat(decision(3, 2)).isEqualTo(Value.of("green"));
+    assertThat(file.resolveSibling("decisions.damaged-at-58")).exists();
+    nodes.remove(3).close();
+    Files.writeString(file, "remora decisions 2\n", StandardOpenOption.WRITE);
+    assertThatThrownBy(() -> start(3)).hasMessageContaining("format of a later release");
+  }
+
+  @Integration
+  @Test
+  void monitorsSeeWhetherANodeCouldDecide() throws Exception {
+    start(1);
+    InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    try (HttpPort port = NodePort.start(any, List.of(nodes.get(1)))) {
+      assertThat(get(port, "/health").statusCode()).isEqualTo(503);
+      start(2, 3);
+      awaitHealth(Health.DEGRADED, 1);
+      succeed("propose red --node 1");
+      assertThat(get(port, "/health").statusCode()).isEqualTo(200);
+      assertThat(get(port, "/status").body()).contains("\"health\":\"DEGRADED\"", "\"learned\":1");
+      assertThat(get(port, "/metrics").body()).contains("remora_node_decided{node=\"1\"} 1");
+      nodes.get(1).stopProcess();
+      assertThat(get(port, "/health").body()).contains("ENDED");
+    }
+  }
+
+  private static HttpResponse<String> get(HttpPort port, String path) throws Exception {
+    URI uri = URI.create("http://127.0.0.1:" + port.address().getPort() + path);
+    return HttpClient.newHttpClient().send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  @Test
+  void badInputChangesNothing() throws IOException {
+    refused("--json", 2, "an action is missing");
+    refused("change", 2, "a next plan, or --replace");
+    refused("change --replace 9", 2, "the nodes 1 to 5");
+    refused("change --replace 2 --listen rdma:card:7400", 2, "keeps its transport");
+    Path renamed = Files.writeString(folder.resolve("renamed.csv"), "node_a,node_b\n1,2\n2,4\n4,5\n");
+    refused("change " + renamed, 2, "node 3 is 3, but 4 in");
+    refused("propose " + "x".repeat(1_025), 2, "1,024 bytes at most");
+    refused("decisions --after -1", 2, "at least 0");
+    refused("status --node 6", 2, "from 1 to 5");
+    assertThat(files.current()).doesNotExist();
+    Files.writeString(files.current(), "edited by hand, and no plan");
+    refused("status", 2, "plan.current: the plan is damaged");
+  }
+}

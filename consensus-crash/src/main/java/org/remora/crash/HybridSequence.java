@@ -1,0 +1,218 @@
+package org.remora.crash;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.hybrid.HybridRules;
+import org.remora.crash.hybrid.Proposal;
+import org.remora.crash.hybrid.SequenceProcess;
+import org.remora.crash.hybrid.VoteCell;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Region;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * One process's part in a sequence of decisions without end, by Hybrid Ben-Or on a sparse graph. A
+ * proposal at one process is enough: the others join by themselves. Each memory holds one vote at a
+ * time, whatever the number of decisions. Thread-safe.
+ *
+ * <p>The sequence goes on if and only if more than n/2 nodes have a live memory, and a live process
+ * of their own or at a neighbour. A process may restart at any time, even without its {@link
+ * Store}. A memory must keep its contents, or stay stopped until a {@linkplain #change change of
+ * plan} has replaced it.
+ *
+ * <p>A process that hears of another decision than its own throws on its event loop, and so stops.
+ */
+public final class HybridSequence {
+  /** The largest size of a value, in bytes. */
+  public static final int VALUE_BYTES_MAX = 1_024;
+
+  /** The most proposals that may wait at one process. */
+  public static final int WAITING_MAX = 1_024;
+
+  private final Entry beginning;
+  private final Store store;
+  private final HybridRules rules;
+  private final Queue<Proposal> proposals = new ConcurrentLinkedQueue<>();
+  private volatile @Nullable SequenceProcess part;
+  private volatile @Nullable Throwable ended;
+
+  /**
+   * A decision.
+   *
+   * @param index its position, from 1
+   * @param plan the {@linkplain Plan#id id} of the plan under which the next decision is made
+   * @param id names the proposal
+   * @param value {@link Value#BOTTOM} for a change of plan
+   */
+  public record Entry(long index, long plan, long id, Value value) {
+    /** The most bytes of an encoded entry. */
+    public static final int BYTES_MAX = 3 * Long.BYTES + Integer.BYTES + VALUE_BYTES_MAX;
+
+    /** Whether this decision is a change of plan, and has no value. */
+    public boolean changesPlan() {
+      return value.isBottom();
+    }
+
+    /** Writes what {@link #take} reads. */
+    public ValueWriter put(ValueWriter out) {
+      return out.putLong(index).putLong(plan).putLong(id).putValue(value);
+    }
+
+    /** Reads an entry; throws {@link org.remora.memory.MalformedValueException} if it is cut. */
+    public static Entry take(ValueReader in) {
+      return new Entry(in.takeLong(), in.takeLong(), in.takeLong(), in.takeValue());
+    }
+  }
+
+  /**
+   * The decisions that a process knows. They may arrive in any order. Called on the event loop; an
+   * exception stops the process.
+   */
+  public interface Store {
+    /** The decision with this index; null if it is unknown. */
+    @Nullable Entry get(long index);
+
+    /** The highest known index; 0 for none. */
+    long last();
+
+    /** The index up to which all decisions are known. */
+    long complete();
+
+    /** Keeps decisions that were unknown, durably. */
+    void add(List<Entry> entries);
+  }
+
+  /**
+   * The nodes that make the decisions, until one of these changes the plan.
+   *
+   * @param id differs from those of all other plans of the sequence
+   * @param capacity the highest number that a process has in any plan, at most 16,383
+   * @param machines by node, a number from 0 to 100,000 that differs from those of the node's
+   *     earlier memories. It chooses the {@linkplain #regions regions}, so a process with an
+   *     outdated plan gets no vote from a new memory
+   * @param coin the seed of the shared coin. An adversary that delays messages must not know it
+   * @param timeoutNanos a process repeats its request after this time, and then at growing
+   *     intervals. It also compares its decisions with one other process every five timeouts
+   */
+  public record Plan(
+      long id,
+      Neighbourhoods graph,
+      int capacity,
+      IntUnaryOperator machines,
+      long coin,
+      long timeoutNanos) {
+    /** Throws {@link IllegalArgumentException} unless the capacity holds the graph. */
+    public Plan {
+      if (capacity < graph.processes() || capacity > VoteCell.WRITERS_MAX || timeoutNanos < 1) {
+        throw new IllegalArgumentException(
+            "the capacity must be from %s to %s, and the timeout positive"
+                .formatted(graph.processes(), VoteCell.WRITERS_MAX));
+      }
+    }
+
+    /**
+     * The regions of a node's memory. Only its host may define them. Their ids are 2,000 and above.
+     */
+    public List<Region> regions(int node) {
+      return VoteCell.regions(machines.applyAsInt(node), capacity);
+    }
+  }
+
+  /** The part of a process whose store has these decisions. It does nothing before {@link #join}. */
+  public HybridSequence(long firstPlan, Store store) {
+    this(firstPlan, store, HybridRules.KEPT);
+  }
+
+  HybridSequence(long firstPlan, Store store, HybridRules rules) {
+    beginning = new Entry(0, firstPlan, 0, Value.BOTTOM);
+    this.store = Objects.requireNonNull(store);
+    this.rules = rules;
+  }
+
+  /**
+   * Takes part under a plan. While the last known decision names another plan, the process only
+   * exchanges decisions. To follow a change, stop the process, and call this method with a new one.
+   * Proposals go on waiting meanwhile.
+   */
+  public void join(ProcessContext process, Plan plan) {
+    SequenceProcess next = new SequenceProcess(process, plan, beginning, store, proposals, rules);
+    part = next;
+    process.execute(next::start);
+  }
+
+  /**
+   * Proposes a value, until a decision has it. It is decided at most once.
+   *
+   * @return that decision, once it is in the store. Fails if {@link #WAITING_MAX} proposals wait
+   * @throws IllegalArgumentException if the value is ⊥ or too large
+   */
+  public CompletableFuture<Entry> propose(Value value) {
+    return submit(new Proposal(checked(value), 0, 0));
+  }
+
+  /**
+   * As {@link #propose(Value)}, for a client that may repeat its request, here or at another
+   * process. The value is decided once for all calls with equal arguments.
+   *
+   * @param id a random number, not 0
+   * @param after a decided index from before the first of those calls
+   */
+  public CompletableFuture<Entry> propose(Value value, long id, long after) {
+    return submit(new Proposal(checked(value), 0, 0).named(id, after));
+  }
+
+  private static Value checked(Value value) {
+    if (value.isBottom() || value.length() > VALUE_BYTES_MAX) {
+      throw new IllegalArgumentException(
+          value.isBottom()
+              ? "⊥ cannot be proposed"
+              : "a value may have " + VALUE_BYTES_MAX + " bytes at most, not " + value.length());
+    }
+    return value;
+  }
+
+  /**
+   * Proposes that another plan makes all later decisions.
+   *
+   * @return fails with an {@link IllegalStateException} if the plan is not {@code from} any more
+   */
+  public CompletableFuture<Entry> change(long from, long to) {
+    return submit(new Proposal(Value.BOTTOM, from, to));
+  }
+
+  private CompletableFuture<Entry> submit(Proposal proposal) {
+    if (proposals.size() >= WAITING_MAX) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException(WAITING_MAX + " proposals are waiting already"));
+    }
+    proposals.add(proposal);
+    SequenceProcess now = part;
+    Throwable why = ended;
+    if (why != null) {
+      end(why);
+    } else if (now != null) {
+      now.wake();
+    }
+    return proposal.decided().copy();
+  }
+
+  /** The number of proposals that wait. */
+  public int waiting() {
+    return proposals.size();
+  }
+
+  /** Fails all proposals, now and later, because the process has stopped. They may be decided. */
+  public void end(Throwable why) {
+    ended = why;
+    for (Proposal each = proposals.poll(); each != null; each = proposals.poll()) {
+      each.decided().completeExceptionally(why);
+    }
+  }
+}

@@ -1,0 +1,196 @@
+package org.remora.group.sparse;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.HybridSequence;
+import org.remora.group.GroupException;
+import org.remora.log.LogStatus.Health;
+import org.remora.memory.Node;
+import org.remora.memory.ProcessSet;
+
+/** The process of a node under one plan. A change of plan replaces it by another. Thread-safe. */
+final class NodeProcess {
+  private static final long TICK_NANOS = 200_000_000;
+
+  /** Proposals that wait so long without any decision show that the cluster does not work. */
+  private static final long STALL_NANOS = 10_000_000_000L;
+
+  final SparseCluster cluster;
+  final Node node;
+  final NumberedInstances instances;
+
+  /** Whether this process stops only for a change of plan. */
+  volatile boolean isReplaced;
+
+  private final NodeDirectory directory;
+  private final DecisionFile decisions;
+  private final HybridSequence sequence;
+  private final Consumer<SparseCluster> successor;
+  private volatile Runnable closePort = () -> {};
+  private final Set<CompletableFuture<?>> calls = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable Throwable ended;
+
+  // Used on the event loop.
+  private @Nullable Peers peers;
+  private long decidedBefore;
+  private long progressAt;
+
+  /** {@code successor} gets the next plan on the event loop, once that is decided. */
+  NodeProcess(
+      SparseCluster cluster,
+      Node node,
+      NodeDirectory directory,
+      DecisionFile decisions,
+      HybridSequence sequence,
+      Consumer<SparseCluster> successor) {
+    this.cluster = cluster;
+    this.node = node;
+    this.directory = directory;
+    this.decisions = decisions;
+    this.sequence = sequence;
+    this.successor = successor;
+    instances = new NumberedInstances(cluster, node, directory);
+    node.onEnd(
+        why -> {
+          ended = why;
+          calls.forEach(call -> call.completeExceptionally(why));
+        });
+  }
+
+  /** Begins to vote, and to answer commands. */
+  void start(Backend backend, Commands commands) throws IOException {
+    node.execute(
+        () -> {
+          peers().start();
+          tick();
+        });
+    sequence.join(node, cluster.sequence());
+    instances.resume();
+    closePort = backend.serve(cluster, node, commands::answer);
+  }
+
+  private Peers peers() {
+    if (peers == null) {
+      peers = new Peers(cluster, node, directory);
+    }
+    return peers;
+  }
+
+  private void tick() {
+    peers().tick();
+    if (sequence.waiting() == 0 || decisions.last() > decidedBefore) {
+      decidedBefore = decisions.last();
+      progressAt = node.clock().now();
+    }
+    try {
+      directory.keepKnown();
+      Optional<SparseCluster> next = nextPlan();
+      // A tick later, so that the decision has left for the others.
+      node.clock().after(TICK_NANOS, next.isPresent() ? () -> successor.accept(next.get()) : this::tick);
+    } catch (IOException e) {
+      throw new UncheckedIOException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /** A new machine has its plan before the decision that names it, and keeps to that plan. */
+  private Optional<SparseCluster> nextPlan() throws IOException {
+    long named = decisions.plan(cluster.firstPlanId());
+    if (named == cluster.planId() || named == cluster.firstPlanId()) {
+      return Optional.empty();
+    }
+    Optional<SparseCluster> plan = directory.plan(cluster, named);
+    if (plan.isEmpty()) {
+      peers().want(named);
+    } else if (plan.get().generation() == cluster.generation()) {
+      throw new GroupException("the cluster has decided another plan than the one that this node was started with");
+    }
+    return plan.filter(next -> next.generation() > cluster.generation());
+  }
+
+  /** Runs a task on the event loop. The future fails if the process has stopped. */
+  @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
+  private <T> CompletableFuture<T> call(Supplier<T> task) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    calls.add(result);
+    var unused = result.whenComplete((answer, failure) -> calls.remove(result));
+    Throwable why = ended;
+    if (why != null) {
+      result.completeExceptionally(why);
+    }
+    return result.completeAsync(task, node::execute);
+  }
+
+  CompletableFuture<SparseNode.Reach> reach() {
+    return call(() -> new SparseNode.Reach(peers().memories().size(), peers().processes().size()));
+  }
+
+  CompletableFuture<NodeStatus> status() {
+    return call(this::statusNow);
+  }
+
+  private NodeStatus statusNow() {
+    int processes = peers().processes().size();
+    int voters = peers().voters().size();
+    int nodes = cluster.nodes();
+    String reach = "it reaches %s of %s processes, and these reach %s memories".formatted(processes, nodes, voters);
+    Health health = processes == nodes && voters == nodes ? Health.UP : Health.DEGRADED;
+    String detail = health == Health.UP ? "" : reach;
+    if (2 * voters <= nodes) {
+      health = Health.CUT_OFF;
+      detail += "; a decision needs " + (nodes / 2 + 1);
+    } else if (decisions.complete() < decisions.last()) {
+      health = Health.BEHIND;
+      detail = "it lacks decision " + (decisions.complete() + 1) + ", and asks the others for it";
+    } else if (decisions.plan(cluster.firstPlanId()) != cluster.planId()) {
+      health = Health.BEHIND;
+      detail = "its plan is not that of its last decision";
+    } else if (node.clock().now() - progressAt > STALL_NANOS) {
+      health = Health.CUT_OFF;
+      detail = "its proposals are not decided; " + reach;
+    }
+    return status(health, detail, processes, voters);
+  }
+
+  NodeStatus status(Health health, String detail, int processes, int voters) {
+    return new NodeStatus(node.self(), health, detail, cluster.generation(), cluster.nodes(), decisions.last(), decisions.complete(), sequence.waiting(), processes, voters);
+  }
+
+  /** Checks a change of plan, and gives the plan to the others. */
+  CompletableFuture<SparseCluster> offer(SparseCluster next) {
+    return call(
+        () -> {
+          if (!next.follows(cluster)) {
+            throw new GroupException("the cluster has plan " + cluster.generation() + ", which the change is not based on");
+          }
+          ProcessSet kept = next.keptFrom(cluster);
+          ProcessSet all = ProcessSet.all(next.nodes());
+          ProcessSet absent = all.without(kept);
+          ProcessSet running = kept.without(kept.without(peers().processes()));
+          int voters = next.graph().spokenFor(running, absent.union(all.without(peers().voters())));
+          // Otherwise a mistyped address would stop the cluster for good.
+          if (2 * voters <= next.nodes()) {
+            throw new GroupException(
+                "the running nodes that stay would vote for only %s of %s nodes, which is no majority: start more of them, or change the plan in smaller steps"
+                    .formatted(voters, next.nodes()));
+          }
+          peers().offer(next);
+          return next;
+        });
+  }
+
+  /** Stops the process, and frees its addresses. */
+  void close() {
+    closePort.run();
+    node.close();
+  }
+}
