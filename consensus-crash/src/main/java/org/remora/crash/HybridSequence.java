@@ -1,10 +1,9 @@
 package org.remora.crash;
 
+import org.remora.crash.hybrid.Proposals;
 import java.util.List;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.hybrid.HybridRules;
@@ -39,7 +38,7 @@ public final class HybridSequence {
   private final Entry beginning;
   private final Store store;
   private final HybridRules rules;
-  private final Queue<Proposal> proposals = new ConcurrentLinkedQueue<>();
+  private final Proposals proposals = new Proposals();
   private volatile @Nullable SequenceProcess part;
   private volatile @Nullable Throwable ended;
 
@@ -188,11 +187,10 @@ public final class HybridSequence {
   }
 
   private CompletableFuture<Entry> submit(Proposal proposal) {
-    if (proposals.size() >= WAITING_MAX) {
+    if (!proposals.add(proposal, WAITING_MAX)) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(WAITING_MAX + " proposals are waiting already"));
     }
-    proposals.add(proposal);
     SequenceProcess now = part;
     Throwable why = ended;
     if (why != null) {
@@ -211,8 +209,6 @@ public final class HybridSequence {
   /** Fails all proposals, now and later, because the process has stopped. They may be decided. */
   public void end(Throwable why) {
     ended = why;
-    for (Proposal each = proposals.poll(); each != null; each = proposals.poll()) {
-      each.decided().completeExceptionally(why);
-    }
+    proposals.drain().forEach(each -> each.decided().completeExceptionally(why));
   }
 }

@@ -7,7 +7,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.HybridSequence.Entry;
@@ -70,7 +69,7 @@ public final class SequenceProcess {
   private final ProcessContext process;
   private final Plan plan;
   private final Store store;
-  private final Queue<Proposal> proposals;
+  private final Proposals proposals;
   private final HybridRules rules;
   private final Links links;
   private final DecisionExchange decisions;
@@ -99,7 +98,7 @@ public final class SequenceProcess {
       Plan plan,
       Entry beginning,
       Store store,
-      Queue<Proposal> proposals,
+      Proposals proposals,
       HybridRules rules) {
     this.process = process;
     this.plan = plan;
@@ -137,9 +136,11 @@ public final class SequenceProcess {
   // Proposals.
 
   private void propose() {
-    proposals.removeIf(this::isSettled);
+    List<Runnable> answers = new ArrayList<>();
+    proposals.removeIf(proposal -> isSettled(proposal, answers));
+    answers.forEach(Runnable::run);
     Entry last = decisions.last();
-    Proposal next = proposals.peek();
+    Proposal next = proposals.first();
     if (next == null || current != null || !isOwnPlan(last)) {
       return;
     }
@@ -155,13 +156,13 @@ public final class SequenceProcess {
     }
   }
 
-  private boolean isSettled(Proposal proposal) {
+  private boolean isSettled(Proposal proposal, List<Runnable> answers) {
     while (proposal.id != 0) {
       Entry entry = store.get(proposal.checked + 1);
       if (entry == null) {
         break;
       } else if (entry.id() == proposal.id) {
-        process.execute(() -> proposal.decided().complete(entry));
+        answers.add(() -> proposal.decided().complete(entry));
         return true;
       }
       proposal.checked++;
@@ -171,7 +172,7 @@ public final class SequenceProcess {
         && proposal.fromPlan != last.plan()
         && (proposal.id == 0 || proposal.checked == last.index())) {
       IllegalStateException why = new IllegalStateException("another change of plan came first");
-      process.execute(() -> proposal.decided().completeExceptionally(why));
+      answers.add(() -> proposal.decided().completeExceptionally(why));
       return true;
     }
     return false;
@@ -185,7 +186,7 @@ public final class SequenceProcess {
       tally.clear();
       cancelOverdue();
     }
-    if (!proposals.isEmpty()) {
+    if (proposals.size() > 0) {
       wake();
     }
   }

@@ -94,12 +94,21 @@ final class NodeProcess {
     }
     try {
       directory.keepKnown();
-      Optional<SparseCluster> next = nextPlan();
+      Optional<SparseCluster> next = nextPlan().or(() -> Optional.of(cluster).filter(same -> usesReplacedMemory()));
       // A tick later, so that the decision has left for the others.
       node.clock().after(TICK_NANOS, next.isPresent() ? () -> successor.accept(next.get()) : this::tick);
     } catch (IOException e) {
       throw new UncheckedIOException(String.valueOf(e.getMessage()), e);
     }
+  }
+
+  /**
+   * Whether this process has met the old memory of a replaced machine, and the new one answers now.
+   * Only a new process can use that, because a client stays with one incarnation.
+   */
+  private boolean usesReplacedMemory() {
+    return cluster.graph().set(node.self()).stream()
+        .anyMatch(other -> cluster.since(other) > 0 && node.memory(other).successor() != null);
   }
 
   /** A new machine has its plan before the decision that names it, and keeps to that plan. */

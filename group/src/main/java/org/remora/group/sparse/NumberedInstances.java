@@ -59,12 +59,12 @@ final class NumberedInstances {
     Optional<Value> proposed = directory.proposal(instance);
     boolean mayPropose = directory.join(instance);
     // The votes of an instance are in the memories of the first plan.
-    boolean votes = cluster.generation() == 0 && decided.isEmpty();
+    boolean votes = cluster.generation() == 0;
     ProcessContext run =
         new ForwardingProcess(process) {
           @Override
           public EarlierRuns earlierRuns() {
-            return votes ? EarlierRuns.NONE : EarlierRuns.SOME;
+            return votes || decided.isPresent() ? EarlierRuns.NONE : EarlierRuns.SOME;
           }
         };
     if (decided.isPresent()) {

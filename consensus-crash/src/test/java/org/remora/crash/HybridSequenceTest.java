@@ -1,0 +1,154 @@
+package org.remora.crash;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.remora.sim.Fault;
+import org.remora.memory.ProcessSet;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.crash.HybridSequence.Entry;
+import org.remora.crash.hybrid.HybridRules;
+import org.remora.memory.Clock;
+import org.remora.memory.Value;
+import org.remora.sim.SimWorld;
+import org.remora.testing.Run;
+import org.remora.testing.Trial;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
+
+/** The sequence of decisions in the simulator. {@code VoteCellTest} has the rules of one memory. */
+class HybridSequenceTest {
+  @ParameterizedTest
+  @ValueSource(ints = {3, 4, 6})
+  void randomRunsAgreeAndGoOn(int size) {
+    Trial trial = SequenceProgram.trial(HybridRules.KEPT, size);
+    assertThat(trial.find(Seeds.SEED, Integer.getInteger("remora.runs", 150))).isEmpty();
+  }
+
+  @Test
+  void randomRunsChangeThePlanAndMustOftenGoOn() {
+    Trial trial = SequenceProgram.trial(HybridRules.KEPT, 5);
+    List<SequenceProgram> runs =
+        LongStream.rangeClosed(1, 60).mapToObj(seed -> SequenceProgram.of(trial.run(trial.worlds().draw(seed)))).toList();
+    assertThat(runs)
+        .filteredOn(run -> run.mustGoOn() && run.decided().size() > 5)
+        .filteredOn(run -> run.decided().values().stream().anyMatch(Entry::changesPlan))
+        .hasSizeGreaterThan(10);
+  }
+
+  static Stream<Named<HybridRules>> mutations() {
+    return Stream.of(
+        Named.of("count messages", new HybridRules() {
+          @Override
+          public boolean countsProcesses() {
+            return false;
+          }
+        }),
+        Named.of("decide on half", new HybridRules() {
+          @Override
+          public boolean isMajority(int processes, int all) {
+            return 2 * processes >= all;
+          }
+        }),
+        Named.of("skip phase P", new HybridRules() {
+          @Override
+          public boolean confirmsMajorities() {
+            return false;
+          }
+        }),
+        Named.of("flip anyway", new HybridRules() {
+          @Override
+          public boolean adoptsConfirmed() {
+            return false;
+          }
+        }),
+        Named.of("overwrite later votes", new HybridRules() {
+          @Override
+          public boolean replacesVote(long tagInCell, long offered) {
+            return offered != tagInCell;
+          }
+        }),
+        Named.of("vote in other plans", new HybridRules() {
+          @Override
+          public boolean votesOnlyInItsPlan() {
+            return false;
+          }
+        }),
+        Named.of("propose across gaps", new HybridRules() {
+          @Override
+          public boolean proposesOnlyWithoutGaps() {
+            return false;
+          }
+        }));
+  }
+
+  @Search
+  @ParameterizedTest
+  @MethodSource("mutations")
+  void aBrokenRuleIsFound(HybridRules broken) {
+    Trial trial = SequenceProgram.trial(broken, 4).eventsMax(20_000);
+    assertThat(LongStream.rangeClosed(1, Integer.getInteger("remora.runs", 20_000)).filter(seed -> isUnsafe(trial, seed)).peek(seed -> System.out.println("found with seed " + seed)).findFirst()).isPresent();
+  }
+
+  /** A process that meets a second decision throws. */
+  private static boolean isUnsafe(Trial trial, long seed) {
+    Run run = trial.run(trial.worlds().draw(seed));
+    return SequenceProgram.of(run).isWrong() || String.valueOf(run.thrown()).contains("has two values");
+  }
+
+  /** Three nodes without shared memories, of which the first has this store. */
+  private static List<HybridSequence> three(SimWorld world, HeapStore first, HybridRules rules) {
+    var plan = new HybridSequence.Plan(0, Neighbourhoods.of(new int[3][0]), 3, node -> 0, 1, 100 * Clock.DELAY_NANOS);
+    plan.regions(1).forEach(world::defineEverywhere);
+    List<HybridSequence> parts = new ArrayList<>();
+    for (int p = 1; p <= 3; p++) {
+      parts.add(new HybridSequence(0, p == 1 ? first : new HeapStore(), rules));
+      parts.get(p - 1).join(world.process(p), plan);
+    }
+    return parts;
+  }
+
+  @Test
+  void theProposalsOfOneProcessAreDecidedInOrder() {
+    SimWorld world = SimWorld.of(3, 3).build();
+    HybridSequence first = three(world, new HeapStore(), HybridRules.KEPT).get(0);
+    List<CompletableFuture<Entry>> all = new ArrayList<>();
+    for (int i = 0; i < HybridSequence.WAITING_MAX; i++) {
+      all.add(first.propose(Value.of("same")));
+    }
+    assertThat(first.propose(Value.EMPTY)).isCompletedExceptionally();
+    assertThatIllegalArgumentException().isThrownBy(() -> first.propose(Value.BOTTOM));
+    world.run(() -> first.waiting() == 0 && all.get(all.size() - 1).isDone(), 1_000_000);
+    assertThat(all.stream().map(each -> each.join().index())).isEqualTo(LongStream.rangeClosed(1, all.size()).boxed().toList());
+  }
+
+  private static void meetAnotherHistory(HybridRules rules) {
+    SimWorld world = SimWorld.of(3, 3).faults(List.of(new Fault.Partition(ProcessSet.of(1), 0, 50 * Clock.DELAY_NANOS))).build();
+    HeapStore forked = new HeapStore();
+    forked.add(List.of(new Entry(1, 0, 7, Value.of("red"))));
+    var unused = three(world, forked, rules).get(1).propose(Value.of("blue"));
+    world.run(() -> world.delays() > 2_000, 100_000);
+  }
+
+  @Test
+  void aProcessStopsAtAnotherDecision() {
+    assertThatThrownBy(() -> meetAnotherHistory(HybridRules.KEPT)).hasStackTraceContaining("decision 1 has two values");
+    meetAnotherHistory(
+        new HybridRules() {
+          @Override
+          public boolean stopsAtAnotherDecision() {
+            return false;
+          }
+        });
+  }
+}
