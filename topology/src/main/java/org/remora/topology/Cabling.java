@@ -11,6 +11,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.core.EdgeList;
 import org.remora.topology.io.DoubtfulDevices;
+import org.remora.topology.io.Names;
+import org.remora.topology.io.Ports;
 
 /**
  * The devices and cables that a graph file lists. Unlike a plain graph, this record keeps ports,
@@ -65,7 +67,7 @@ public record Cabling(List<Node> nodes, List<Cable> cables, List<String> notes) 
     private @Nullable String first(String... names) {
       for (String each : names) {
         String value = attributes.get(each);
-        if (value != null && !value.isBlank()) {
+        if (value != null && !Names.isNoZone(value)) {
           return value;
         }
       }
@@ -158,6 +160,7 @@ public record Cabling(List<Node> nodes, List<Cable> cables, List<String> notes) 
           "cables between the same two nodes count as one link (duplicate cables: " + merged + ")");
     }
     all.addAll(DoubtfulDevices.inGraph(this, graph.adjacency()));
+    all.addAll(Ports.warnings(this));
     List<String> labels = new ArrayList<>(nodes.size());
     List<String> zones = new ArrayList<>();
     String without = null;

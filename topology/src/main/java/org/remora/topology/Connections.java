@@ -45,8 +45,10 @@ public record Connections(List<End> ends, int busiestPort) {
    */
   public static Connections of(Network network, CompactGraph plan, int portMax) {
     int[][] load = new int[plan.nodes()][];
+    int[][] port = new int[plan.nodes()][];
     for (int h = 0; h < load.length; h++) {
-      load[h] = new int[network.cards(h).size()];
+      port[h] = network.ports(h);
+      load[h] = new int[port[h].length];
     }
     List<List<End>> each = new ArrayList<>();
     for (int h = 0; h < load.length; h++) {
@@ -64,10 +66,12 @@ public record Connections(List<End> ends, int busiestPort) {
       for (int x = 0; x < left.size(); x++) {
         for (int y = 0; y < right.size(); y++) {
           boolean near = left.get(x).toSwitch() == right.get(y).toSwitch();
-          int busier = Math.max(load[a][x], load[b][y]);
+          int here = load[a][port[a][x]];
+          int there = load[b][port[b][y]];
+          int busier = Math.max(here, there);
           long cost = busier >= portMax ? 1L << 50 : 0;
           cost += near ? 0 : 1L << 40;
-          cost += ((long) busier << 20) + load[a][x] + load[b][y];
+          cost += ((long) busier << 20) + here + there;
           if (cost < least) {
             least = cost;
             bestLeft = x;
@@ -75,8 +79,8 @@ public record Connections(List<End> ends, int busiestPort) {
           }
         }
       }
-      load[a][bestLeft]++;
-      load[b][bestRight]++;
+      load[a][port[a][bestLeft]]++;
+      load[b][port[b][bestRight]]++;
       Network.Card from = left.get(bestLeft);
       Network.Card to = right.get(bestRight);
       String via = from.toSwitch() == to.toSwitch() ? network.nodeName(from.toSwitch()) : null;

@@ -7,16 +7,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.core.EdgeList;
 import org.remora.topology.io.DoubtfulDevices;
 import org.remora.topology.io.HostFinder;
+import org.remora.topology.io.Names;
+import org.remora.topology.io.Ports;
 
 /**
  * A physical network: hosts, the switches between them, and the groups of hosts that fail together.
  *
  * <p>Hosts do not forward traffic. Cables between two hosts are ignored; {@link #notes()} reports
- * how many there were. Immutable.
+ * how many there were. A cable that is listed from both ends counts once. Immutable.
  */
 public final class Network {
   /** One cable of a host: where it begins, and the switch that it leads to. */
@@ -80,6 +83,16 @@ public final class Network {
               : "ignored " + direct + " cables that connect two hosts directly");
     }
     all.addAll(DoubtfulDevices.inNetwork(cabling, isHost));
+    List<String> unplaced =
+        order.stream()
+            .filter(v -> cabling.nodes().get(v).zone() == null)
+            .map(v -> cabling.nodes().get(v).name())
+            .toList();
+    if (!unplaced.isEmpty() && unplaced.size() < hosts.length) {
+      all.add(
+          "warning: some hosts have no rack, and the result is too good if they share one: "
+              + Names.some(unplaced));
+    }
     notes = List.copyOf(all);
     for (int h = 0; h < hosts.length; h++) {
       if (cards.get(h).isEmpty()) {
@@ -92,12 +105,13 @@ public final class Network {
    * Finds the hosts and switches in a cabling file.
    *
    * @param cabling what the file lists
-   * @param hosts a pattern for the hosts' names, {@code *} and {@code ?} as in a shell; several
-   *     separated by commas; null to recognise the hosts by role, name or number of neighbours
+   * @param hosts a pattern for the hosts' names, {@code *} and {@code ?} as in a shell, or a host
+   *     list like {@code gpu[01-40]}; several separated by commas; null to recognise the hosts by
+   *     role, name or number of neighbours
    * @throws BadGraphException if it is not clear which nodes are hosts, or one has no switch
    */
   public static Network of(Cabling cabling, @Nullable String hosts) {
-    return new Network(cabling, HostFinder.find(cabling, hosts));
+    return new Network(Ports.eachCableOnce(cabling), HostFinder.find(cabling, hosts));
   }
 
   /** The hosts' names, in the file's order: the nodes of a plan for this network. */
@@ -132,8 +146,8 @@ public final class Network {
   }
 
   /**
-   * The groups of hosts that fail together, as zones, so that no host shares memory within its
-   * group. The hosts of one rack are a group, and so are those with the same one or two switches.
+   * The groups of hosts that fail together, as zones, so that hosts share memory with other groups
+   * first. The hosts of one rack are a group, and so are those with the same one or two switches.
    * Null if all hosts are in one group.
    */
   public @Nullable Zones zones() {
@@ -186,9 +200,23 @@ public final class Network {
     return String.join("+", leaves);
   }
 
-  /** The smallest number of cables that a host has to switches. */
+  /** The smallest number of ports with which a host is cabled to switches. */
   public int portsOfEach() {
-    return cards.stream().mapToInt(List::size).min().orElse(1);
+    return IntStream.range(0, hosts.length)
+        .map(h -> (int) Arrays.stream(ports(h)).distinct().count())
+        .min()
+        .orElse(1);
+  }
+
+  /** For each of a host's {@link #cards}, the index of the first one with the same port. */
+  int[] ports(int host) {
+    Map<String, Integer> first = new HashMap<>();
+    int[] ports = new int[cards.get(host).size()];
+    for (int i = 0; i < ports.length; i++) {
+      String port = cards.get(host).get(i).port();
+      ports[i] = port == null ? i : first.merge(Ports.spelling(port), i, Math::min);
+    }
+    return ports;
   }
 
   /** The narrowest uplinks; null if no switch with hosts has any. */

@@ -34,7 +34,8 @@ public record NetworkPlan(
   }
 
   /**
-   * Plans the links between the hosts of a network. No link joins hosts that fail together.
+   * Plans the links between the hosts of a network. Hosts that fail together are linked only with
+   * degree that is left over.
    *
    * @param request its names are the hosts of the network, in their order
    * @param portMax the most links that one port should have

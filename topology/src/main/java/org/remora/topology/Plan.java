@@ -91,6 +91,14 @@ public record Plan(
     return assessment.tolerance();
   }
 
+  /**
+   * How many TCP connections a running node has for messages: 2(n − 1), one to and one from each
+   * other node.
+   */
+  public int messageConnections() {
+    return 2 * (graph.nodes() - 1);
+  }
+
   /** Remarks for readers that the numbers do not show, one line each. */
   public List<String> notes() {
     List<String> notes = new ArrayList<>();
@@ -121,6 +129,20 @@ public record Plan(
                   + " the best"
               : "the proof of crash tolerance for random graphs does not apply: it needs a random"
                   + " seed of at least 128 bits, and this seed is shorter");
+    }
+    if (queuePairs.perLink() < QueuePairs.PER_LINK) {
+      notes.add(
+          "a link takes "
+              + QueuePairs.PER_LINK
+              + " queue pairs at each node, not "
+              + queuePairs.perLink());
+    }
+    if (queuePairs.budget() > 0 && queuePairs.needed(graph) > queuePairs.budget()) {
+      notes.add(
+          "the busiest card needs "
+              + queuePairs.needed(graph)
+              + " queue pairs, more than the budget of "
+              + queuePairs.budget());
     }
     if (!graph.isConnected()) {
       notes.add("the graph is not connected");

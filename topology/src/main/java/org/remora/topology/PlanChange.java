@@ -6,11 +6,14 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.build.Layers;
 import org.remora.topology.build.TopUp;
 import org.remora.topology.core.EdgeList;
 import org.remora.topology.core.SeedStream;
+import org.remora.topology.io.HostNames;
+import org.remora.topology.io.Names;
 
 /**
  * Adds nodes to a {@link Plan} or removes nodes from it, while keeping most of the existing links.
@@ -54,6 +57,16 @@ public final class PlanChange {
         throw new BadGraphException("the plan already has a node '" + label + "'");
       }
     }
+    HostNames known = new HostNames(all);
+    for (String label : labels) {
+      Names.requireValue("name of a node", label);
+      for (String other : known.spellingsOf(label)) {
+        if (!other.equals(label)) {
+          throw new BadGraphException(
+              "the plan already has a node '" + other + "', and '" + label + "' may be that host");
+        }
+      }
+    }
     if (all.size() > PlanRequest.NODES_MAX) {
       throw new BadGraphException("a plan can have at most " + PlanRequest.NODES_MAX + " nodes");
     }
@@ -65,6 +78,11 @@ public final class PlanChange {
       }
       List<String> each = new ArrayList<>(before.perNode());
       each.addAll(zones);
+      for (String zone : new HashSet<>(zones)) {
+        if (!before.names().contains(zone)) {
+          Names.requireNewZone(zone, before.names());
+        }
+      }
       after = Zones.of(each);
     } else if (zones != null) {
       throw new BadGraphException("the plan has no zones, so a new node cannot have a zone");
@@ -73,6 +91,20 @@ public final class PlanChange {
     Arrays.setAll(oldToNew, v -> v);
     Construction.Change change = new Construction.Grow(labels.size(), seed);
     return change(plan, List.copyOf(all), after, oldToNew, change, seed, effort);
+  }
+
+  /**
+   * The plan's labels for the given names. A name may be a host list like {@code gpu[01-04]}, and a
+   * short host name finds the full one, or the reverse. Unknown names are returned unchanged.
+   *
+   * @throws BadGraphException if a name fits several nodes
+   */
+  public static List<String> nodesNamed(Plan plan, List<String> names) {
+    HostNames known = new HostNames(plan.labels());
+    return names.stream()
+        .flatMap(name -> (known.has(name) ? List.of(name) : PlanRequest.named(name)).stream())
+        .map(known::resolve)
+        .toList();
   }
 
   /**
@@ -127,6 +159,7 @@ public final class PlanChange {
     Arrays.fill(budgets, Math.min(plan.degree(), labels.size() - 1));
     CompactGraph wired;
     Construction origin;
+    EdgeList drawn = new EdgeList(0);
     if (plan.construction() instanceof Construction.RandomLayers layers) {
       List<Construction.Change> changes = new ArrayList<>(layers.changes());
       changes.add(change);
@@ -138,14 +171,16 @@ public final class PlanChange {
               layers.matchings(),
               layers.choices(),
               changes);
-      wired = relayered(plan, layers, next, zones, oldToNew, budgets);
+      drawn = Layers.replay(next).edges();
+      wired = relayered(plan, layers, drawn, zones, oldToNew, budgets);
       origin = next;
     } else {
       wired = rewired(plan, labels.size(), zones, oldToNew, chance);
       origin = new Construction.Other("a change of: " + plan.construction().name());
     }
     int[] zoneOf = zones == null ? new int[0] : zones.raw();
-    CompactGraph graph = new CompactGraph(TopUp.fill(wired.adjacency(), budgets, zoneOf, chance));
+    CompactGraph graph =
+        new CompactGraph(TopUp.fillAll(wired.adjacency(), budgets, zoneOf, drawn, chance));
     return Planner.assess(
         labels,
         graph,
@@ -161,24 +196,25 @@ public final class PlanChange {
   private static CompactGraph relayered(
       Plan plan,
       Construction.RandomLayers before,
-      Construction.RandomLayers after,
+      EdgeList after,
       @Nullable Zones zones,
       int[] oldToNew,
       int[] budgets) {
-    EdgeList edges = Planner.outer(Layers.replay(after).edges(), zones);
+    CompactGraph old = CompactGraph.of(plan.graph().nodes(), Layers.replay(before).edges());
+    CompactGraph drawn = CompactGraph.of(budgets.length, after);
+    EdgeList edges = Planner.outer(drawn.edgeList(), ignoresZones(plan, old) ? null : zones);
     CompactGraph layered = CompactGraph.of(budgets.length, edges);
     int[] room = new int[budgets.length];
     for (int v = 0; v < room.length; v++) {
       room[v] = budgets[v] - layered.degree(v);
     }
-    CompactGraph old = CompactGraph.of(plan.graph().nodes(), Layers.replay(before).edges());
     EdgeList all = plan.graph().edgeList();
     for (int i = 0; i < all.size(); i++) {
       int a = oldToNew[all.from(i)];
       int b = oldToNew[all.to(i)];
       if (a >= 0
           && b >= 0
-          && !old.hasEdge(all.from(i), all.to(i))
+          && (!old.hasEdge(all.from(i), all.to(i)) || drawn.hasEdge(a, b))
           && !layered.hasEdge(a, b)
           && room[a] > 0
           && room[b] > 0) {
@@ -188,6 +224,14 @@ public final class PlanChange {
       }
     }
     return CompactGraph.of(budgets.length, edges);
+  }
+
+  /** Whether the plan has all edges of its layers, and some of them are inside a zone. */
+  private static boolean ignoresZones(Plan plan, CompactGraph layers) {
+    EdgeList edges = layers.edgeList();
+    return Planner.outer(edges, plan.zones()).size() < edges.size()
+        && IntStream.range(0, edges.size())
+            .allMatch(i -> plan.graph().hasEdge(edges.from(i), edges.to(i)));
   }
 
   /** Keeps the remaining edges and puts each new node into the middle of random edges. */
@@ -218,13 +262,15 @@ public final class PlanChange {
     EdgeList edges = graph.edgeList();
     Set<Integer> taken = new HashSet<>(List.of(x));
     Set<Long> cut = new HashSet<>();
-    for (int tries = 0; cut.size() < count && tries < 200 * count; tries++) {
+    for (int tries = 0; cut.size() < count && tries < 400 * count; tries++) {
       int i = chance.below(edges.size());
       int a = edges.from(i);
       int b = edges.to(i);
       boolean apart =
           zones == null || (zones.zone(a) != zones.zone(x) && zones.zone(b) != zones.zone(x));
-      if (apart && !taken.contains(a) && !taken.contains(b)) {
+      // The other zones may have too few edges between them: the second half of the tries takes
+      // any.
+      if ((apart || tries >= 200 * count) && !taken.contains(a) && !taken.contains(b)) {
         taken.add(a);
         taken.add(b);
         cut.add(EdgeList.key(a, b));

@@ -93,7 +93,9 @@ public final class PlanJson {
     json.writeNumberField("perLink", plan.queuePairs().perLink());
     json.writeNumberField("budget", plan.queuePairs().budget());
     json.writeNumberField("needed", plan.queuePairs().needed(plan.graph()));
+    json.writeBooleanField("linksOnly", plan.queuePairs().linksOnly());
     json.writeEndObject();
+    json.writeNumberField("messageConnections", plan.messageConnections());
     ZoneReport report = plan.zoneReport();
     if (report != null) {
       json.writeObjectFieldStart("zoneReport");
@@ -255,6 +257,8 @@ public final class PlanJson {
     List<String> labels = tree.has("labels") ? tree.texts("labels") : PlanRequest.numbered(nodes);
     Zones zones = tree.has("zones") ? Zones.of(tree.texts("zones")) : null;
     JsonTree queuePairs = tree.object("queuePairs");
+    // Earlier releases did not write the field.
+    boolean linksOnly = !"false".equals(queuePairs.scalar("linksOnly"));
     return new Plan(
         labels,
         graph,
@@ -263,7 +267,7 @@ public final class PlanJson {
         assessment(tree),
         zones,
         zones == null ? null : zoneReport(tree.object("zoneReport")),
-        new QueuePairs(queuePairs.whole("perLink"), queuePairs.whole("budget")),
+        new QueuePairs(queuePairs.whole("perLink"), queuePairs.whole("budget"), linksOnly),
         tree.has("losses") ? losses(tree.object("losses")) : null);
   }
 

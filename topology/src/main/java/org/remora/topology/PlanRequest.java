@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.build.RackLift;
+import org.remora.topology.io.HostList;
 
 /**
  * The parameters from which the {@link Planner} chooses a graph of shared-memory links. Immutable;
@@ -92,7 +93,7 @@ public record PlanRequest(
           "degree "
               + degree
               + " needs "
-              + (long) degree * queuePairs.perLink()
+              + queuePairs.neededFor(degree)
               + " queue pairs per network card, but the queue pair budget of a card is "
               + queuePairs.budget()
               + ": the degree can be at most "
@@ -120,6 +121,15 @@ public record PlanRequest(
       labels.add(Integer.toString(v));
     }
     return labels;
+  }
+
+  /**
+   * The names that a host list like {@code gpu[01-40]} stands for. Any other text is one name.
+   *
+   * @throws BadGraphException if the list is malformed or too long
+   */
+  public static List<String> named(String hostList) {
+    return HostList.namesIn(hostList, 0);
   }
 
   /** The same with named nodes. */
@@ -160,6 +170,10 @@ public record PlanRequest(
   /** The same with another effort. */
   public PlanRequest withEffort(Effort other) {
     return new PlanRequest(labels, degree, budgets, zones, evenSpread, seed, queuePairs, other);
+  }
+
+  PlanRequest withoutZones() {
+    return new PlanRequest(labels, degree, budgets, null, false, seed, queuePairs, effort);
   }
 
   int nodes() {

@@ -83,11 +83,17 @@ public final class PlanVerifier {
     certificates();
     losses(allConfirmed(checks.subList(before, checks.size())));
     zones();
-    if (plan.queuePairs().budget() > 0) {
+    QueuePairs cards = plan.queuePairs();
+    if (cards.budget() > 0) {
       check(
-          "no network card needs more than " + plan.queuePairs().budget() + " queue pairs",
-          plan.queuePairs().allows(graph),
-          "the busiest card needs " + plan.queuePairs().needed(graph) + " queue pairs");
+          cards.linksOnly()
+              ? "the links alone, at "
+                  + count(cards.perLink(), "queue pair", "queue pairs")
+                  + " each, keep to the budget of "
+                  + cards.budget()
+              : "no network card needs more than " + cards.budget() + " queue pairs",
+          cards.allows(graph),
+          "the busiest card needs " + cards.needed(graph) + " queue pairs in all");
     }
   }
 

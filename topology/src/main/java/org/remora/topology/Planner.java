@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.topology.bounds.SeedCertificate;
 import org.remora.topology.bounds.UniversalBound;
 import org.remora.topology.build.Layers;
+import org.remora.topology.build.Placement;
 import org.remora.topology.build.PolarityGraph;
 import org.remora.topology.build.RackLift;
 import org.remora.topology.build.SmallGraphs;
@@ -35,8 +36,10 @@ import org.remora.topology.search.AdversarySearch;
  * permutation π links each node v to π(v).
  *
  * <p>If the nodes are in zones, such as racks, the planner instead compares the following two
- * graphs by their proved tolerance. The first is a random graph without edges inside a zone. The
- * second connects pairs of zones by random matchings of their nodes.
+ * graphs by their proved tolerance. The first is a random graph of edges between zones. The second
+ * connects pairs of zones by random matchings of their nodes. Degree that is left over is used
+ * inside a zone. If one zone has most of the nodes, the other zones cannot take all its links; the
+ * graph for a cluster without zones is then a candidate too.
  *
  * <p>All methods give the same result for the same arguments, and may be called from any thread.
  * They use one extra thread to search for a set of nodes whose crash would stop consensus.
@@ -47,7 +50,16 @@ public final class Planner {
   private static final int FINALISTS = 3;
   private static final int COMPARED_NODES_MAX = 1_000;
 
+  /** Zones are given to survive the crash of one, so that comes before the number of crashes. */
+  private static final Comparator<Plan> BETTER =
+      Comparator.comparing(Planner::survivesAZone).thenComparing(p -> p.tolerance().certified());
+
   private Planner() {}
+
+  private static boolean survivesAZone(Plan plan) {
+    ZoneReport report = plan.zoneReport();
+    return report != null && report.lossesSurvived() > 0;
+  }
 
   /** A graph and its construction. */
   private record Built(CompactGraph graph, Construction origin) {}
@@ -61,7 +73,7 @@ public final class Planner {
     Plan best = null;
     for (Built built : candidates(request)) {
       Plan plan = assess(request, built);
-      if (best == null || plan.tolerance().certified() > best.tolerance().certified()) {
+      if (best == null || BETTER.compare(plan, best) > 0) {
         best = plan;
       }
       if (request.zones() == null && plan.tolerance().exact().isPresent()) {
@@ -156,6 +168,34 @@ public final class Planner {
   }
 
   private static List<Built> candidates(PlanRequest request) {
+    List<Built> all = new ArrayList<>(usual(request));
+    Zones zones = request.zones();
+    if (zones != null && hasLargeZone(zones)) {
+      all.addAll(ignoringZones(request, zones));
+    }
+    return all;
+  }
+
+  private static boolean hasLargeZone(Zones zones) {
+    return Arrays.stream(zones.sizes()).anyMatch(size -> size > zones.nodes() / 2);
+  }
+
+  /** The graphs for the same nodes without zones. A small one is renumbered to fit the zones. */
+  private static List<Built> ignoringZones(PlanRequest request, Zones zones) {
+    List<Built> plain = usual(request.withoutZones());
+    // A node's own budget is tied to its number, and so are the certificates of large graphs.
+    if (request.nodes() > SMALL_NODES_MAX || !request.budgets().isEmpty()) {
+      return plain;
+    }
+    Built first = plain.get(0);
+    SeedStream chance = new SeedStream(request.seed(), "placement");
+    return List.of(
+        new Built(
+            new CompactGraph(Placement.of(first.graph().adjacency(), zones.raw(), chance)),
+            new Construction.Other(first.origin().name() + ", renumbered for the zones")));
+  }
+
+  private static List<Built> usual(PlanRequest request) {
     int n = request.nodes();
     int d = request.degree();
     if (!request.budgets().isEmpty()) {
@@ -241,12 +281,16 @@ public final class Planner {
   }
 
   private static CompactGraph fill(PlanRequest request, Adjacency graph) {
+    return fill(request, graph, new EdgeList(0));
+  }
+
+  private static CompactGraph fill(PlanRequest request, Adjacency graph, EdgeList preferred) {
+    int[] budgets = request.budgetOfEach();
+    SeedStream chance = new SeedStream(request.seed(), "top-up");
     return new CompactGraph(
-        TopUp.fill(
-            graph,
-            request.budgetOfEach(),
-            request.zoneOfEach(),
-            new SeedStream(request.seed(), "top-up")));
+        request.evenSpread()
+            ? TopUp.fill(graph, budgets, request.zoneOfEach(), chance)
+            : TopUp.fillAll(graph, budgets, request.zoneOfEach(), preferred, chance));
   }
 
   /** Random layers of the given degree, topped up to the budgets. */
@@ -261,15 +305,19 @@ public final class Planner {
       permutations = 0;
       matchings = d;
     }
+    // With a large zone, the layers with and without zones are compared. Without choices they are
+    // the same layers, so the comparison is no second draw, which would weaken the certificate.
     List<Integer> choices =
-        request.zones() == null
+        request.zones() == null || hasLargeZone(request.zones())
             ? List.of()
             : choices(request.zones(), request.seed(), permutations, matchings);
     Construction.RandomLayers origin =
         new Construction.RandomLayers(
             request.seed(), n, permutations, matchings, choices, List.of());
-    EdgeList edges = outer(Layers.replay(origin).edges(), request.zones());
-    return new Built(fill(request, Adjacency.of(n, edges)), origin);
+    // Each edge of the layers that is missing lowers the seed certificate, so these come back
+    // first.
+    EdgeList drawn = Layers.replay(origin).edges();
+    return new Built(fill(request, Adjacency.of(n, outer(drawn, request.zones())), drawn), origin);
   }
 
   /** The edges that do not stay within one zone. */

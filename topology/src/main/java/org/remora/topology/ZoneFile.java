@@ -10,14 +10,16 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.io.CablingBuilder;
+import org.remora.topology.io.HostList;
+import org.remora.topology.io.HostNames;
 import org.remora.topology.io.Names;
 import org.remora.topology.io.SlurmGraph;
 import org.remora.topology.io.Table;
 
 /**
- * A table file that lists the nodes of a cluster, one per row, as input for planning the links
- * between them. A row gives the node's zone (such as its rack), its degree (how many links it may
- * have), or both. The header is {@code "node,zone"}, {@code "node,degree"} or {@code
+ * A table file that lists the nodes of a cluster, one or a host list per row, as input for planning
+ * the links between them. A row gives the node's zone (such as its rack), its degree (how many
+ * links it may have), or both. The header is {@code "node,zone"}, {@code "node,degree"} or {@code
  * "node,zone,degree"}; the columns may be in any order. The file may use any separator and encoding
  * that {@link GraphFiles} accepts. Slurm's {@code topology.conf} or {@code topology.yaml} with
  * blocks is read too; each block is a zone. Instances are immutable.
@@ -27,9 +29,6 @@ public final class ZoneFile {
       List.of("node", "name", "host", "hostname", "device", "server", "machine", "id");
   private static final List<String> ZONE = List.of("zone", "rack", "cabinet");
   private static final List<String> DEGREE = List.of("degree", "links");
-
-  /** kubectl prints the second for a missing label. */
-  private static final List<String> NO_ZONE = List.of("", "<none>");
 
   private record Columns(int node, int zone, int degree, List<String> unused)
       implements Table.Header {
@@ -43,6 +42,7 @@ public final class ZoneFile {
   private final Map<String, String> zones = new HashMap<>();
   private final Map<String, Integer> degrees = new LinkedHashMap<>();
   private final List<String> notes;
+  private final List<Integer> withoutNode = new ArrayList<>();
   private boolean anyZone;
 
   private ZoneFile(String text) {
@@ -72,38 +72,70 @@ public final class ZoneFile {
         Table.open(text, ZoneFile::columns, "the header must be node,zone[,degree] or node,degree");
     Columns columns = table.columns();
     CablingBuilder nodes = new CablingBuilder(true);
-    int count = 0;
+    Map<String, Integer> lines = new LinkedHashMap<>();
     for (List<String> row = table.next(); row != null; row = table.next()) {
       if (Table.isTotal(row)) {
         nodes.note("line " + table.line() + " is a row of totals, and is not counted as a node");
       } else {
-        add(table.line(), row, columns, nodes, count++);
+        add(table.line(), row, columns, nodes, lines);
       }
     }
     table.notes().forEach(nodes::note);
+    if (!withoutNode.isEmpty()) {
+      nodes.note("rows without a node are left out: line " + Names.some(withoutNode));
+    }
     if (!columns.unused().isEmpty()) {
       nodes.note("columns not used: " + String.join(", ", columns.unused()));
     }
     if (columns.zone() >= 0 && !anyZone) {
       nodes.note("the column for zones is empty");
     }
+    refuseSecondSpelling(lines);
     return nodes.build();
   }
 
-  private void add(int line, List<String> row, Columns columns, CablingBuilder nodes, int count) {
-    String name = row.get(columns.node());
-    Table.requireName(line, name);
-    int node = nodes.node(name, line);
-    if (node != count) {
-      throw CablingBuilder.error(line, "node " + name + " is listed twice");
+  private void add(
+      int line,
+      List<String> row,
+      Columns columns,
+      CablingBuilder nodes,
+      Map<String, Integer> lines) {
+    String cell = row.get(columns.node());
+    Table.requireName(line, cell);
+    if (!cell.isEmpty() && Names.isPlaceholder(cell)) {
+      withoutNode.add(line);
+      return;
     }
-    if (columns.zone() >= 0 && !NO_ZONE.contains(row.get(columns.zone()))) {
-      nodes.zone(node, name, row.get(columns.zone()), line);
-      anyZone = true;
+    List<String> names = HostList.namesIn(cell, line);
+    HostList.requireRoom((double) lines.size() + names.size(), line);
+    for (String name : names) {
+      int node = nodes.node(name, line);
+      if (lines.put(nodes.name(node), line) != null) {
+        throw CablingBuilder.error(line, "node " + name + " is listed twice");
+      }
+      if (columns.zone() >= 0) {
+        nodes.zone(node, name, row.get(columns.zone()), line);
+        anyZone |= !Names.isNoZone(row.get(columns.zone()));
+      }
+      if (columns.degree() >= 0) {
+        degrees.put(nodes.name(node), Table.whole(line, "a degree", row.get(columns.degree()), 0));
+      }
     }
-    if (columns.degree() >= 0) {
-      degrees.put(nodes.name(node), Table.whole(line, "a degree", row.get(columns.degree()), 0));
+  }
+
+  /** Refuses a host that has a row under its short name, and one under its full name. */
+  private static void refuseSecondSpelling(Map<String, Integer> lines) {
+    if (lines.keySet().stream().noneMatch(HostNames::mayBeFull)) {
+      return;
     }
+    HostNames known = new HostNames(lines.keySet());
+    lines.forEach(
+        (name, line) -> {
+          String first = known.spellingsOf(name).get(0);
+          if (!first.equals(name)) {
+            throw CablingBuilder.error(line, "node " + name + " is listed twice, also as " + first);
+          }
+        });
   }
 
   private static @Nullable Columns columns(List<String> row) {
@@ -172,9 +204,10 @@ public final class ZoneFile {
    */
   public Zones zonesFor(List<String> nodes) {
     List<String> each = new ArrayList<>();
+    HostNames known = new HostNames(zones.keySet().containsAll(nodes) ? List.of() : labels);
     for (String node : nodes) {
       String zone = zones.get(node);
-      zone = zone == null ? zones.get(Names.clean(node)) : zone;
+      zone = zone == null ? zones.get(known.resolve(Names.clean(node))) : zone;
       if (zone == null) {
         throw new BadGraphException(
             "node " + node + " is missing from the zones file" + alike(node));

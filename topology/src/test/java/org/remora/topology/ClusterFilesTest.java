@@ -116,7 +116,7 @@ class ClusterFilesTest {
     StringBuilder text = new StringBuilder("Device A,Port A,Device B,Port B,Type,Status,Role B\n");
     for (int i = 1; i <= 4; i++) {
       text.append("server" + i + ",eth0,leaf1,swp" + i + ",cat6,Connected,\n");
-      text.append(row.replaceFirst("\\?", "server" + i)).append('\n');
+      text.append(row.replaceFirst("\\?", "server" + i).replace("#", "" + i)).append('\n');
     }
     return Network.of(read("a.csv", text.toString()), "server*");
   }
@@ -160,10 +160,10 @@ class ClusterFilesTest {
       textBlock =
           """
           ?,eth1,void,,,,                 | a device that is cabled to most hosts
-          ?,eth1,mgmt-sw1,1,,,            | suggests no switch of the data network
-          ?,eth1,pp1,1,,,Patch Panel      | patch panels count as switches
-          ?,eth1,pp1,Front Port 1,,,      | patch panels count as switches
-          ?,eth1,leaf2,1,,prévu,          | an unknown status count as working: 'prévu'
+          ?,eth1,mgmt-sw1,#,,,            | suggests no switch of the data network
+          ?,eth1,pp1,#,,,Patch Panel      | patch panels count as switches
+          ?,eth1,pp1,Front Port #,,,      | patch panels count as switches
+          ?,eth1,leaf2,#,,prévu,          | an unknown status count as working: 'prévu'
           """)
   void doubtfulSecondPathsAreSaid(String row, String note) throws IOException {
     assertThat(withSecondRow(row).notes()).singleElement().asString().contains(note);
@@ -171,7 +171,7 @@ class ClusterFilesTest {
 
   @Test
   void aRealSecondSwitchCountsWithoutANote() throws IOException {
-    Network network = withSecondRow("?,enp1s0,leaf2,Ethernet1/1,dac-passive,up,");
+    Network network = withSecondRow("?,enp1s0,leaf2,Ethernet1/#,dac-passive,up,");
     assertThat(Outages.of(network).survived()).isOne();
     assertThat(network.notes()).isEmpty();
     assertThat(read("a.csv", "From,To,To Device Type\nnone1,power9,Power S1022\nna,nc,\n").cables())

@@ -68,6 +68,9 @@ import picocli.CommandLine.Option;
       PlanChartCommand.class
     })
 public final class PlanCommand extends PlanTask {
+  /** A comma, unless it is inside the brackets of a host list. */
+  static final String BETWEEN_NAMES = ",(?![0-9,-]*\\])";
+
   private static final int DEGREE_MAX = 512;
 
   @Mixin private PlanOutput output;
@@ -92,9 +95,9 @@ public final class PlanCommand extends PlanTask {
       names = "--zones",
       paramLabel = "FILE",
       description =
-          "The nodes and their zones, as a CSV file with the header node,zone[,degree]. Links are"
-              + " made only between different zones. The column degree limits "
-              + "the links of each node.")
+          "The nodes and their zones, as a CSV file with the header node,zone[,degree]. Links"
+              + " join different zones; degree that is left over is used inside a zone. The column"
+              + " degree limits the links of each node.")
   private @Nullable Path zoneFile;
 
   @Option(
@@ -111,11 +114,11 @@ public final class PlanCommand extends PlanTask {
   @Option(
       names = "--queue-pairs-per-link",
       paramLabel = "Q",
-      defaultValue = "1",
+      defaultValue = "" + QueuePairs.PER_LINK,
       description =
-          "How many RDMA queue pairs one link needs (default 1). Multiply the number of I/O threads"
-              + " by the number of separately granted access permissions: 4 threads and 2"
-              + " permissions need 8.")
+          "How many RDMA queue pairs one link needs at each end, for a program that opens more than"
+              + " the 4 of 'remora node'. A node with D links counts Q * D, and at least"
+              + " 4 * (D + 1).")
   private int queuePairsPerLink;
 
   @Option(
@@ -123,8 +126,8 @@ public final class PlanCommand extends PlanTask {
       paramLabel = "B",
       defaultValue = "0",
       description =
-          "Limits the RDMA queue pairs per network card, or with --network per port. By default"
-              + " there is no limit.")
+          "Limits the RDMA queue pairs per network card, or with --network per port. A node with D"
+              + " links holds 4 * (D + 1). By default there is no limit.")
   private int queuePairBudget;
 
   @Override
@@ -189,10 +192,16 @@ public final class PlanCommand extends PlanTask {
     long budget = (long) queuePairBudget * read.portsOfEach();
     QueuePairs each = new QueuePairs(queuePairsPerLink, (int) Math.min(budget, 1_000_000));
     List<String> hosts = read.hosts();
-    int most = degree != null ? degree : Math.min(each.degreeMax(), hosts.size() - 1);
+    long byPorts = (long) queuePairs().degreeMax() * read.portsOfEach();
+    int most = degree != null ? degree : within(Math.min(each.degreeMax(), byPorts), hosts.size());
     PlanRequest request = request(hosts, most, each);
     output.check(hosts.size(), read.zones());
     return network.plan(read, request, queuePairs());
+  }
+
+  /** The degree for a budget. It is at least 2, so that the error for less names the budget. */
+  private static int within(long degreeMax, int nodes) {
+    return (int) Math.max(2, Math.min(degreeMax, nodes - 1));
   }
 
   private PlanRequest request(List<String> labels, int most, QueuePairs cards) {
@@ -248,7 +257,7 @@ public final class PlanCommand extends PlanTask {
       return Math.min(2, count - 1);
     }
     if (queuePairBudget > 0) {
-      return Math.min(queuePairs().degreeMax(), count - 1);
+      return within(queuePairs().degreeMax(), count);
     }
     throw new BadGraphException(
         "--degree is needed; or give --failures to find the smallest sufficient degree");

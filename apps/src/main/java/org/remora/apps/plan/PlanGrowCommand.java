@@ -11,6 +11,7 @@ import org.remora.topology.BadGraphException;
 import org.remora.topology.GraphFiles;
 import org.remora.topology.Plan;
 import org.remora.topology.PlanChange;
+import org.remora.topology.PlanRequest;
 import org.remora.topology.Zones;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,10 +40,13 @@ final class PlanGrowCommand extends PlanTask {
 
   @Option(
       names = "--add",
-      split = ",",
+      split = PlanCommand.BETWEEN_NAMES,
+      splitSynopsisLabel = ",",
       required = true,
       paramLabel = "NODE[:ZONE]",
-      description = "The new nodes' names, with their zones if the plan has zones.")
+      description =
+          "The new nodes' names, or host lists like gpu[41-48], with their zones if the plan has"
+              + " zones.")
   private List<String> added = new ArrayList<>();
 
   @Override
@@ -61,9 +65,11 @@ final class PlanGrowCommand extends PlanTask {
         throw new BadGraphException(
             "the plan has zones, so a new node must be given as NODE:ZONE, not " + item);
       }
-      labels.add(colon < 0 ? item : item.substring(0, colon));
-      if (zones != null) {
-        zones.add(item.substring(colon + 1));
+      for (String name : PlanRequest.named(colon < 0 ? item : item.substring(0, colon))) {
+        labels.add(name);
+        if (zones != null) {
+          zones.add(item.substring(colon + 1));
+        }
       }
     }
     Zones before = plan.zones();

@@ -136,10 +136,10 @@ final class PlanNetwork implements PlanText.Extra {
     }
     PlanText.line(
         out,
-        "ports      the busiest port carries %d of the plan's links; queue pairs needed there:"
-            + " %d%s",
+        "ports      the busiest port carries %d of the plan's links; queue pairs needed there,"
+            + " with those for the host's own memory: %d%s",
         made.connections().busiestPort(),
-        made.connections().busiestPort() * ports.perLink(),
+        ports.neededFor(made.connections().busiestPort()),
         ports.budget() > 0 ? " of the allowed " + ports.budget() : "");
     if (members != null) {
       PlanText.line(
@@ -163,6 +163,7 @@ final class PlanNetwork implements PlanText.Extra {
       json.writeEndObject();
     }
     json.writeNumberField("linksAtOnePort", made.connections().busiestPort());
+    json.writeNumberField("queuePairsAtOnePort", ports.neededFor(made.connections().busiestPort()));
     if (members != null) {
       json.writeObjectFieldStart("group");
       PlanText.writeTexts(json, "hosts", members.hosts());

@@ -224,6 +224,7 @@ final class PlanOutput {
           JsonText.object(
               generator -> {
                 PlanJson.writeSummary(plan, generator);
+                PlanText.writeDeployable(plan, generator);
                 PlanText.writeZones(plan, generator);
                 PlanText.writeWorst(plan, generator);
                 PlanText.writeReinforcement(reinforcement, generator);

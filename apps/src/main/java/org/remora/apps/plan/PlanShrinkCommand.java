@@ -41,7 +41,8 @@ final class PlanShrinkCommand extends PlanTask {
 
   @Option(
       names = "--remove",
-      split = ",",
+      split = PlanCommand.BETWEEN_NAMES,
+      splitSynopsisLabel = ",",
       required = true,
       paramLabel = "NODE",
       description =
@@ -57,7 +58,8 @@ final class PlanShrinkCommand extends PlanTask {
     if (plan == null) {
       throw new BadGraphException("nodes can be removed only from JSON plans");
     }
-    Set<String> gone = Set.copyOf(removed);
+    List<String> names = PlanChange.nodesNamed(plan, removed);
+    Set<String> gone = Set.copyOf(names);
     int[] kept =
         IntStream.range(0, plan.graph().nodes())
             .filter(v -> !gone.contains(plan.labels().get(v)))
@@ -66,7 +68,7 @@ final class PlanShrinkCommand extends PlanTask {
     output.check(
         kept.length,
         zones == null ? null : Zones.of(IntStream.of(kept).mapToObj(zones::name).toList()));
-    Plan less = PlanChange.shrink(plan, removed, output.seed(), output.effort());
+    Plan less = PlanChange.shrink(plan, names, output.seed(), output.effort());
     output.tell(less, (System.nanoTime() - start) / 1e9);
     return ExitCode.HOLDS;
   }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.sparse.SparseCluster;
 import org.remora.topology.Certificate;
 import org.remora.topology.LossReport;
 import org.remora.topology.OutageReport;
@@ -120,10 +121,34 @@ final class PlanText {
         "queue pairs at the busiest node: %d%s",
         plan.queuePairs().needed(plan.graph()),
         plan.queuePairs().budget() > 0 ? " of " + plan.queuePairs().budget() : "");
+    line(out, "TCP connections for messages at each node: %d", plan.messageConnections());
+    printNotes(out, plan);
+    line(out, "%.2f seconds", seconds);
+  }
+
+  /** Prints the plan's remarks, and a warning if it is too large to run. */
+  static void printNotes(PrintWriter out, Plan plan) {
     for (String note : plan.notes()) {
       line(out, "note: %s", note);
     }
-    line(out, "%.2f seconds", seconds);
+    if (!isDeployable(plan)) {
+      line(
+          out,
+          "warning: this plan cannot be deployed: it has %,d nodes, and a running cluster has at"
+              + " most %,d, because every node exchanges messages with every other",
+          plan.graph().nodes(),
+          SparseCluster.NODES_MAX);
+    }
+  }
+
+  /** Writes {@code deployable} and {@code deployableNodesMax}. */
+  static void writeDeployable(Plan plan, JsonGenerator json) throws IOException {
+    json.writeBooleanField("deployable", isDeployable(plan));
+    json.writeNumberField("deployableNodesMax", SparseCluster.NODES_MAX);
+  }
+
+  private static boolean isDeployable(Plan plan) {
+    return plan.graph().nodes() <= SparseCluster.NODES_MAX;
   }
 
   /** Prints how many machines and zones may be lost, and how many crashes in addition. */

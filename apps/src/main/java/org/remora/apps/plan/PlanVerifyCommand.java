@@ -87,7 +87,7 @@ final class PlanVerifyCommand extends PlanTask {
     Terminal.clear(err);
     PrintWriter out = spec.commandLine().getOut();
     if (json) {
-      out.println(object(checks, confirmed, more, seconds));
+      out.println(object(plan, checks, confirmed, more, seconds));
     } else {
       for (PlanVerifier.Check check : checks) {
         out.println(
@@ -100,9 +100,7 @@ final class PlanVerifyCommand extends PlanTask {
       if (more != null) {
         PlanText.printLosses(out, plan, more);
       }
-      for (String note : plan.notes()) {
-        out.println("note: " + note);
-      }
+      PlanText.printNotes(out, plan);
       out.println(
           String.format(
               Locale.ROOT,
@@ -117,6 +115,7 @@ final class PlanVerifyCommand extends PlanTask {
   }
 
   private static String object(
+      Plan plan,
       List<PlanVerifier.Check> checks,
       boolean confirmed,
       @Nullable LossReport more,
@@ -136,6 +135,8 @@ final class PlanVerifyCommand extends PlanTask {
           if (more != null) {
             PlanJson.writeLosses(more, generator);
           }
+          generator.writeNumberField("queuePairsNeeded", plan.queuePairs().needed(plan.graph()));
+          PlanText.writeDeployable(plan, generator);
           generator.writeNumberField("seconds", seconds);
         });
   }

@@ -223,7 +223,7 @@ class PlanCommandTest {
         "--degree",
         "4",
         "--queue-pair-budget",
-        "2");
+        "12");
     Files.writeString(folder.resolve("bad.csv"), "node_a,node_b\na,b\nb,b\n");
     refused("bad.csv: line 3: node b is linked to itself", "plan", "--graph", file("bad.csv"));
     refused("contains no claim about crash tolerance", "plan", "verify", csv());

@@ -62,7 +62,7 @@ class PlanNetworkTest {
             "--degree",
             "4",
             "--queue-pair-budget",
-            "3",
+            "16",
             "--connections",
             links.toString(),
             "--group",

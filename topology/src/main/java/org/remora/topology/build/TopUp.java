@@ -3,6 +3,7 @@ package org.remora.topology.build;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.remora.topology.core.Adjacency;
 import org.remora.topology.core.EdgeList;
 import org.remora.topology.core.SeedStream;
@@ -14,6 +15,8 @@ import org.remora.topology.core.SeedStream;
 public final class TopUp {
   private static final int ROUNDS_MAX = 60;
   private static final int SCAN_MAX = 1_500;
+  private static final int FEW_ENDS = 8;
+  private static final int[] NO_ZONES = {};
 
   private TopUp() {}
 
@@ -24,15 +27,13 @@ public final class TopUp {
    * @param zone the zone of each node, within which no edge is added; empty for none
    */
   public static Adjacency fill(Adjacency graph, int[] budgets, int[] zone, SeedStream chance) {
-    int n = graph.nodes();
-    int[] missing = new int[n];
-    int ends = 0;
-    for (int v = 0; v < n; v++) {
-      missing[v] = Math.max(0, budgets[v] - graph.degree(v));
-      ends += missing[v];
-    }
+    return with(graph, randomEdges(graph, zone, missing(graph, budgets), new HashSet<>(), chance));
+  }
+
+  private static EdgeList randomEdges(
+      Adjacency graph, int[] zone, int[] missing, Set<Long> taken, SeedStream chance) {
+    int ends = Arrays.stream(missing).sum();
     EdgeList added = new EdgeList(16);
-    Set<Long> taken = new HashSet<>();
     int idle = 0;
     for (int round = 0; round < ROUNDS_MAX && ends > 1 && idle < 5; round++) {
       int[] stubs = stubs(missing, ends, chance);
@@ -44,11 +45,93 @@ public final class TopUp {
       idle = added.size() == before ? idle + 1 : 0;
     }
     scan(graph, zone, missing, taken, added);
+    return added;
+  }
+
+  /** Like {@link #fill}, but splits edges where the last free ends are all in one zone. */
+  private static Adjacency across(Adjacency graph, int[] budgets, int[] zone, SeedStream chance) {
+    int[] missing = missing(graph, budgets);
+    Set<Long> taken = new HashSet<>();
+    EdgeList added = randomEdges(graph, zone, missing, taken, chance);
+    Adjacency filled = with(graph, split(graph, zone, missing, taken, added));
+    int[] rest = missing(filled, budgets);
+    int left = Arrays.stream(rest).sum();
+    // Each edge that the given graph loses may lower its certificate, so only a few may be split.
+    return left < 2 || left > FEW_ENDS
+        ? filled
+        : Adjacency.of(
+            graph.nodes(), split(filled, zone, rest, new HashSet<>(), filled.edgeList()));
+  }
+
+  /**
+   * Adds edges between zones, and then uses the degree that is left over inside them.
+   *
+   * @param preferred the edges to try first inside a zone
+   */
+  public static Adjacency fillAll(
+      Adjacency graph, int[] budgets, int[] zone, EdgeList preferred, SeedStream chance) {
+    if (zone.length == 0) {
+      return fill(graph, budgets, zone, chance);
+    }
+    Adjacency across = across(graph, budgets, zone, chance);
+    int[] missing = missing(across, budgets);
+    EdgeList added = new EdgeList(16);
+    Set<Long> taken = new HashSet<>();
+    for (int i = 0; i < preferred.size(); i++) {
+      join(across, preferred.from(i), preferred.to(i), NO_ZONES, missing, taken, added);
+    }
+    return fill(with(across, added), budgets, NO_ZONES, chance);
+  }
+
+  private static int[] missing(Adjacency graph, int[] budgets) {
+    int[] missing = new int[graph.nodes()];
+    Arrays.setAll(missing, v -> Math.max(0, budgets[v] - graph.degree(v)));
+    return missing;
+  }
+
+  private static Adjacency with(Adjacency graph, EdgeList added) {
     if (added.size() == 0) {
       return graph;
     }
     added.addAll(graph.edgeList());
-    return Adjacency.of(n, added);
+    return Adjacency.of(graph.nodes(), added);
+  }
+
+  /**
+   * Finds partners for nodes a and b that still have room, but are in one zone: an edge (x, y)
+   * between two other zones becomes (a, x) and (b, y).
+   *
+   * @return what becomes of {@code edges}
+   */
+  private static EdgeList split(
+      Adjacency graph, int[] zone, int[] missing, Set<Long> taken, EdgeList edges) {
+    int[] open =
+        IntStream.range(0, missing.length)
+            .flatMap(v -> IntStream.range(0, missing[v]).map(unused -> v))
+            .toArray();
+    EdgeList result = new EdgeList(edges.size());
+    int next = 0;
+    for (int i = 0; i < edges.size(); i++) {
+      int x = edges.from(i);
+      int y = edges.to(i);
+      // The ends come from the two halves of the list, so that a and b are seldom the same node.
+      int other = next + open.length / 2;
+      if (next < open.length / 2
+          && isFree(graph, open[next], x, zone, taken)
+          && isFree(graph, open[other], y, zone, taken)) {
+        taken.add(EdgeList.key(open[next], x));
+        taken.add(EdgeList.key(open[other], y));
+        result.add(open[next++], x);
+        result.add(open[other], y);
+      } else {
+        result.add(x, y);
+      }
+    }
+    return result;
+  }
+
+  private static boolean isFree(Adjacency graph, int a, int b, int[] zone, Set<Long> taken) {
+    return zone[a] != zone[b] && !graph.hasEdge(a, b) && !taken.contains(EdgeList.key(a, b));
   }
 
   private static int[] stubs(int[] missing, int ends, SeedStream chance) {

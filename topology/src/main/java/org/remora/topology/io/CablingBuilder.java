@@ -2,9 +2,11 @@ package org.remora.topology.io;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.BadGraphException;
 import org.remora.topology.Cabling;
@@ -39,6 +41,7 @@ public final class CablingBuilder {
   private final List<Map<String, String>> attributes = new ArrayList<>();
   private final List<Cabling.Cable> cables = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
+  private final Set<String> noZones = new LinkedHashSet<>();
   private int cleaned;
   private int alike;
   private int loops;
@@ -125,6 +128,19 @@ public final class CablingBuilder {
     String key = name.toLowerCase(Locale.ROOT);
     String kept = value;
     if (key.equals("zone") || key.equals("rack")) {
+      if (Names.isNoZone(value)) {
+        if (!value.isBlank()) {
+          noZones.add("'" + value + "'");
+        }
+        // In DOT, an empty value takes a default back.
+        if (attributes.get(node).containsKey(key)) {
+          attributes.get(node).remove(key);
+        }
+        return;
+      }
+      if (HostList.isOne(value)) {
+        throw error(line, name(node) + " can be in only one " + key + ", but is given " + value);
+      }
       kept = cleaned(value);
       distinct(key, zones, kept, line);
     }
@@ -146,6 +162,26 @@ public final class CablingBuilder {
       throw error(
           line,
           "node " + name + " can be in only one zone, but is given " + before + " and " + now);
+    }
+  }
+
+  /** Sets a value of a node that has several spellings. They must agree on its zone and rack. */
+  void agree(int node, String key, String value) {
+    String before = attributes.get(node).get(key);
+    if (before == null) {
+      attribute(node, key, value, 0);
+    } else if ((key.equals("zone") || key.equals("rack")) && !before.equals(value)) {
+      throw error(
+          0,
+          "node "
+              + name(node)
+              + " can be in only one "
+              + key
+              + ", but is given "
+              + before
+              + " and "
+              + value
+              + " under different spellings");
     }
   }
 
@@ -176,8 +212,8 @@ public final class CablingBuilder {
         new Cabling.Cable(
             a,
             b,
-            portA == null || portA.isBlank() ? first(attributes, PORT_A) : portA,
-            portB == null || portB.isBlank() ? first(attributes, PORT_B) : portB,
+            portA == null || Names.isPlaceholder(portA) ? first(attributes, PORT_A) : portA,
+            portB == null || Names.isPlaceholder(portB) ? first(attributes, PORT_B) : portB,
             count,
             attributes));
   }
@@ -188,7 +224,7 @@ public final class CablingBuilder {
     }
     for (String name : names) {
       String value = attributes.get(name);
-      if (value != null && !value.isBlank()) {
+      if (value != null && !Names.isPlaceholder(value)) {
         return value;
       }
     }
@@ -205,11 +241,16 @@ public final class CablingBuilder {
   }
 
   /**
-   * The devices and cables so far.
+   * The devices and cables so far, with {@link Spellings} resolved.
    *
-   * @throws BadGraphException if all cables join a node to itself
+   * @throws BadGraphException if all cables join a node to itself, or the spellings contradict
    */
   public Cabling build() {
+    return Spellings.resolve(asWritten(), new CablingBuilder(typed));
+  }
+
+  /** The devices and cables so far, with a node for each spelling. */
+  Cabling asWritten() {
     if (loop != null && cables.isEmpty()) {
       throw loop;
     }
@@ -218,6 +259,14 @@ public final class CablingBuilder {
           loops == 1
               ? "ignored 1 cable that connects a node to itself"
               : "ignored " + loops + " cables that connect a node to itself");
+    }
+    if (!noZones.isEmpty()) {
+      notes.add("these values are read as 'no zone': " + Names.some(noZones));
+    }
+    for (Seen zone : zones.values()) {
+      if (Names.isPlaceholder(zone.name())) {
+        notes.add("warning: " + zone.name() + " counts as a zone, but may mean 'no zone'");
+      }
     }
     if (cleaned > 0) {
       notes.add(

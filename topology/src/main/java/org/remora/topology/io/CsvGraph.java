@@ -128,12 +128,12 @@ public final class CsvGraph {
                   : "found " + alone.size() + " nodes without a cable, for example node ")
               + cabling.name(alone.iterator().next()));
     }
-    Cabling read = cabling.build();
+    Cabling read = cabling.asWritten();
     requireHeader(header, columns.names().get(columns.a()), read);
     requireHeader(header, columns.names().get(columns.b()), read);
     requireOneEach(read);
     // Below the header that this library writes, each name is a node's full name.
-    return columns.isOwn() ? read : withPorts(read);
+    return Spellings.resolve(columns.isOwn() ? read : withPorts(read), new CablingBuilder(true));
   }
 
   /** Refuses a header like host1,host2 or a,b that may itself be a cable. */
@@ -215,7 +215,7 @@ public final class CsvGraph {
           cable.count(),
           cable.attributes());
     }
-    return cabling.build();
+    return cabling.asWritten();
   }
 
   private static String device(Cabling.Node node) {
@@ -245,6 +245,11 @@ public final class CsvGraph {
       throw CablingBuilder.error(
           line, "both ends have several devices: write a row for each cable");
     }
+    Map<String, String> attributes = attributes(row);
+    if (from.size() + to.size() > 2) {
+      attributes = new HashMap<>(attributes);
+      attributes.put(Ports.BREAKOUT, "true");
+    }
     for (int a : from) {
       for (int b : to) {
         cabling.cable(
@@ -254,7 +259,7 @@ public final class CsvGraph {
             from.size() > 1 ? "" : value(row, columns.portA()),
             to.size() > 1 ? "" : value(row, columns.portB()),
             count(line, row),
-            attributes(row));
+            attributes);
       }
     }
   }
@@ -273,8 +278,9 @@ public final class CsvGraph {
       }
     }
     // NetBox joins the ports, devices and racks of one end with commas, each in any order.
-    boolean several = value(row, first ? columns.portA() : columns.portB()).contains(",");
-    List<String> names = several ? List.of(cell.split(", *", -1)) : List.of(cell);
+    String ports = value(row, first ? columns.portA() : columns.portB());
+    boolean several = HostList.COMMA.matcher(ports).find();
+    List<String> names = several ? List.of(HostList.COMMA.split(cell, -1)) : List.of(cell);
     String rack = value(row, first ? columns.rackA() : columns.rackB());
     String role = value(row, first ? columns.roleA() : columns.roleB());
     role = role.isEmpty() && network.endsAtPanel(row, side) ? "patch panel" : role;

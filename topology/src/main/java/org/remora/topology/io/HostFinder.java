@@ -1,6 +1,7 @@
 package org.remora.topology.io;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -100,7 +101,10 @@ public final class HostFinder {
 
   private void byPattern(String pattern) {
     List<Pattern> patterns = new ArrayList<>();
-    for (String one : pattern.split(",", -1)) {
+    HostNames known = new HostNames(cabling.nodes().stream().map(Cabling.Node::name).toList());
+    Set<String> named = new HashSet<>();
+    for (String one : HostList.COMMA.split(pattern, -1)) {
+      HostList.namesIn(one.strip(), 0).forEach(name -> named.add(known.resolve(name)));
       StringBuilder regex = new StringBuilder();
       one.strip()
           .codePoints()
@@ -114,7 +118,10 @@ public final class HostFinder {
         mark(
             v -> {
               String name = cabling.nodes().get(v).name();
-              return patterns.stream().anyMatch(p -> p.matcher(name).matches());
+              String shorter = HostNames.withoutDomain(name);
+              return named.contains(name)
+                  || patterns.stream()
+                      .anyMatch(p -> p.matcher(name).matches() || p.matcher(shorter).matches());
             });
     if (count == 0) {
       throw new BadGraphException("no node's name matches '" + pattern + "'");

@@ -5,12 +5,29 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.remora.topology.BadGraphException;
+import org.remora.topology.PlanRequest;
 
 /**
  * A list of names in Slurm's notation, such as {@code login,gpu[01-16,20],r[1-2]n[1-8]-ib}. Its
  * size is known before it is expanded, so that a short text cannot use up the memory.
  */
-final class HostList {
+public final class HostList {
+  /** The limit on the names in all host lists of a file: a million hosts on two switches each. */
+  private static final int NAMES_MAX = 2 * PlanRequest.NODES_MAX + 100_000;
+
+  /** A comma that is not inside the brackets of a list. */
+  static final Pattern COMMA = Pattern.compile(", *(?![0-9, -]*+\\])");
+
+  /** The ranges of Ansible, [01:40], and of a shell, {01..40}. */
+  private static final Pattern OTHER_RANGE =
+      Pattern.compile("[\\[{]([0-9]++) ?(?::|\\.\\.|\\p{Pd}) ?([0-9]++)[\\]}]");
+
+  private static final Pattern BRACKET = Pattern.compile("\\[[0-9]++[,-]");
+
+  /** Names like gpu1,gpu2. A digit is required, because other names may contain a comma. */
+  private static final Pattern ENUMERATION =
+      Pattern.compile("[A-Za-z][A-Za-z._-]*+[0-9][\\w.-]*+(?:, ?[A-Za-z][\\w.-]*+)++");
+
   private static final int NAME_MAX = 255;
   private static final Pattern RANGE = Pattern.compile("([0-9]{1,18})(?:-([0-9]{1,18}))?");
 
@@ -49,6 +66,43 @@ final class HostList {
         }
         start = at + 1;
       }
+    }
+  }
+
+  /** Whether a value from a file of any format stands for several names. */
+  static boolean isOne(String value) {
+    if (value.indexOf('[') < 0 && value.indexOf('{') < 0 && value.indexOf(',') < 0) {
+      return false;
+    }
+    return BRACKET.matcher(value).find()
+        || OTHER_RANGE.matcher(value).find()
+        || ENUMERATION.matcher(value).matches();
+  }
+
+  /**
+   * The names that a value stands for: those of a list, or else the value itself.
+   *
+   * @throws BadGraphException if the list is malformed or too long
+   */
+  public static List<String> namesIn(String value, int line) {
+    if (!isOne(value)) {
+      return List.of(value);
+    }
+    String text = OTHER_RANGE.matcher(value).replaceAll("[$1-$2]").replace(", ", ",");
+    if (text.indexOf(' ') >= 0) {
+      throw CablingBuilder.error(
+          line,
+          "cannot tell which names '" + Names.shortened(value) + "' lists: remove its spaces");
+    }
+    HostList list = new HostList(text, line);
+    requireRoom(list.size(), line);
+    return list.names();
+  }
+
+  /** Refuses a file whose lists have this many names in all, if these are too many. */
+  public static void requireRoom(double names, int line) {
+    if (names > NAMES_MAX) {
+      throw CablingBuilder.error(line, "the host lists have more than " + NAMES_MAX + " names");
     }
   }
 

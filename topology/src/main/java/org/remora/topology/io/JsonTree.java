@@ -112,7 +112,7 @@ public final class JsonTree {
   }
 
   /** A text, a number or a truth value as a text; null for anything else. */
-  @Nullable String scalar(String name) {
+  public @Nullable String scalar(String name) {
     Object value = fields.get(name);
     return value instanceof String || value instanceof Number || value instanceof Boolean
         ? value.toString()

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.remora.topology.BadGraphException;
 
 /**
  * Normalises the names in input files, to detect names that look alike but have different
@@ -17,21 +18,43 @@ public final class Names {
   private static final Pattern PLACEHOLDER =
       Pattern.compile(
           "[\\p{P}\\p{Sm} ]*+(?:NA|NC|(?i:n[/.] ?[ac]|none|null|nil|nan|tb[acd]|todo|unknown|unused|empty"
-              + "|spare|vacant|reserved|unassigned|(?:un|dis)connected|unplugged|unpatched"
-              + "|no[ _-](?:link|cable|device|neighbou?r|connection)"
-              + "|not[ _-]?(?:connected|used|in use|applicable|available|assigned)))?[\\p{P}\\p{Sm} ]*+");
+              + "|spare|vacant|reserved|unassigned|unset|undefined|missing|(?:un|dis)connected|unplugged|unpatched"
+              + "|no[ _-](?:link|cable|device|neighbou?r|connection|value|zone|rack)"
+              + "|not[ _-]?(?:connected|used|in use|applicable|available|assigned|set|advertised)))?[\\p{P}\\p{Sm} ]*+");
 
   private Names() {}
 
   /** Whether a cell of a table is empty, or says so with a value like {@code -} or {@code N/A}. */
-  static boolean isPlaceholder(String value) {
+  public static boolean isPlaceholder(String value) {
     boolean numbered = !value.isEmpty() && Character.isDigit(value.charAt(value.length() - 1));
     // An underscore is an identifier, which graph libraries write as the name of a node.
     return !numbered && !value.equals("_") && PLACEHOLDER.matcher(clean(value)).matches();
   }
 
+  /** Whether a zone is a placeholder. NA and NC are not, because they also name regions. */
+  public static boolean isNoZone(String value) {
+    return isPlaceholder(value) && !value.equals("NA") && !value.equals("NC");
+  }
+
+  /** Refuses a placeholder or a list in the place of one name. */
+  public static void requireValue(String what, String value) {
+    if (isNoZone(value) || HostList.isOne(value)) {
+      throw new BadGraphException("'" + shortened(value) + "' is no " + what);
+    }
+  }
+
+  /** Refuses a new zone that is no name, or may be another spelling of a known zone. */
+  public static void requireNewZone(String zone, Collection<String> known) {
+    requireValue("name of a zone", zone);
+    for (String other : known) {
+      if (folded(other).equals(folded(zone))) {
+        throw new BadGraphException("the plan spells the zone '" + zone + "' as '" + other + "'");
+      }
+    }
+  }
+
   /** The first few items and the number of further ones, for a message. */
-  static String some(Collection<?> items) {
+  public static String some(Collection<?> items) {
     return items.stream()
             .limit(LISTED_MAX)
             .map(item -> shortened(item.toString()))

@@ -11,7 +11,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.remora.topology.BadGraphException;
 import org.remora.topology.Cabling;
-import org.remora.topology.PlanRequest;
 
 /**
  * Reads Slurm's {@code topology.conf} or {@code topology.yaml}. For the plugin {@code
@@ -19,9 +18,6 @@ import org.remora.topology.PlanRequest;
  * it lists groups of hosts and no network; those are zones.
  */
 public final class SlurmGraph {
-  /** The limit on the names in all host lists together: a million hosts on two switches each. */
-  private static final int NAMES_MAX = 2 * PlanRequest.NODES_MAX + 100_000;
-
   private static final Pattern START = Pattern.compile("(?im)^\\h*+(SwitchName|BlockName)\\h*=");
   private static final Pattern PAIR =
       Pattern.compile("\\G\\h*+([A-Za-z]++)\\h*=\\h*+(?:\"([^\"]*)\"|(\\H*))");
@@ -119,9 +115,7 @@ public final class SlurmGraph {
             new HostList(values.getOrDefault("nodes", ""), line),
             new HostList(values.getOrDefault("switches", ""), line));
     names += entry.nodes().size() + entry.switches().size();
-    if (names > NAMES_MAX) {
-      throw CablingBuilder.error(line, "the host lists have more than " + NAMES_MAX + " names");
-    }
+    HostList.requireRoom(names, line);
     Entry before = (values.containsKey("switchname") ? switches : blocks).put(name, entry);
     if (before != null) {
       throw CablingBuilder.error(line, name + " is defined in line " + before.line() + " already");
