@@ -120,6 +120,62 @@ public class StoredMemoryTest {
   }
 
   @Test
+  void aPowerCutUndoesNoWordThatWasSeenNorTheRecordBeforeIt() throws Exception {
+    start(settings -> settings);
+    write(1, OPEN, 7, RED);
+    swapUnreported(0, 7);
+    cutPower();
+    assertThat(read(WORDS, 0)).as("no result has shown it").isEqualTo(Value.ofWord(0));
+
+    swapUnreported(0, 7);
+    assertThat(swap(1, 2)).as("a failed swap").isEqualTo(7);
+    cutPower();
+    assertThat(read(WORDS, 0)).isEqualTo(Value.ofWord(7));
+    assertThat(read(OPEN, 7)).isEqualTo(RED);
+
+    // Unlike an empty register, the word 0 can be the result of a change.
+    swapUnreported(7, 0);
+    assertThat(read(WORDS, 0)).isEqualTo(Value.ofWord(0));
+    cutPower();
+    assertThat(read(WORDS, 0)).isEqualTo(Value.ofWord(0));
+  }
+
+  /** Changes the first word, as a process does that crashes before it names the register. */
+  private void swapUnreported(long expected, long word) throws IOException {
+    try (RawPeer silent = raw(true)) {
+      Geometry words = silent.told(WORDS.id());
+      assertThat(silent.compareAndSwap(words.at(0), words.key(), expected, word)).isZero();
+    }
+  }
+
+  private long swap(long expected, long word) throws Exception {
+    return this.<Long>at(
+            1,
+            (memory, done) ->
+                memory.compareAndSwap(WORDS, 0, expected, word, (outcome, was) -> done.accept(was)))
+        .get();
+  }
+
+  @Test
+  void aRegionOfAThousandProcessesIsRestored() throws Exception {
+    Region wide = Region.ofWords(5, "wide", 1, Permission.open(1_000), LegalChange.NEVER);
+    for (int run = 1; run <= 2; run++) {
+      host =
+          MemoryHost.of(1, 2, new InetSocketAddress(Pair.address(), 0))
+              .authentication(PeerAuthentication.none())
+              .growsTo(1_000)
+              .expectsProcesses(2)
+              .regions(List.of(wide))
+              .store(journal())
+              .start();
+      connect();
+      assertThat(read(wide, 0)).isEqualTo(Value.ofWord(run - 1));
+      write(1, wide, 0, Value.ofWord(run));
+      stop();
+    }
+  }
+
+  @Test
   void aRegisterThatIsTornWhenItIsStoredDoesNotGoBack() throws Exception {
     start(settings -> settings);
     write(1, OPEN, 0, Value.of("first"));

@@ -49,6 +49,9 @@ final class HostServer {
 
   private static final int BACKLOG = 128;
 
+  /** A host has room for so many of its processes, even if it expects fewer. */
+  private static final int ROOM_MIN = 256;
+
   /** Time limit for a connection to authenticate. */
   private static final long PROOF_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
@@ -56,6 +59,12 @@ final class HostServer {
 
   /** The host serves processes 1 to this number. */
   private final int processes;
+
+  /** So many processes are expected to be connected at once. */
+  final int expected;
+
+  /** The most processes that are connected at once. The completion queue has room for no more. */
+  private final int connectedMax;
 
   /** The largest process that a region may name. */
   private final int namedMax;
@@ -132,6 +141,8 @@ final class HostServer {
     number = settings.number;
     reportsRestarts = settings.firstStartFile != null;
     processes = Math.max(settings.processes, settings.growsTo);
+    expected = Math.min(processes, settings.expected);
+    connectedMax = Math.min(processes, Math.max(2 * expected, ROOM_MIN));
     // A group that grows has regions with room for processes that it may never have.
     namedMax = settings.growsTo == 0 ? processes : Math.max(processes, RegionCodec.PROCESSES_MAX);
     authentication = settings.authentication();
@@ -152,7 +163,7 @@ final class HostServer {
       regions =
           new HostedRegions(
               card.hasAtomics(), settings.definers, settings.bytesMax, settings.regionsMax);
-      made = CompletionQueue.of(card, 64 + (processes + PENDING_MAX) * 4 * Mailbox.SLOTS);
+      made = CompletionQueue.of(card, 64 + (connectedMax + PENDING_MAX) * 4 * Mailbox.SLOTS);
       journal = new HostJournal(settings, store, regions);
       changes = new RegionChanges(this, peers, regions, journal);
       for (Region region : settings.regions) {
@@ -370,6 +381,18 @@ final class HostServer {
       Value refusal = Authentication.refusal(transcript, newest.epoch());
       peer.refuse(newest.epoch(), authentication.prove(refusal), own);
       return;
+    }
+    if (peers[peer.process] == null && peersById.size() - pending.size() >= connectedMax) {
+      refused.incrementAndGet();
+      if (throttle.isDue("room")) {
+        LOG.warn(
+            "memory {} refuses process {}: it has room for {} connected processes. Restart it with"
+                + " settings that expect more",
+            number,
+            peer.process,
+            connectedMax);
+      }
+      throw new IOException("the host has no room for another process");
     }
     journal.record(store -> store.setRun(peer.process, peer.run()));
     pending.remove(peer);

@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Frame;
@@ -19,6 +20,7 @@ import org.remora.memory.RegionConflictException;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 import org.remora.memory.disk.MemoryStore;
+import org.remora.memory.remote.RegionCodec;
 import org.remora.verbs.access.OperationBuffers;
 import org.remora.verbs.access.RangeRead;
 import org.remora.verbs.nic.Access;
@@ -86,7 +88,8 @@ final class HostedRegions {
     }
 
     private boolean is(Region other) {
-      return HostMessages.encode(asGiven).equals(HostMessages.encode(other));
+      // Not as a message: a region of the host's own may name more processes than one can hold.
+      return RegionCodec.LISTS.encode(asGiven).equals(RegionCodec.LISTS.encode(other));
     }
 
     boolean isFenced() {
@@ -146,16 +149,19 @@ final class HostedRegions {
   }
 
   /**
-   * The bytes to lock when every process is connected: a region counts once for each process that
-   * has rights in it.
+   * The bytes to lock when {@code connected} of the processes are connected: a region counts once for
+   * each of them that has rights in it.
    */
-  long lockedBytes(int processes) {
+  long lockedBytes(int processes, int connected) {
     long sum = 0;
     for (Hosted hosted : byNumber.values()) {
-      for (int process = 1; process <= processes; process++) {
-        sum += hosted.rights(process) == 0 ? 0 : hosted.bytes.capacity();
-        sum += hosted.bytesOfShare(process).capacity();
-      }
+      sum +=
+          IntStream.rangeClosed(1, processes)
+              .filter(process -> hosted.rights(process) != 0)
+              .limit(connected)
+              .mapToLong(
+                  process -> (long) hosted.bytes.capacity() + hosted.bytesOfShare(process).capacity())
+              .sum();
     }
     return sum;
   }

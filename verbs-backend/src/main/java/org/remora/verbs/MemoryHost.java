@@ -98,6 +98,7 @@ public final class MemoryHost implements Host {
     @Nullable Path firstStartFile;
     List<Region> regions = List.of();
     int growsTo;
+    int expected = PROCESSES_MAX;
     int group;
     Tuning tuning = Tuning.DEFAULT;
     @Nullable MemoryStore store;
@@ -159,6 +160,22 @@ public final class MemoryHost implements Host {
                 + processesMax);
       }
       growsTo = processesMax;
+      return this;
+    }
+
+    /**
+     * How many of its processes the host expects to be connected at once; by default all. It warns
+     * of a limit on locked memory only if that is too low for so many. It reserves room on the card
+     * for twice as many, at least for 256, and refuses further processes.
+     *
+     * @throws IllegalArgumentException if it is not positive
+     */
+    public Settings expectsProcesses(int connected) {
+      if (connected < 1) {
+        throw new IllegalArgumentException(
+            "a memory host must expect at least 1 process, not " + connected);
+      }
+      expected = connected;
       return this;
     }
 

@@ -61,7 +61,7 @@ final class RegionChanges {
               + " processes that access it. To raise the limit: {}",
           number,
           lockable >> 20,
-          processes,
+          server.expected,
           Readiness.LOCK_MORE);
     }
     checkLimit();
@@ -170,7 +170,7 @@ final class RegionChanges {
    * each of them, so the first ones connect, and the last ones never can.
    */
   private void checkLimit() {
-    long needed = lockable < 0 || overLimit ? 0 : regions.lockedBytes(processes);
+    long needed = lockable < 0 || overLimit ? 0 : regions.lockedBytes(processes, server.expected);
     if (needed > lockable && lockable >= 0) {
       overLimit = true;
       LOG.warn(

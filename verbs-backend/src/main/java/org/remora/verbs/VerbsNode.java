@@ -105,7 +105,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
               listening,
               settings.authentication(),
               LinkOwner.of(process.loop(), process.costs),
-              ChannelLinks.Settings.DEFAULT);
+              settings.links);
     } catch (IOException | RuntimeException e) {
       process.abandon();
       throw e;
@@ -195,6 +195,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
     private int hostsAfter;
     private ProcessSet used;
     private Tuning tuning = Tuning.DEFAULT;
+    private ChannelLinks.Settings links = ChannelLinks.Settings.DEFAULT;
 
     private Settings(int self, Group group) {
       this.self = Objects.checkIndex(self - 1, group.processes().size()) + 1;
@@ -237,6 +238,15 @@ public final class VerbsNode extends ForwardingProcess implements Node {
     /** The transport of the messages; by default RDMA over the same card. */
     public Settings transport(Transport messages) {
       transport = Objects.requireNonNull(messages);
+      return this;
+    }
+
+    /**
+     * The buffers and time limits for messages. The {@linkplain ChannelLinks.Settings#DEFAULT
+     * default} takes 248 KiB for each other process, and suffices for 500 processes.
+     */
+    public Settings links(ChannelLinks.Settings limits) {
+      links = Objects.requireNonNull(limits);
       return this;
     }
 
