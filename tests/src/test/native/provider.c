@@ -11,6 +11,7 @@
  *   reads=1     reads and atomics are answered late: what follows them without a fence may be executed before
  *   resets=0    a reset is taken for an error, and a queue pair in error cannot be connected again (Intel's irdma)
  *   locked=N    the most bytes of all registrations together (RLIMIT_MEMLOCK)
+ *   loopback=1  the card has the addresses 127.0.0.1 to 127.0.0.4, which TCP can use too, in place of 10.77.0.1 to 4
  *   instant=1   requests are executed inside the call that posts them, to measure the software above the card
  *
  * And what no card may do, to test the checks that have to notice it:
@@ -44,7 +45,8 @@ enum {
   REQUEST_DATA = 56,
   REPLY_DATA = 196,
   REJECT_DATA = 148,
-  NETWORK = 0x0A4D0000, /* 10.77.0.0/24 */
+  NETWORK = 0x0A4D0000,  /* 10.77.0.0/24 */
+  LOOPBACK = 0x7F000000, /* 127.0.0.0/24 */
   NODES = 4,
   REJECTED_NOBODY = 8,
   REJECTED_BY_PEER = 28,
@@ -57,8 +59,10 @@ static const uint64_t NO_ANSWER_NANOS = 300000000;
 /* ---- What is played ---- */
 
 static struct {
-  long inline_max, depth, atomics, keys, reads, locked, relaxed, late, torn, races, resets, connects, instant;
+  long inline_max, depth, atomics, keys, reads, locked, relaxed, late, torn, races, resets, connects, instant, loopback;
 } play = {.inline_max = 512, .depth = 16, .atomics = 1, .locked = -1, .resets = 1, .connects = 1};
+
+static uint32_t network(void) { return play.loopback != 0 ? LOOPBACK : NETWORK; }
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t posted = PTHREAD_COND_INITIALIZER;
@@ -723,6 +727,7 @@ __attribute__((constructor)) static void begin(void) {
   option(options, "resets=", &play.resets);
   option(options, "connects=", &play.connects);
   option(options, "instant=", &play.instant);
+  option(options, "loopback=", &play.loopback);
   open_context(&card);
   pthread_t thread;
   pthread_create(&thread, NULL, run, NULL);
@@ -784,7 +789,7 @@ int ibv_query_gid(struct ibv_context *context, uint8_t port, int index, union ib
   (void)port;
   memset(gid, 0, sizeof *gid);
   gid->raw[10] = gid->raw[11] = 0xFF;
-  uint32_t address = htonl(NETWORK + (uint32_t)index + 1);
+  uint32_t address = htonl(network() + (uint32_t)index + 1);
   memcpy(gid->raw + 12, &address, sizeof address);
   return 0;
 }
@@ -1110,7 +1115,7 @@ void rdma_destroy_ep(struct rdma_cm_id *id) { (void)rdma_destroy_id(id); }
 
 static bool is_here(const struct sockaddr_in *address) {
   uint32_t host = ntohl(address->sin_addr.s_addr);
-  return host > NETWORK && host <= NETWORK + NODES;
+  return host > network() && host <= network() + NODES;
 }
 
 int rdma_bind_addr(struct rdma_cm_id *id, struct sockaddr *address) {
@@ -1151,7 +1156,7 @@ int rdma_listen(struct rdma_cm_id *id, int backlog) {
 int rdma_resolve_addr(struct rdma_cm_id *id, struct sockaddr *source, struct sockaddr *to, int ms) {
   (void)source;
   (void)ms;
-  struct sockaddr_in from = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(NETWORK + 1)};
+  struct sockaddr_in from = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(network() + 1)};
   if (id->verbs == NULL && rdma_bind_addr(id, (struct sockaddr *)&from) != 0) {
     return -1;
   }
@@ -1358,6 +1363,19 @@ JNIEXPORT jint JNICALL Java_org_remora_tests_verbs_PlayedCard_pairsWith(JNIEnv *
   pthread_mutex_lock(&lock);
   for (struct qp *pair = pairs; pair != NULL; pair = pair->next) {
     count += pair->qp.state == IBV_QPS_RTS && pair->timeout == timeout && pair->traffic_class == traffic_class;
+  }
+  pthread_mutex_unlock(&lock);
+  return count;
+}
+
+/* How many queue pairs exist, in any state. */
+JNIEXPORT jint JNICALL Java_org_remora_tests_verbs_PlayedCard_pairs(JNIEnv *env, jclass type) {
+  (void)env;
+  (void)type;
+  jint count = 0;
+  pthread_mutex_lock(&lock);
+  for (struct qp *pair = pairs; pair != NULL; pair = pair->next) {
+    count++;
   }
   pthread_mutex_unlock(&lock);
   return count;

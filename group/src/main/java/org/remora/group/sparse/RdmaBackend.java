@@ -7,30 +7,55 @@ import java.util.List;
 import org.remora.memory.Host;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
+import org.remora.socket.Durability;
 import org.remora.socket.Endpoint;
 import org.remora.verbs.MemoryHost;
 import org.remora.verbs.VerbsNode;
+import org.remora.verbs.channel.ChannelLinks;
+import org.remora.verbs.channel.ChannelOptions;
 import org.remora.verbs.channel.PeerAuthentication;
+import org.remora.verbs.channel.Transport;
 
-/** Nodes over RDMA. Only this class needs the optional module of that backend. */
+/**
+ * Nodes whose memories are behind RDMA cards, and answer from their journals. Messages go over TCP,
+ * so a card holds only the connections of the plan. Only this class needs the optional module of
+ * the RDMA backend.
+ */
 final class RdmaBackend implements Backend {
+  /**
+   * 13 buffers of 4 KiB for each other process. The pool grows on demand, and has room for all
+   * processes and for the connections that are not authenticated yet.
+   */
+  private static final ChannelLinks.Settings LINKS =
+      new ChannelLinks.Settings(
+          ChannelOptions.DEFAULT.withBuffers(4_096, 4, 2).withPoolBuffers(1 << 17),
+          ChannelLinks.Settings.DEFAULT.bytesMax(),
+          ChannelLinks.Settings.DEFAULT.greetingMillis(),
+          ChannelLinks.Settings.DEFAULT.retryMillis());
+
   @Override
   public Host memory(SparseCluster cluster, int number, NodeDirectory directory)
       throws IOException {
     return MemoryHost.of(number, cluster.nodes(), resolved(cluster.memories().get(number - 1)))
         .authentication(authentication(cluster, cluster.nodes() + number))
         .definers(cluster.graph().set(number))
+        .expectsProcesses(cluster.graph().size(number))
         .incarnationFile(directory.incarnation())
+        .store(new Durability(directory.journal(), Durability.Policy.EACH).open(number, false, null))
         .start();
   }
 
   @Override
   public Node process(SparseCluster cluster, int number) throws IOException {
+    List<InetSocketAddress> processes = named(cluster.processes());
+    processes.set(number - 1, resolved(cluster.processes().get(number - 1)));
     VerbsNode.Group group =
-        new VerbsNode.Group(resolved(cluster.processes()), resolved(cluster.memories()));
+        new VerbsNode.Group(processes, named(cluster.memories()));
     return VerbsNode.of(number, group)
         .authentication(authentication(cluster, number))
         .onlyMemories(cluster.graph().set(number))
+        .transport(Transport.tcp())
+        .links(LINKS)
         .start();
   }
 
@@ -38,10 +63,11 @@ final class RdmaBackend implements Backend {
     return PeerAuthentication.ofGroup(member, Value.of(cluster.derived("connections")));
   }
 
-  private static List<InetSocketAddress> resolved(List<Endpoint> endpoints) throws IOException {
+  /** The process looks these names up for each connection. */
+  private static List<InetSocketAddress> named(List<Endpoint> endpoints) {
     List<InetSocketAddress> addresses = new ArrayList<>();
     for (Endpoint endpoint : endpoints) {
-      addresses.add(resolved(endpoint));
+      addresses.add(InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()));
     }
     return addresses;
   }
@@ -50,7 +76,7 @@ final class RdmaBackend implements Backend {
     InetSocketAddress address = new InetSocketAddress(endpoint.host(), endpoint.port());
     if (address.isUnresolved()) {
       throw new IOException(
-          "cannot resolve the host " + endpoint.host() + "; over RDMA every name must resolve");
+          "cannot resolve this node's host " + endpoint.host());
     }
     return address;
   }

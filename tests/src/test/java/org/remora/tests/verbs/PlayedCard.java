@@ -93,6 +93,9 @@ final class PlayedCard {
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-cp",
                 System.getProperty("java.class.path")));
+    if (provider.contains("loopback=1")) {
+      command.add("-Dremora.rdma.address=127.0.0.1");
+    }
     command.addAll(program);
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put("LD_LIBRARY_PATH", directory.toString());
@@ -116,6 +119,9 @@ final class PlayedCard {
 
   /** The number of connected queue pairs with this timeout exponent and traffic class. */
   static native int pairsWith(int timeout, int trafficClass);
+
+  /** The number of queue pairs that exist, in any state. */
+  static native int pairs();
 
   /** Raises an asynchronous event of the card. */
   static native void raise(int event);

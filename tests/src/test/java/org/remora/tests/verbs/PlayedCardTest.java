@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Integration;
+import org.remora.verbs.CrowdedHost;
 import org.remora.verbs.LyingCardHost;
 import org.remora.verbs.StoredConformance;
 import org.remora.verbs.StoredMemoryTest;
@@ -121,7 +122,7 @@ class PlayedCardTest {
 
   @Test
   void aSparseClusterRuns() throws Exception {
-    PlayedCard.Ran ran = tests(E810, SparseOverRdmaTest.class);
+    PlayedCard.Ran ran = tests(E810 + " loopback=1", SparseOverRdmaTest.class, SparseCosts.class, CrowdedHost.class);
     assertThat(ran.code()).as(ran.said()).isZero();
   }
 
