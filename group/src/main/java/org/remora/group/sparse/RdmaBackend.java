@@ -1,5 +1,8 @@
 package org.remora.group.sparse;
 
+import org.remora.socket.SocketGuest;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -36,10 +39,12 @@ final class RdmaBackend implements Backend {
   @Override
   public Host memory(SparseCluster cluster, int number, NodeDirectory directory)
       throws IOException {
-    return MemoryHost.of(number, cluster.nodes(), resolved(cluster.memories().get(number - 1)))
-        .authentication(authentication(cluster, cluster.nodes() + number))
-        .definers(cluster.graph().set(number))
+    return MemoryHost.of(number, cluster.founders(), resolved(cluster.memories().get(number - 1)))
+        .authentication(authentication(cluster, cluster.founders() + number))
+        .growsTo(SparseCluster.NODES_MAX)
         .expectsProcesses(cluster.graph().size(number))
+        .definers(cluster.definers(number))
+        .regions(cluster.sequence().regions(number))
         .incarnationFile(directory.incarnation())
         .store(new Durability(directory.journal(), Durability.Policy.EACH).open(number, false, null))
         .start();
@@ -53,10 +58,17 @@ final class RdmaBackend implements Backend {
         new VerbsNode.Group(processes, named(cluster.memories()));
     return VerbsNode.of(number, group)
         .authentication(authentication(cluster, number))
+        .hostsAfter(cluster.founders()) // Hosts keep their identities when the plan changes.
+        .epoch(cluster.epoch(number))
         .onlyMemories(cluster.graph().set(number))
         .transport(Transport.tcp())
         .links(LINKS)
         .start();
+  }
+
+  @Override
+  public Runnable serve(SparseCluster cluster, Node process, Function<Value, CompletableFuture<Value>> answers) throws IOException {
+    return SocketGuest.Port.open(process, cluster.commands(process.self()), cluster.security(), Commands.CALL_BYTES_MAX, answers)::close;
   }
 
   private static PeerAuthentication authentication(SparseCluster cluster, int member) {
