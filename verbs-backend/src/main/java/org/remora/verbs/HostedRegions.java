@@ -149,8 +149,8 @@ final class HostedRegions {
   }
 
   /**
-   * The bytes to lock when {@code connected} of the processes are connected: a region counts once for
-   * each of them that has rights in it.
+   * The bytes to lock when {@code connected} of the processes are connected: a region counts once
+   * for each of them that has rights in it.
    */
   long lockedBytes(int processes, int connected) {
     long sum = 0;
@@ -160,7 +160,8 @@ final class HostedRegions {
               .filter(process -> hosted.rights(process) != 0)
               .limit(connected)
               .mapToLong(
-                  process -> (long) hosted.bytes.capacity() + hosted.bytesOfShare(process).capacity())
+                  process ->
+                      (long) hosted.bytes.capacity() + hosted.bytesOfShare(process).capacity())
               .sum();
     }
     return sum;

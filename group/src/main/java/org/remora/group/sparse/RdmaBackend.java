@@ -1,17 +1,17 @@
 package org.remora.group.sparse;
 
-import org.remora.socket.SocketGuest;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.remora.memory.Host;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.remora.socket.Durability;
 import org.remora.socket.Endpoint;
+import org.remora.socket.SocketGuest;
 import org.remora.verbs.MemoryHost;
 import org.remora.verbs.VerbsNode;
 import org.remora.verbs.channel.ChannelLinks;
@@ -46,7 +46,8 @@ final class RdmaBackend implements Backend {
         .definers(cluster.definers(number))
         .regions(cluster.sequence().regions(number))
         .incarnationFile(directory.incarnation())
-        .store(new Durability(directory.journal(), Durability.Policy.EACH).open(number, false, null))
+        .store(
+            new Durability(directory.journal(), Durability.Policy.EACH).open(number, false, null))
         .start();
   }
 
@@ -54,8 +55,7 @@ final class RdmaBackend implements Backend {
   public Node process(SparseCluster cluster, int number) throws IOException {
     List<InetSocketAddress> processes = named(cluster.processes());
     processes.set(number - 1, resolved(cluster.processes().get(number - 1)));
-    VerbsNode.Group group =
-        new VerbsNode.Group(processes, named(cluster.memories()));
+    VerbsNode.Group group = new VerbsNode.Group(processes, named(cluster.memories()));
     return VerbsNode.of(number, group)
         .authentication(authentication(cluster, number))
         .hostsAfter(cluster.founders()) // Hosts keep their identities when the plan changes.
@@ -67,8 +67,16 @@ final class RdmaBackend implements Backend {
   }
 
   @Override
-  public Runnable serve(SparseCluster cluster, Node process, Function<Value, CompletableFuture<Value>> answers) throws IOException {
-    return SocketGuest.Port.open(process, cluster.commands(process.self()), cluster.security(), Commands.CALL_BYTES_MAX, answers)::close;
+  public Runnable serve(
+      SparseCluster cluster, Node process, Function<Value, CompletableFuture<Value>> answers)
+      throws IOException {
+    return SocketGuest.Port.open(
+            process,
+            cluster.commands(process.self()),
+            cluster.security(),
+            Commands.CALL_BYTES_MAX,
+            answers)
+        ::close;
   }
 
   private static PeerAuthentication authentication(SparseCluster cluster, int member) {
@@ -87,8 +95,7 @@ final class RdmaBackend implements Backend {
   private static InetSocketAddress resolved(Endpoint endpoint) throws IOException {
     InetSocketAddress address = new InetSocketAddress(endpoint.host(), endpoint.port());
     if (address.isUnresolved()) {
-      throw new IOException(
-          "cannot resolve this node's host " + endpoint.host());
+      throw new IOException("cannot resolve this node's host " + endpoint.host());
     }
     return address;
   }

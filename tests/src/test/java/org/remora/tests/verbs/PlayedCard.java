@@ -90,6 +90,7 @@ final class PlayedCard {
                 "-XX:MaxDirectMemorySize=4g",
                 "-Djqwik.database=" + directory.resolve("jqwik"),
                 "-Dremora.soft-roce.rounds=100",
+                "-Dremora.sparse.decisions=40",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-cp",
                 System.getProperty("java.class.path")));

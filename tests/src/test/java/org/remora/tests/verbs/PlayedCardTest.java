@@ -122,7 +122,13 @@ class PlayedCardTest {
 
   @Test
   void aSparseClusterRuns() throws Exception {
-    PlayedCard.Ran ran = tests(E810 + " loopback=1", SparseOverRdmaTest.class, SparseCosts.class, CrowdedHost.class);
+    PlayedCard.Ran ran = tests(E810 + " loopback=1", SparseOverRdmaTest.class);
+    assertThat(ran.code()).as(ran.said()).isZero();
+  }
+
+  @Test
+  void theCardHoldsOnlyThePlansConnections() throws Exception {
+    PlayedCard.Ran ran = tests(E810 + " loopback=1", SparseCosts.class, CrowdedHost.class);
     assertThat(ran.code()).as(ran.said()).isZero();
   }
 
