@@ -18,42 +18,50 @@ import org.remora.memory.Value;
 import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Property;
 import org.remora.sim.explore.Report;
+import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 
 /** Small worlds of a {@link HybridSequence}, in which no timer expires. */
 @Search
 class SequenceExplorationTest {
   enum World {
-    /** Two processes propose, so the second decision uses the registers of the first again. */
+    /** Process 2 proposes when it has learned the first decision, whose messages may be in flight. */
     REUSE,
     /** The only process proposes, restarts without its store, and proposes another value. */
     RESTART,
-    /** Two processes, of which one proposes a plan that has only its own node. */
+    /** As {@link #RESTART}, but the first run changes to a plan with a new memory before. */
     CHANGE
   }
 
   private static HybridSequence.Plan plan(int id, int nodes) {
-    return new HybridSequence.Plan(id, Neighbourhoods.complete(nodes), 2, node -> 0, 1, 1_000);
+    return new HybridSequence.Plan(id, Neighbourhoods.complete(nodes), 2, node -> id, 1, 1_000);
   }
 
   private static void start(World world, HybridRules rules, ProcessContext process, Consumer<Value> decide) {
     HeapStore store = new HeapStore();
     HybridSequence sequence = new HybridSequence(0, store, rules);
     Successive runs = new Successive(process);
-    boolean changes = world == World.CHANGE && process.self() == 1;
+    int name = process.earlierRuns() == EarlierRuns.NONE ? process.self() : 3;
+    Runnable propose =
+        () -> {
+          var unused = sequence.propose(Value.of("v" + name), name, 0);
+        };
     store.listener =
         entry -> {
           decide.accept(Value.of(store.entries.values().stream().map(SequenceExplorationTest::text).collect(Collectors.joining(" "))));
-          if (changes && entry.changesPlan()) {
+          if (entry.changesPlan() && name == 1) {
             sequence.join(runs.next(), plan(1, 1));
+          }
+          if (entry.index() == 1 && name == (entry.changesPlan() ? 1 : 2)) {
+            propose.run();
           }
         };
     sequence.join(world == World.CHANGE ? runs.next() : process, plan(0, process.processes()));
-    if (changes) {
+    if (world == World.CHANGE && name == 1) {
       var unused = sequence.change(0, 1);
+    } else if (name != 2) {
+      propose.run();
     }
-    int name = process.earlierRuns() == EarlierRuns.NONE ? process.self() : 3;
-    var unused = sequence.propose(Value.of("v" + name), name, 0);
   }
 
   private static String text(Entry entry) {
@@ -68,27 +76,44 @@ class SequenceExplorationTest {
   }
 
   private static Report explore(World world, HybridRules rules) {
-    int nodes = world == World.RESTART ? 1 : 2;
+    int nodes = world == World.REUSE ? 2 : 1;
     Explorer explorer =
         Explorer.of(nodes, nodes, (process, decide) -> start(world, rules, process, decide))
-            .regions(plan(0, nodes).regions(1))
+            .regions(Stream.of(0, 1).flatMap(id -> plan(id, nodes).regions(1).stream()).toList())
             .workers(1)
-            .decisionsMax(2)
-            .depthMax(Integer.getInteger("remora.depth", 60))
-            .statesMax(Integer.getInteger("remora.states", 300_000))
+            .decisionsMax(nodes == 1 ? 6 : 2) // A restart may also follow the last decision.
             .properties(
                 List.of(
                     Property.always("agreement", stores -> agree(stores.values())),
                     Property.sometimes("a second decision", stores -> stores.values().stream().anyMatch(store -> store.asText().contains("2=")))));
-    return (world == World.RESTART ? explorer.restarts(1) : explorer).run();
+    return (nodes == 1 ? explorer.restarts(1) : explorer).run();
+  }
+
+  /** 2.6 million states. */
+  @Nightly
+  @Test
+  void reuseIsSafe() {
+    isSafe(World.REUSE);
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = {"RESTART", "CHANGE"})
   void isSafe(World world) {
     Report report = explore(world, HybridRules.KEPT);
-    System.out.println("REPORT " + world + " " + report.states() + " " + report.exhausted() + " " + report);
     assertThat(report.violation()).isEmpty();
     assertThat(report.neverSeen()).isEmpty();
+    assertThat(report.exhausted()).isTrue();
+  }
+
+  @Test
+  void aVoteInAnotherPlanIsFound() {
+    HybridRules broken =
+        new HybridRules() {
+          @Override
+          public boolean votesOnlyInItsPlan() {
+            return false;
+          }
+        };
+    assertThat(explore(World.CHANGE, broken).violation()).isPresent();
   }
 }

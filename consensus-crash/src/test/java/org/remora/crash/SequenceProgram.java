@@ -30,7 +30,7 @@ import org.remora.testing.Worlds;
 
 /**
  * A {@link HybridSequence} as a program of the testing kit. Processes propose values and changes of
- * plan at random times, and a client repeats its proposals at several processes. Half of the
+ * plan at random times, and a client repeats its proposals at several processes. Sometimes all propose at once. Half of the
  * restarts lose the store. Each plan has another size and graph, and new memories for some nodes;
  * the replaced memories stay alive.
  */
@@ -164,9 +164,19 @@ final class SequenceProgram implements Program {
     Node(ProcessContext process, HeapStore store) {
       this.process = process;
       this.store = store;
-      store.listener = SequenceProgram.this::check;
+      store.listener = this::stored;
       sequence = new HybridSequence(0, store, rules);
       runs = new Successive(process);
+    }
+
+    /** The first to know a decision often pauses before it can tell the others. */
+    void stored(Entry entry) {
+      boolean isFirst = !decided.containsKey(entry.index());
+      check(entry);
+      if (isFirst && !hasProbed && random.nextInt(3) == 0) {
+        var unused = runs.next();
+        plan = -1;
+      }
     }
 
     boolean isIn(int generation) {
@@ -190,7 +200,7 @@ final class SequenceProgram implements Program {
 
     void act() {
       int kind = random.nextInt(6);
-      if (kind == 0 && plan + 1 < PLANS) {
+      if (kind == 0 && plan >= 0 && plan + 1 < PLANS) {
         asked.add(sequence.change(plan, plan + 1));
       } else if (kind == 1) {
         Value value = newValue();
@@ -199,6 +209,8 @@ final class SequenceProgram implements Program {
         nodes.values().stream()
             .filter(node -> random.nextBoolean())
             .forEach(node -> node.expect(value, node.sequence.propose(value, id, after)));
+      } else if (kind == 2) {
+        nodes.values().forEach(Node::propose);
       } else {
         propose();
       }

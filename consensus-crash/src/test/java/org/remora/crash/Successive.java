@@ -73,12 +73,12 @@ final class Successive {
       return new Links() {
         @Override
         public void send(int to, Value message) {
-          links.send(to, message);
+          whileNewest(() -> links.send(to, message));
         }
 
         @Override
         public void broadcast(Value message) {
-          links.broadcast(message);
+          whileNewest(() -> links.broadcast(message));
         }
 
         @Override
