@@ -1,6 +1,5 @@
 package org.remora.apps;
 
-import org.remora.apps.node.ClusterCommand;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -33,6 +32,7 @@ import org.remora.apps.group.ResolveCommand;
 import org.remora.apps.init.CertificatesCommand;
 import org.remora.apps.init.InitCommand;
 import org.remora.apps.init.UpCommand;
+import org.remora.apps.node.ClusterCommand;
 import org.remora.apps.node.NodeCommand;
 import org.remora.apps.ordering.OrderingCommand;
 import org.remora.apps.plan.PlanCommand;

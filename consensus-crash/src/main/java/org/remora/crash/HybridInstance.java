@@ -149,11 +149,19 @@ public final class HybridInstance {
 
   /** The regions at one memory: the values, and the words of the consensus objects. */
   public List<Region> regions(int memory) {
-    Permission permission = new Permission(ProcessSet.none(), ProcessSet.none(), neighbourhoods.set(memory));
+    Permission permission =
+        new Permission(ProcessSet.none(), ProcessSet.none(), neighbourhoods.set(memory));
     int registers = (int) (2L * rounds * objects.registers(neighbourhoods.size(memory)));
     return List.of(
-        Region.of(Instances.region(instance), "values", neighbourhoods.processes(), instance.valueBytes(), permission, LegalChange.NEVER),
-        Region.ofWords(Instances.secondRegion(instance), "objects", registers, permission, LegalChange.NEVER));
+        Region.of(
+            Instances.region(instance),
+            "values",
+            neighbourhoods.processes(),
+            instance.valueBytes(),
+            permission,
+            LegalChange.NEVER),
+        Region.ofWords(
+            Instances.secondRegion(instance), "objects", registers, permission, LegalChange.NEVER));
   }
 
   /**

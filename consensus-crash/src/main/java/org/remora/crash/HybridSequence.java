@@ -1,6 +1,5 @@
 package org.remora.crash;
 
-import org.remora.crash.hybrid.Proposals;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -8,6 +7,7 @@ import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.hybrid.HybridRules;
 import org.remora.crash.hybrid.Proposal;
+import org.remora.crash.hybrid.Proposals;
 import org.remora.crash.hybrid.SequenceProcess;
 import org.remora.crash.hybrid.VoteCell;
 import org.remora.memory.ProcessContext;
@@ -124,7 +124,9 @@ public final class HybridSequence {
     }
   }
 
-  /** The part of a process whose store has these decisions. It does nothing before {@link #join}. */
+  /**
+   * The part of a process whose store has these decisions. It does nothing before {@link #join}.
+   */
   public HybridSequence(long firstPlan, Store store) {
     this(firstPlan, store, HybridRules.KEPT);
   }

@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.remora.sim.Fault;
-import org.remora.sim.Latency;
-import org.remora.memory.ProcessSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +17,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.HybridSequence.Entry;
 import org.remora.crash.hybrid.HybridRules;
 import org.remora.memory.Clock;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.sim.Fault;
+import org.remora.sim.Latency;
 import org.remora.sim.SimWorld;
 import org.remora.testing.Run;
 import org.remora.testing.Trial;
@@ -40,7 +40,9 @@ class HybridSequenceTest {
   void randomRunsChangeThePlanAndMustOftenGoOn() {
     Trial trial = SequenceProgram.trial(HybridRules.KEPT, 5);
     List<SequenceProgram> runs =
-        LongStream.rangeClosed(1, 60).mapToObj(seed -> SequenceProgram.of(trial.run(trial.worlds().draw(seed)))).toList();
+        LongStream.rangeClosed(1, 60)
+            .mapToObj(seed -> SequenceProgram.of(trial.run(trial.worlds().draw(seed))))
+            .toList();
     assertThat(runs)
         .filteredOn(run -> run.mustGoOn() && run.decided().size() > 5)
         .filteredOn(run -> run.decided().values().stream().anyMatch(Entry::changesPlan))
@@ -49,30 +51,38 @@ class HybridSequenceTest {
 
   static Stream<Named<HybridRules>> mutations() {
     return Stream.of(
-        Named.of("count messages", new HybridRules() {
-          @Override
-          public boolean countsProcesses() {
-            return false;
-          }
-        }),
-        Named.of("decide on half", new HybridRules() {
-          @Override
-          public boolean isMajority(int processes, int all) {
-            return 2 * processes >= all;
-          }
-        }),
-        Named.of("overwrite later votes", new HybridRules() {
-          @Override
-          public boolean replacesVote(long tagInCell, long offered) {
-            return offered != tagInCell;
-          }
-        }),
-        Named.of("propose across gaps", new HybridRules() {
-          @Override
-          public boolean proposesOnlyWithoutGaps() {
-            return false;
-          }
-        }));
+        Named.of(
+            "count messages",
+            new HybridRules() {
+              @Override
+              public boolean countsProcesses() {
+                return false;
+              }
+            }),
+        Named.of(
+            "decide on half",
+            new HybridRules() {
+              @Override
+              public boolean isMajority(int processes, int all) {
+                return 2 * processes >= all;
+              }
+            }),
+        Named.of(
+            "overwrite later votes",
+            new HybridRules() {
+              @Override
+              public boolean replacesVote(long tagInCell, long offered) {
+                return offered != tagInCell;
+              }
+            }),
+        Named.of(
+            "propose across gaps",
+            new HybridRules() {
+              @Override
+              public boolean proposesOnlyWithoutGaps() {
+                return false;
+              }
+            }));
   }
 
   @Search
@@ -80,22 +90,27 @@ class HybridSequenceTest {
   @MethodSource("mutations")
   void aBrokenRuleIsFound(HybridRules broken) {
     Trial trial = SequenceProgram.trial(broken, 3).eventsMax(20_000);
-    assertThat(LongStream.rangeClosed(1, 5_000).filter(seed -> isUnsafe(trial, seed)).findFirst()).isPresent();
+    assertThat(LongStream.rangeClosed(1, 5_000).filter(seed -> isUnsafe(trial, seed)).findFirst())
+        .isPresent();
   }
 
   /** A process that meets a second decision throws. */
   private static boolean isUnsafe(Trial trial, long seed) {
     Run run = trial.run(trial.worlds().draw(seed));
-    return SequenceProgram.of(run).isWrong() || String.valueOf(run.thrown()).contains("has two values");
+    return SequenceProgram.of(run).isWrong()
+        || String.valueOf(run.thrown()).contains("has two values");
   }
 
   /**
-   * Three nodes propose at once, and each process stops at its decision, before it tells the others.
-   * Returns whether all decide the same.
+   * Three nodes propose at once, and each process stops at its decision, before it tells the
+   * others. Returns whether all decide the same.
    */
   private static boolean agreeWithASilentDecision(HybridRules rules, long seed) {
-    SimWorld world = SimWorld.of(3, 3).seed(seed).latency(Latency.uniform(1, 10 * Clock.DELAY_NANOS)).build();
-    var plan = new HybridSequence.Plan(0, Neighbourhoods.complete(3), 3, node -> 0, seed, 20 * Clock.DELAY_NANOS);
+    SimWorld world =
+        SimWorld.of(3, 3).seed(seed).latency(Latency.uniform(1, 10 * Clock.DELAY_NANOS)).build();
+    var plan =
+        new HybridSequence.Plan(
+            0, Neighbourhoods.complete(3), 3, node -> 0, seed, 20 * Clock.DELAY_NANOS);
     plan.regions(1).forEach(world::defineEverywhere);
     List<Entry> decided = new ArrayList<>();
     for (int p = 1; p <= 3; p++) {
@@ -132,15 +147,22 @@ class HybridSequenceTest {
             return false;
           }
         };
-    assertThat(LongStream.range(0, 5_000).allMatch(seed -> agreeWithASilentDecision(HybridRules.KEPT, seed))).isTrue();
+    assertThat(
+            LongStream.range(0, 5_000)
+                .allMatch(seed -> agreeWithASilentDecision(HybridRules.KEPT, seed)))
+        .isTrue();
     for (HybridRules broken : List.of(flips, hurries)) {
-      assertThat(LongStream.range(0, 5_000).allMatch(seed -> agreeWithASilentDecision(broken, seed))).isFalse();
+      assertThat(
+              LongStream.range(0, 5_000).allMatch(seed -> agreeWithASilentDecision(broken, seed)))
+          .isFalse();
     }
   }
 
   /** Three nodes without shared memories, of which the first has this store. */
   private static List<HybridSequence> three(SimWorld world, HeapStore first, HybridRules rules) {
-    var plan = new HybridSequence.Plan(0, Neighbourhoods.of(new int[3][0]), 3, node -> 0, 1, 100 * Clock.DELAY_NANOS);
+    var plan =
+        new HybridSequence.Plan(
+            0, Neighbourhoods.of(new int[3][0]), 3, node -> 0, 1, 100 * Clock.DELAY_NANOS);
     plan.regions(1).forEach(world::defineEverywhere);
     List<HybridSequence> parts = new ArrayList<>();
     for (int p = 1; p <= 3; p++) {
@@ -161,11 +183,15 @@ class HybridSequenceTest {
     assertThat(first.propose(Value.EMPTY)).isCompletedExceptionally();
     assertThatIllegalArgumentException().isThrownBy(() -> first.propose(Value.BOTTOM));
     world.run(() -> first.waiting() == 0 && all.get(all.size() - 1).isDone(), 1_000_000);
-    assertThat(all.stream().map(each -> each.join().index())).isEqualTo(LongStream.rangeClosed(1, all.size()).boxed().toList());
+    assertThat(all.stream().map(each -> each.join().index()))
+        .isEqualTo(LongStream.rangeClosed(1, all.size()).boxed().toList());
   }
 
   private static void meetAnotherHistory(HybridRules rules) {
-    SimWorld world = SimWorld.of(3, 3).faults(List.of(new Fault.Partition(ProcessSet.of(1), 0, 50 * Clock.DELAY_NANOS))).build();
+    SimWorld world =
+        SimWorld.of(3, 3)
+            .faults(List.of(new Fault.Partition(ProcessSet.of(1), 0, 50 * Clock.DELAY_NANOS)))
+            .build();
     HeapStore forked = new HeapStore();
     forked.add(List.of(new Entry(1, 0, 7, Value.of("red"))));
     var unused = three(world, forked, rules).get(1).propose(Value.of("blue"));
@@ -174,7 +200,8 @@ class HybridSequenceTest {
 
   @Test
   void aProcessStopsAtAnotherDecision() {
-    assertThatThrownBy(() -> meetAnotherHistory(HybridRules.KEPT)).hasStackTraceContaining("decision 1 has two values");
+    assertThatThrownBy(() -> meetAnotherHistory(HybridRules.KEPT))
+        .hasStackTraceContaining("decision 1 has two values");
     meetAnotherHistory(
         new HybridRules() {
           @Override

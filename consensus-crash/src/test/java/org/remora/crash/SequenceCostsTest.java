@@ -30,7 +30,8 @@ class SequenceCostsTest {
   @ParameterizedTest
   @ValueSource(ints = 100)
   void aDecisionTakesFiveMessagesForEachNode(int nodes, TestReporter reporter) {
-    var plan = new HybridSequence.Plan(0, ring(nodes), nodes, node -> 0, 1, 1_000 * Clock.DELAY_NANOS);
+    var plan =
+        new HybridSequence.Plan(0, ring(nodes), nodes, node -> 0, 1, 1_000 * Clock.DELAY_NANOS);
     SimWorld world = SimWorld.of(nodes, nodes).build();
     List<HeapStore> stores = new ArrayList<>();
     List<HybridSequence> parts = new ArrayList<>();
@@ -56,7 +57,8 @@ class SequenceCostsTest {
     long operations = (operations(after) - operations(before)) / DECISIONS;
     reporter.publishEntry(
         "each decision of 32 bytes",
-        "%,d nodes: %,d messages, %,d operations on memories, %,d bytes".formatted(nodes, messages, operations, (after.bytes() - before.bytes()) / DECISIONS));
+        "%,d nodes: %,d messages, %,d operations on memories, %,d bytes"
+            .formatted(nodes, messages, operations, (after.bytes() - before.bytes()) / DECISIONS));
     assertThat(messages).isBetween(4L * (nodes - 1), 5L * nodes);
   }
 

@@ -25,7 +25,9 @@ import org.remora.tests.support.Search;
 @Search
 class SequenceExplorationTest {
   enum World {
-    /** Process 2 proposes when it has learned the first decision, whose messages may be in flight. */
+    /**
+     * Process 2 proposes when it has learned the first decision, whose messages may be in flight.
+     */
     REUSE,
     /** The only process proposes, restarts without its store, and proposes another value. */
     RESTART,
@@ -37,7 +39,8 @@ class SequenceExplorationTest {
     return new HybridSequence.Plan(id, Neighbourhoods.complete(nodes), 2, node -> id, 1, 1_000);
   }
 
-  private static void start(World world, HybridRules rules, ProcessContext process, Consumer<Value> decide) {
+  private static void start(
+      World world, HybridRules rules, ProcessContext process, Consumer<Value> decide) {
     HeapStore store = new HeapStore();
     HybridSequence sequence = new HybridSequence(0, store, rules);
     Successive runs = new Successive(process);
@@ -48,7 +51,11 @@ class SequenceExplorationTest {
         };
     store.listener =
         entry -> {
-          decide.accept(Value.of(store.entries.values().stream().map(SequenceExplorationTest::text).collect(Collectors.joining(" "))));
+          decide.accept(
+              Value.of(
+                  store.entries.values().stream()
+                      .map(SequenceExplorationTest::text)
+                      .collect(Collectors.joining(" "))));
           if (entry.changesPlan() && name == 1) {
             sequence.join(runs.next(), plan(1, 1));
           }
@@ -71,8 +78,16 @@ class SequenceExplorationTest {
   /** No index has two values, and no value two indices. */
   private static boolean agree(Collection<Value> stores) {
     List<String[]> entries =
-        stores.stream().flatMap(store -> Stream.of(store.asText().strip().split("\\s+"))).distinct().filter(entry -> !entry.isEmpty()).map(entry -> entry.split("=")).toList();
-    return Stream.of(0, 1).allMatch(part -> entries.stream().map(entry -> entry[part]).distinct().count() == entries.size());
+        stores.stream()
+            .flatMap(store -> Stream.of(store.asText().strip().split("\\s+")))
+            .distinct()
+            .filter(entry -> !entry.isEmpty())
+            .map(entry -> entry.split("="))
+            .toList();
+    return Stream.of(0, 1)
+        .allMatch(
+            part ->
+                entries.stream().map(entry -> entry[part]).distinct().count() == entries.size());
   }
 
   private static Report explore(World world, HybridRules rules) {
@@ -85,7 +100,11 @@ class SequenceExplorationTest {
             .properties(
                 List.of(
                     Property.always("agreement", stores -> agree(stores.values())),
-                    Property.sometimes("a second decision", stores -> stores.values().stream().anyMatch(store -> store.asText().contains("2=")))));
+                    Property.sometimes(
+                        "a second decision",
+                        stores ->
+                            stores.values().stream()
+                                .anyMatch(store -> store.asText().contains("2=")))));
     return (nodes == 1 ? explorer.restarts(1) : explorer).run();
   }
 

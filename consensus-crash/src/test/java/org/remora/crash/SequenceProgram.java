@@ -30,9 +30,9 @@ import org.remora.testing.Worlds;
 
 /**
  * A {@link HybridSequence} as a program of the testing kit. Processes propose values and changes of
- * plan at random times, and a client repeats its proposals at several processes. Sometimes all propose at once. Half of the
- * restarts lose the store. Each plan has another size and graph, and new memories for some nodes;
- * the replaced memories stay alive.
+ * plan at random times, and a client repeats its proposals at several processes. Sometimes all
+ * propose at once. Half of the restarts lose the store. Each plan has another size and graph, and
+ * new memories for some nodes; the replaced memories stay alive.
  */
 final class SequenceProgram implements Program {
   private static final int PLANS = 4;
@@ -98,7 +98,9 @@ final class SequenceProgram implements Program {
       }
       int[] machines = since.clone();
       long timeout = plan.number("timeout-delays") * Clock.DELAY_NANOS;
-      var next = new HybridSequence.Plan(generation, graph(size), most, node -> machines[node], random.nextLong(), timeout);
+      var next =
+          new HybridSequence.Plan(
+              generation, graph(size), most, node -> machines[node], random.nextLong(), timeout);
       for (int node = 1; node <= size; node++) {
         int memory = node;
         if (since[node] == generation) {
@@ -111,20 +113,27 @@ final class SequenceProgram implements Program {
   }
 
   private Neighbourhoods graph(int size) {
-    List<Set<Integer>> neighbours = IntStream.range(0, size).<Set<Integer>>mapToObj(node -> new TreeSet<>()).toList();
+    List<Set<Integer>> neighbours =
+        IntStream.range(0, size).<Set<Integer>>mapToObj(node -> new TreeSet<>()).toList();
     for (int links = random.nextInt(2 * size); links > 0; links--) {
       int one = random.nextInt(size);
       int other = (one + random.nextInt(1, size)) % size;
       neighbours.get(one).add(other + 1);
       neighbours.get(other).add(one + 1);
     }
-    return Neighbourhoods.of(neighbours.stream().map(set -> set.stream().mapToInt(each -> each).toArray()).toArray(int[][]::new));
+    return Neighbourhoods.of(
+        neighbours.stream()
+            .map(set -> set.stream().mapToInt(each -> each).toArray())
+            .toArray(int[][]::new));
   }
 
   @Override
   public void start(ProcessContext process, Value input, Consumer<Value> decide) {
     Node earlier = nodes.get(process.self());
-    Node node = new Node(process, earlier == null || random.nextBoolean() ? new HeapStore() : earlier.store.copy());
+    Node node =
+        new Node(
+            process,
+            earlier == null || random.nextBoolean() ? new HeapStore() : earlier.store.copy());
     node.follow();
     for (int left = random.nextInt(5); left > 0; left--) {
       process.clock().after(random.nextLong(BUSY_NANOS), node::act);
@@ -147,7 +156,8 @@ final class SequenceProgram implements Program {
       wrong = entry + " does not follow plan " + plan;
     } else if (!entry.changesPlan() && !proposed.contains(entry.value())) {
       wrong = entry + " was not proposed";
-    } else if (!entry.changesPlan() && places.computeIfAbsent(entry.value(), any -> entry.index()) != entry.index()) {
+    } else if (!entry.changesPlan()
+        && places.computeIfAbsent(entry.value(), any -> entry.index()) != entry.index()) {
       wrong = entry + " was decided twice";
     }
   }
@@ -225,7 +235,11 @@ final class SequenceProgram implements Program {
       asked.add(decision);
       var unused =
           decision.thenAccept(
-              entry -> wrong = entry.value().equals(value) && entry.equals(decided.get(entry.index())) ? wrong : entry + " answers " + value);
+              entry ->
+                  wrong =
+                      entry.value().equals(value) && entry.equals(decided.get(entry.index()))
+                          ? wrong
+                          : entry + " answers " + value);
     }
   }
 
@@ -256,14 +270,19 @@ final class SequenceProgram implements Program {
   /** Whether enough nodes can vote, and the live members together have all decisions. */
   boolean mustGoOn() {
     Neighbourhoods graph = plans.get(newestPlan()).graph();
-    ProcessSet alive = ProcessSet.of(members().stream().mapToInt(node -> node.process.self()).toArray());
-    ProcessSet lost = ProcessSet.of(IntStream.rangeClosed(1, graph.processes()).filter(world::memoryCrashed).toArray());
+    ProcessSet alive =
+        ProcessSet.of(members().stream().mapToInt(node -> node.process.self()).toArray());
+    ProcessSet lost =
+        ProcessSet.of(
+            IntStream.rangeClosed(1, graph.processes()).filter(world::memoryCrashed).toArray());
     long last = decided.isEmpty() ? 0 : decided.lastKey();
     // The memories have the last decision of a plan that goes on.
     return 2 * graph.spokenFor(alive, lost) > graph.processes()
         && decided.values().stream()
             .filter(entry -> entry.index() < last || entry.changesPlan())
-            .allMatch(entry -> members().stream().anyMatch(node -> node.store.get(entry.index()) != null));
+            .allMatch(
+                entry ->
+                    members().stream().anyMatch(node -> node.store.get(entry.index()) != null));
   }
 
   private @Nullable String stall() {
@@ -271,9 +290,16 @@ final class SequenceProgram implements Program {
       return null;
     }
     for (Node node : members()) {
-      if (node.store.complete() < decided.size() || !node.asked.stream().allMatch(CompletableFuture::isDone)) {
+      if (node.store.complete() < decided.size()
+          || !node.asked.stream().allMatch(CompletableFuture::isDone)) {
         return "node %s has %s of %s decisions under plan %s of %s, and %s proposals wait"
-            .formatted(node.process.self(), node.store.complete(), decided.size(), node.plan, newestPlan(), node.sequence.waiting());
+            .formatted(
+                node.process.self(),
+                node.store.complete(),
+                decided.size(),
+                node.plan,
+                newestPlan(),
+                node.sequence.waiting());
       }
     }
     return null;

@@ -36,7 +36,8 @@ import picocli.CommandLine.Spec;
 /** {@code remora cluster}: uses and changes the running nodes of a plan. */
 @Command(
     name = "cluster",
-    description = "Proposes values to the running nodes of a plan, reads their decisions, and changes the plan.",
+    description =
+        "Proposes values to the running nodes of a plan, reads their decisions, and changes the plan.",
     sortOptions = false,
     usageHelpWidth = 100,
     synopsisSubcommandLabel = "ACTION",
@@ -58,7 +59,11 @@ public final class ClusterCommand implements Runnable {
       description = "The cluster's first plan, beside the files of 'remora plan deploy'. Required.")
   private @Nullable Path plan;
 
-  @Option(names = "--node", scope = ScopeType.INHERIT, paramLabel = "N", description = "Asks only this node.")
+  @Option(
+      names = "--node",
+      scope = ScopeType.INHERIT,
+      paramLabel = "N",
+      description = "Asks only this node.")
   private @Nullable Integer node;
 
   @Option(
@@ -72,7 +77,11 @@ public final class ClusterCommand implements Runnable {
   @Option(names = "--json", scope = ScopeType.INHERIT, description = "Prints one JSON object.")
   private boolean json;
 
-  @Option(names = {"-h", "--help"}, usageHelp = true, scope = ScopeType.INHERIT, description = "Prints this help.")
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      scope = ScopeType.INHERIT,
+      description = "Prints this help.")
   @SuppressWarnings("UnusedVariable") // picocli reads it
   private boolean help;
 
@@ -80,7 +89,8 @@ public final class ClusterCommand implements Runnable {
 
   @Override
   public void run() {
-    throw new BadInputException("an action is missing: propose, decisions, status or change; see --help");
+    throw new BadInputException(
+        "an action is missing: propose, decisions, status or change; see --help");
   }
 
   private Deployment files() {
@@ -113,7 +123,10 @@ public final class ClusterCommand implements Runnable {
   }
 
   private SparseClient connect(SparseCluster cluster) throws IOException {
-    ProcessSet asked = node == null ? ProcessSet.all(cluster.nodes()) : ProcessSet.of(RangeConverter.within("--node", node, 1, cluster.nodes()));
+    ProcessSet asked =
+        node == null
+            ? ProcessSet.all(cluster.nodes())
+            : ProcessSet.of(RangeConverter.within("--node", node, 1, cluster.nodes()));
     return cluster.client(asked, Duration.ofSeconds(timeout));
   }
 
@@ -130,7 +143,11 @@ public final class ClusterCommand implements Runnable {
   }
 
   private static String line(Entry entry) {
-    return "decision " + entry.index() + (entry.changesPlan() ? " changes the plan" : ": " + entry.value().asText().replaceAll("\\p{Cc}", "?"));
+    return "decision "
+        + entry.index()
+        + (entry.changesPlan()
+            ? " changes the plan"
+            : ": " + entry.value().asText().replaceAll("\\p{Cc}", "?"));
   }
 
   @Command(
@@ -152,7 +169,11 @@ public final class ClusterCommand implements Runnable {
       description = "Prints the decisions that one node has learned, in order.",
       footer = {"", "Examples:", "  remora cluster --plan plan.json decisions --after 100"})
   int decisions(
-      @Option(names = "--after", paramLabel = "INDEX", description = "Leaves out the decisions up to this one.") long after) {
+      @Option(
+              names = "--after",
+              paramLabel = "INDEX",
+              description = "Leaves out the decisions up to this one.")
+          long after) {
     if (after < 0) {
       throw new BadInputException("--after must be at least 0, not " + after);
     }
@@ -160,7 +181,9 @@ public final class ClusterCommand implements Runnable {
         "is a node running?",
         client -> {
           List<Entry> all = new ArrayList<>();
-          for (List<Entry> page = client.decisions(after); !page.isEmpty(); page = client.decisions(after + all.size())) {
+          for (List<Entry> page = client.decisions(after);
+              !page.isEmpty();
+              page = client.decisions(after + all.size())) {
             all.addAll(page);
           }
           return print(
@@ -179,7 +202,8 @@ public final class ClusterCommand implements Runnable {
 
   @Command(
       name = "status",
-      description = "Prints the state of each node, and notes a changed plan beside the first one. Exits with 1 unless a node could decide.",
+      description =
+          "Prints the state of each node, and notes a changed plan beside the first one. Exits with 1 unless a node could decide.",
       footer = {"", "Examples:", "  remora cluster --plan plan.json status"})
   int status() {
     return ask(
@@ -192,7 +216,10 @@ public final class ClusterCommand implements Runnable {
             all = client.statuses();
           }
           List<Integer> silent =
-              ProcessSet.all(cluster.nodes()).stream().filter(each -> !all.containsKey(each) && (node == null || node == each)).boxed().toList();
+              ProcessSet.all(cluster.nodes()).stream()
+                  .filter(each -> !all.containsKey(each) && (node == null || node == each))
+                  .boxed()
+                  .toList();
           List<String> lines = new ArrayList<>(all.values().stream().map(NodePort::line).toList());
           if (!silent.isEmpty()) {
             lines.add("no answer: " + list(silent));
@@ -203,7 +230,9 @@ public final class ClusterCommand implements Runnable {
                 LossJson.write("noAnswer", silent, object);
               },
               lines);
-          return all.values().stream().anyMatch(status -> status.health().serves()) ? ExitCode.HOLDS : ExitCode.FAILS;
+          return all.values().stream().anyMatch(status -> status.health().serves())
+              ? ExitCode.HOLDS
+              : ExitCode.FAILS;
         });
   }
 
@@ -215,13 +244,15 @@ public final class ClusterCommand implements Runnable {
     try {
       files().save(cluster);
     } catch (IOException e) {
-      throw OutputFile.notWritable("the cluster's present plan", files().current(), OutputFile.reason(e));
+      throw OutputFile.notWritable(
+          "the cluster's present plan", files().current(), OutputFile.reason(e));
     }
   }
 
   @Command(
       name = "change",
-      description = "Lets the cluster decide on another plan, or on new machines for some nodes. The running nodes follow by themselves. If it is interrupted, run it again.",
+      description =
+          "Lets the cluster decide on another plan, or on new machines for some nodes. The running nodes follow by themselves. If it is interrupted, run it again.",
       sortOptions = false,
       footer = {
         "",
@@ -230,14 +261,33 @@ public final class ClusterCommand implements Runnable {
         "  remora cluster --plan plan.json change next.json --listen 'tcp:{name}.example.org:7400'"
       })
   int change(
-      @Parameters(paramLabel = "NEXT", arity = "0..1", description = "The next plan, as from 'remora plan grow'.") @Nullable Path next,
-      @Option(names = "--replace", split = ",", paramLabel = "N", description = "The nodes that get a new machine, without a directory.") @Nullable List<Integer> replaced,
-      @Option(names = "--listen", paramLabel = "PATTERN", description = "The addresses of added and replaced nodes, as for 'remora plan deploy'. Without it, replaced nodes keep theirs.") @Nullable String listen) {
+      @Parameters(
+              paramLabel = "NEXT",
+              arity = "0..1",
+              description = "The next plan, as from 'remora plan grow'.")
+          @Nullable Path next,
+      @Option(
+              names = "--replace",
+              split = ",",
+              paramLabel = "N",
+              description = "The nodes that get a new machine, without a directory.")
+          @Nullable List<Integer> replaced,
+      @Option(
+              names = "--listen",
+              paramLabel = "PATTERN",
+              description =
+                  "The addresses of added and replaced nodes, as for 'remora plan deploy'. Without it, replaced nodes keep theirs.")
+          @Nullable String listen) {
     if (next == null && replaced == null) {
       throw new BadInputException("change needs a next plan, or --replace");
     }
     int[] numbers =
-        replaced == null ? new int[0] : replaced.stream().mapToInt(each -> RangeConverter.within("--replace", each, 1, SparseCluster.NODES_MAX)).toArray();
+        replaced == null
+            ? new int[0]
+            : replaced.stream()
+                .mapToInt(
+                    each -> RangeConverter.within("--replace", each, 1, SparseCluster.NODES_MAX))
+                .toArray();
     SparseCluster before = files().read();
     SparseCluster after = files().next(next, ProcessSet.of(numbers), listen);
     return ask(
@@ -251,15 +301,33 @@ public final class ClusterCommand implements Runnable {
             save(now);
             throw now.generation() <= before.generation()
                 ? refusal
-                : new GroupException("the plan was changed meanwhile, and " + files().current() + " has it now. Repeat the command if you still want this change");
+                : new GroupException(
+                    "the plan was changed meanwhile, and "
+                        + files().current()
+                        + " has it now. Repeat the command if you still want this change");
           }
           save(after);
           List<Integer> arriving = after.arrivals(before).stream().boxed().toList();
-          List<String> lines = new ArrayList<>(List.of("decision %s changes to plan %s, with %s nodes".formatted(entry.index(), after.generation(), after.nodes())));
+          List<String> lines =
+              new ArrayList<>(
+                  List.of(
+                      "decision %s changes to plan %s, with %s nodes"
+                          .formatted(entry.index(), after.generation(), after.nodes())));
           if (!arriving.isEmpty()) {
             Deployment all = files();
-            lines.add("  copy: " + String.join(" ", "" + all.plan(), "" + all.addresses(), "" + all.key(), "" + all.current()));
-            lines.add("  run:  remora node --plan " + CommandLineText.quoted("" + all.plan()) + " --number N, for N in " + list(arriving));
+            lines.add(
+                "  copy: "
+                    + String.join(
+                        " ",
+                        "" + all.plan(),
+                        "" + all.addresses(),
+                        "" + all.key(),
+                        "" + all.current()));
+            lines.add(
+                "  run:  remora node --plan "
+                    + CommandLineText.quoted("" + all.plan())
+                    + " --number N, for N in "
+                    + list(arriving));
           }
           return print(
               object -> {

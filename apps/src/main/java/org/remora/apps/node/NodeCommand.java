@@ -1,10 +1,8 @@
 package org.remora.apps.node;
 
-import java.net.InetSocketAddress;
-import org.remora.group.config.ListenAddress;
-import org.remora.admin.HttpPort;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.HttpPort;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ConstantConverter;
@@ -27,6 +26,7 @@ import org.remora.apps.common.RangeConverter;
 import org.remora.apps.common.Version;
 import org.remora.crash.Consensus;
 import org.remora.group.GroupException;
+import org.remora.group.config.ListenAddress;
 import org.remora.group.sparse.Deployment;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.group.sparse.SparseNode;
@@ -84,7 +84,8 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--plan",
       paramLabel = "FILE",
       required = true,
-      description = "The cluster's first plan. The files of 'remora plan deploy' must lie beside it.")
+      description =
+          "The cluster's first plan. The files of 'remora plan deploy' must lie beside it.")
   private Path plan = Path.of("plan.json");
 
   @Option(

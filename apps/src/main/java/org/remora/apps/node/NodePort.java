@@ -30,11 +30,15 @@ final class NodePort {
         List.of(
             route("/health", nodes, NodePort::health),
             route("/ready", nodes, NodePort::health),
-            route("/status", nodes, all -> Response.json(200, JsonText.object(json -> write(all, json)))),
+            route(
+                "/status",
+                nodes,
+                all -> Response.json(200, JsonText.object(json -> write(all, json)))),
             route("/metrics", nodes, NodePort::metrics)));
   }
 
-  private static Route route(String path, List<SparseNode> nodes, Function<List<NodeStatus>, Response> page) {
+  private static Route route(
+      String path, List<SparseNode> nodes, Function<List<NodeStatus>, Response> page) {
     return Route.of(
         "GET",
         path,
@@ -53,7 +57,12 @@ final class NodePort {
 
   static String line(NodeStatus status) {
     return "node %s: %s at decision %s under plan %s%s"
-        .formatted(status.node(), status.health(), status.learned(), status.plan(), status.detail().isEmpty() ? "" : "; " + status.detail());
+        .formatted(
+            status.node(),
+            status.health(),
+            status.learned(),
+            status.plan(),
+            status.detail().isEmpty() ? "" : "; " + status.detail());
   }
 
   /** Writes the field {@code nodes} into an open object. */
@@ -80,21 +89,30 @@ final class NodePort {
 
   private static final List<Gauge> GAUGES =
       List.of(
-          new Gauge("serving", "1 if a proposal at this node would be decided.", status -> status.health().serves() ? 1 : 0),
+          new Gauge(
+              "serving",
+              "1 if a proposal at this node would be decided.",
+              status -> status.health().serves() ? 1 : 0),
           new Gauge("plan", "The changes of plan that the node has followed.", NodeStatus::plan),
           new Gauge("plan_nodes", "The nodes of that plan.", NodeStatus::nodes),
           new Gauge("decided", "The highest index of a known decision.", NodeStatus::decided),
-          new Gauge("learned", "The index up to which all decisions are known.", NodeStatus::learned),
-          new Gauge("waiting_proposals", "The proposals that wait at this node.", NodeStatus::waiting),
-          new Gauge("reached_processes", "The processes that the node reaches.", NodeStatus::processes),
-          new Gauge("voters", "The nodes whose memories those processes reach.", NodeStatus::voters));
+          new Gauge(
+              "learned", "The index up to which all decisions are known.", NodeStatus::learned),
+          new Gauge(
+              "waiting_proposals", "The proposals that wait at this node.", NodeStatus::waiting),
+          new Gauge(
+              "reached_processes", "The processes that the node reaches.", NodeStatus::processes),
+          new Gauge(
+              "voters", "The nodes whose memories those processes reach.", NodeStatus::voters));
 
   private static Response metrics(List<NodeStatus> all) {
     PrometheusText page = new PrometheusText();
     for (Gauge gauge : GAUGES) {
       String name = "remora_node_" + gauge.name;
       page.family(name, "gauge", gauge.help);
-      all.forEach(status -> page.sample(name, Map.of("node", "" + status.node()), gauge.value.apply(status)));
+      all.forEach(
+          status ->
+              page.sample(name, Map.of("node", "" + status.node()), gauge.value.apply(status)));
     }
     return Response.of(200, PrometheusText.CONTENT_TYPE, Value.of(page.toString()));
   }

@@ -40,7 +40,8 @@ class ClusterCommandTest {
   void deploy() {
     files = new Deployment(folder.resolve("plan.json"));
     assertThat(Ran.remora("plan --nodes 5 --degree 2 --output " + files.plan()).code()).isZero();
-    assertThat(Ran.remora("plan deploy " + files.plan() + " --listen unix:" + folder).code()).isZero();
+    assertThat(Ran.remora("plan deploy " + files.plan() + " --listen unix:" + folder).code())
+        .isZero();
   }
 
   @AfterEach
@@ -55,7 +56,12 @@ class ClusterCommandTest {
   }
 
   private Ran cluster(String action) {
-    return Ran.remora("cluster --plan " + files.plan() + " " + action + (action.contains("--timeout") ? "" : " --timeout 60"));
+    return Ran.remora(
+        "cluster --plan "
+            + files.plan()
+            + " "
+            + action
+            + (action.contains("--timeout") ? "" : " --timeout 60"));
   }
 
   private String succeed(String action) {
@@ -75,7 +81,8 @@ class ClusterCommandTest {
   }
 
   private void awaitHealth(Health health, int node) {
-    await("node " + node + " " + health).until(() -> nodes.get(node).status().get(), now -> now.health() == health);
+    await("node " + node + " " + health)
+        .until(() -> nodes.get(node).status().get(), now -> now.health() == health);
   }
 
   private Path ring(String name, int size) throws IOException {
@@ -94,7 +101,8 @@ class ClusterCommandTest {
     assertThat(succeed("propose red --json --node 2")).isEqualTo("{\"index\":3,\"value\":\"red\"}");
     start(5);
     assertThat(decision(5, 3)).isEqualTo(Value.of("red"));
-    assertThat(succeed("decisions --node 5 --after 1").lines()).containsExactly("decision 2: a?b", "decision 3: red");
+    assertThat(succeed("decisions --node 5 --after 1").lines())
+        .containsExactly("decision 2: a?b", "decision 3: red");
   }
 
   @Integration
@@ -102,7 +110,8 @@ class ClusterCommandTest {
   void aProposalWaitsForAMajorityAndSurvivesARestartOfAll() throws Exception {
     start(1, 2);
     refused("propose red --timeout 1", 1, "may still be decided");
-    assertThat(cluster("status").out()).contains("node 1: CUT_OFF", "a decision needs 3", "no answer: 3,4,5");
+    assertThat(cluster("status").out())
+        .contains("node 1: CUT_OFF", "a decision needs 3", "no answer: 3,4,5");
     var waiting = nodes.get(1).propose(Value.of("lost"));
     stop();
     assertThat(waiting).isCompletedExceptionally();
@@ -122,15 +131,18 @@ class ClusterCommandTest {
     Files.move(own, folder.resolve("old"));
     assertThatThrownBy(() -> start(3)).hasMessageContaining("plan.started");
     Files.move(folder.resolve("plan.started"), folder.resolve("reinstalled"));
-    assertThatThrownBy(() -> start(3)).hasMessageMatching("node 3 has run before, as node . knows.*");
+    assertThatThrownBy(() -> start(3))
+        .hasMessageMatching("node 3 has run before, as node . knows.*");
 
     // Node 5 misses the change, and the command is repeated after an interruption.
     nodes.remove(5).close();
-    assertThat(succeed("change --replace 3")).contains("decision 2 changes to plan 1", "for N in 3");
+    assertThat(succeed("change --replace 3"))
+        .contains("decision 2 changes to plan 1", "for N in 3");
     Files.delete(files.current());
     assertThat(succeed("change --replace 3")).contains("decision 2 changes to plan 1");
     Files.move(folder.resolve("old"), own);
-    assertThatThrownBy(() -> start(3)).hasMessageContaining("is not of the machine that is node 3 in plan 1");
+    assertThatThrownBy(() -> start(3))
+        .hasMessageContaining("is not of the machine that is node 3 in plan 1");
     Files.move(own, folder.resolve("old"));
     start(3);
     Files.delete(files.current());
@@ -158,7 +170,8 @@ class ClusterCommandTest {
     refused("change " + ring("seven.csv", 7), 2, "node 6 is new, and needs addresses");
     refused("change " + ring("large.csv", 12) + listen, 2, "only 5 of 12 nodes");
     var during = nodes.get(2).propose(Value.of("during"));
-    assertThat(succeed("change " + folder + "/seven.csv" + listen)).contains("with 7 nodes", "for N in 6,7");
+    assertThat(succeed("change " + folder + "/seven.csv" + listen))
+        .contains("with 7 nodes", "for N in 6,7");
     during.get(60, SECONDS);
     start(6, 7);
     for (int node = 1; node <= 7; node++) {
@@ -166,11 +179,13 @@ class ClusterCommandTest {
     }
     assertThat(succeed("propose blue --node 7")).isEqualTo("decision 4: blue");
     assertThat(nodes.get(6).join(1).decision().get(60, SECONDS)).isEqualTo(Value.of("numbered"));
-    assertThatThrownBy(() -> nodes.get(6).join(2).propose(Value.of("late")).get()).hasMessageContaining("numbered instances end");
+    assertThatThrownBy(() -> nodes.get(6).join(2).propose(Value.of("late")).get())
+        .hasMessageContaining("numbered instances end");
 
     succeed("change " + ring("six.csv", 6) + " --node 1");
     await("the stop of node 7").until(() -> nodes.get(7).failure().isPresent());
-    assertThat(nodes.get(7).status().get().detail()).contains("has removed or replaced this machine");
+    assertThat(nodes.get(7).status().get().detail())
+        .contains("has removed or replaced this machine");
     assertThat(succeed("propose green")).isEqualTo("decision 6: green");
     assertThat(decision(6, 1)).isEqualTo(Value.of("red"));
   }
@@ -216,7 +231,8 @@ class ClusterCommandTest {
 
   private static HttpResponse<String> get(HttpPort port, String path) throws Exception {
     URI uri = URI.create("http://127.0.0.1:" + port.address().getPort() + path);
-    return HttpClient.newHttpClient().send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+    return HttpClient.newHttpClient()
+        .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
   }
 
   @Test
@@ -225,7 +241,8 @@ class ClusterCommandTest {
     refused("change", 2, "a next plan, or --replace");
     refused("change --replace 9", 2, "the nodes 1 to 5");
     refused("change --replace 2 --listen rdma:card:7400", 2, "keeps its transport");
-    Path renamed = Files.writeString(folder.resolve("renamed.csv"), "node_a,node_b\n1,2\n2,4\n4,5\n");
+    Path renamed =
+        Files.writeString(folder.resolve("renamed.csv"), "node_a,node_b\n1,2\n2,4\n4,5\n");
     refused("change " + renamed, 2, "node 3 is 3, but 4 in");
     refused("propose " + "x".repeat(1_025), 2, "1,024 bytes at most");
     refused("decisions --after -1", 2, "at least 0");

@@ -93,7 +93,8 @@ class NodeCommandTest {
         SparseNode third = settings(3).start()) {
       var unused = List.of(second.join(1), third.join(1));
       assertThat(node("--number 1 --timeout 1").code()).isEqualTo(1);
-      assertThat(node("--number 1 --propose red --linger 0").lines()).contains("node 1 decided: red");
+      assertThat(node("--number 1 --propose red --linger 0").lines())
+          .contains("node 1 decided: red");
     }
   }
 
@@ -101,11 +102,11 @@ class NodeCommandTest {
   @Test
   void aNodeAnswersForEveryDecisionInItsDirectory() throws Exception {
     assertThat(node("--number 1-3 --propose red --instance 7 --linger 0").code()).isZero();
-              try (SparseNode third = settings(3).start();
-                  SparseNode fifth = settings(5).start()) {
-                assertThat(fifth.join(7).decision().get(100, SECONDS)).isEqualTo(Value.of("red"));
-                assertThat(third.failure()).isEmpty();
-              }
+    try (SparseNode third = settings(3).start();
+        SparseNode fifth = settings(5).start()) {
+      assertThat(fifth.join(7).decision().get(100, SECONDS)).isEqualTo(Value.of("red"));
+      assertThat(third.failure()).isEmpty();
+    }
   }
 
   @Integration
@@ -113,10 +114,12 @@ class NodeCommandTest {
   void twoDecisionsThatMeetStopTheNodes() throws IOException {
     assertThat(node("--number 1-3 --propose red --linger 0").code()).isZero();
     Files.move(files.directory().resolve("node-3"), folder.resolve("lost"));
-    assertRefused(node("--number 3-5 --propose blue --linger 0"), "node 3 has run before", "--replace 3");
+    assertRefused(
+        node("--number 3-5 --propose blue --linger 0"), "node 3 has run before", "--replace 3");
     // Both witnesses are gone: the file beside the plan, and the nodes that have met node 3.
     Files.move(folder.resolve("ring.started"), folder.resolve("forgotten"));
-    assertThat(node("--number 3-5 --propose blue --linger 0").lines()).contains("node 4 decided: blue");
+    assertThat(node("--number 3-5 --propose blue --linger 0").lines())
+        .contains("node 4 decided: blue");
     Ran all = node("--number 1-5 --linger 100");
     assertThat(all.code()).isEqualTo(1);
     assertThat(all.err()).contains("instance 1 has two values");

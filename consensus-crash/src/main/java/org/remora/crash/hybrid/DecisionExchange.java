@@ -14,9 +14,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Spreads the decisions of a {@link SequenceProcess}, fills the gaps in its store, and compares each
- * decision that arrives with the stored one. A process asks all others when it starts, and then one
- * of them in turn: a driver may have crashed while it sent its decision.
+ * Spreads the decisions of a {@link SequenceProcess}, fills the gaps in its store, and compares
+ * each decision that arrives with the stored one. A process asks all others when it starts, and
+ * then one of them in turn: a driver may have crashed while it sent its decision.
  */
 final class DecisionExchange {
   /** Asks for the last decision. */
@@ -141,7 +141,11 @@ final class DecisionExchange {
       learn(from, entries);
     } else if (kind == HELLO || kind == WANT) {
       Entry shown = Entry.take(in);
-      answer(from, shown.index(), kind == WANT ? in.takeLong() : shown.index() + 1, kind == WANT ? ENTRIES_MAX : 0);
+      answer(
+          from,
+          shown.index(),
+          kind == WANT ? in.takeLong() : shown.index() + 1,
+          kind == WANT ? ENTRIES_MAX : 0);
       learn(from, List.of(shown));
     }
     return kind == HELLO;

@@ -383,7 +383,8 @@ public final class HybridBenOr implements Consensus {
           && !decision.isCompletedExceptionally()
           && !other.value().equals(decision.join())
           && rules.stopsAtAnotherDecision()) {
-        throw DecisionExchange.conflict("instance " + setup.instance().number(), process.self(), from);
+        throw DecisionExchange.conflict(
+            "instance " + setup.instance().number(), process.self(), from);
       }
       return;
     }

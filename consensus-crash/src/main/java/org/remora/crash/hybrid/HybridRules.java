@@ -6,7 +6,8 @@ import org.remora.memory.EarlierRuns;
 import org.remora.memory.Value;
 
 /**
- * The safety rules of {@link HybridBenOr} and {@link SequenceProcess}, each with its reason. Each rule is a method.
+ * The safety rules of {@link HybridBenOr} and {@link SequenceProcess}, each with its reason. Each
+ * rule is a method.
  *
  * <p>Each {@link Mutation} overrides a rule, to test the checkers.
  */

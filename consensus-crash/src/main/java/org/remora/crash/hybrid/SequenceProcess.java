@@ -111,7 +111,11 @@ public final class SequenceProcess {
       int node = plan.graph().member(process.self(), i);
       cells.add(
           new VoteCell(
-              process.memory(node), plan.regions(node), process.self(), rules, vote -> found(node, vote)));
+              process.memory(node),
+              plan.regions(node),
+              process.self(),
+              rules,
+              vote -> found(node, vote)));
     }
   }
 
@@ -145,7 +149,10 @@ public final class SequenceProcess {
       return;
     }
     if (next.id == 0) {
-      long id = next.value.isBottom() ? next.toPlan | 1L << 63 : 1 + process.nonceBelow(Long.MAX_VALUE - 1);
+      long id =
+          next.value.isBottom()
+              ? next.toPlan | 1L << 63
+              : 1 + process.nonceBelow(Long.MAX_VALUE - 1);
       next.named(id, last.index());
     }
     // A decision that is missing here may be this proposal.

@@ -63,7 +63,8 @@ public final class VoteCell {
   private boolean isBusy;
 
   /** {@code listener} gets each vote that is found, if its tag is not below the offered one. */
-  VoteCell(Memory memory, List<Region> regions, int self, HybridRules rules, Consumer<Vote> listener) {
+  VoteCell(
+      Memory memory, List<Region> regions, int self, HybridRules rules, Consumer<Vote> listener) {
     this.memory = memory;
     words = regions.get(0);
     records = regions.get(1);
@@ -107,7 +108,10 @@ public final class VoteCell {
     long tag = word >>> REGISTER_BITS;
     isBusy = true;
     if (word == UNKNOWN) {
-      memory.read(words, 0, (outcome, value) -> found(outcome, value.length() == Long.BYTES ? value.word() : 0));
+      memory.read(
+          words,
+          0,
+          (outcome, value) -> found(outcome, value.length() == Long.BYTES ? value.word() : 0));
     } else if (vote != null && rules.replacesVote(tag, vote.tag())) {
       write(vote);
     } else if (word != 0 && known == null) {
@@ -123,7 +127,8 @@ public final class VoteCell {
 
   private void write(Vote vote) {
     int first = 2 * (self - 1);
-    int register = word != 0 && register(word) == first && rules.alternatesRegisters() ? first + 1 : first;
+    int register =
+        word != 0 && register(word) == first && rules.alternatesRegisters() ? first + 1 : first;
     memory.write(
         records,
         register,
@@ -174,7 +179,8 @@ public final class VoteCell {
   }
 
   private void read(Outcome outcome, Value bytes) {
-    Vote vote = outcome == Outcome.ACK && bytes.length() > 0 ? Vote.take(new ValueReader(bytes)) : null;
+    Vote vote =
+        outcome == Outcome.ACK && bytes.length() > 0 ? Vote.take(new ValueReader(bytes)) : null;
     if (vote != null && (vote.tag() == word >>> REGISTER_BITS || !rules.checksRegisters())) {
       finish(vote);
     } else {

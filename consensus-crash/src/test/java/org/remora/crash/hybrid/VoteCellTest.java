@@ -75,7 +75,12 @@ class VoteCellTest {
         public void read(Region region, int register, ReadCompletion done) {
           pending.put(
               writer,
-              how -> done.completed(how, region.registers() == 1 ? Value.ofWord(word) : registers.getOrDefault(register, Value.BOTTOM)));
+              how ->
+                  done.completed(
+                      how,
+                      region.registers() == 1
+                          ? Value.ofWord(word)
+                          : registers.getOrDefault(register, Value.BOTTOM)));
         }
 
         @Override
@@ -91,14 +96,18 @@ class VoteCellTest {
         }
 
         @Override
-        public void compareAndSwap(Region region, int register, long old, long next, WordCompletion done) {
+        public void compareAndSwap(
+            Region region, int register, long old, long next, WordCompletion done) {
           pending.put(
               writer,
               how -> {
                 long before = word;
                 if (before == old && takesEffect(how)) {
                   word = next;
-                  wrong = cast.put(word >>> REGISTER_BITS, pointedTo()) == null ? wrong : "a second vote";
+                  wrong =
+                      cast.put(word >>> REGISTER_BITS, pointedTo()) == null
+                          ? wrong
+                          : "a second vote";
                 }
                 done.completed(how, how == Outcome.ACK ? before : 0);
               });
@@ -118,7 +127,12 @@ class VoteCellTest {
           restart(writer);
         } else if (kind < 6) {
           Entry previous = new Entry(0, 0, 0, Value.BOTTOM);
-          cells[writer].offer(new Vote(previous, step / 8 + random.nextInt(3), false, new Entry(1, 0, ++ids, Value.EMPTY)));
+          cells[writer].offer(
+              new Vote(
+                  previous,
+                  step / 8 + random.nextInt(3),
+                  false,
+                  new Entry(1, 0, ++ids, Value.EMPTY)));
         } else if (pending.containsKey(writer)) {
           pending.remove(writer).accept(kind < 9 ? Outcome.UNKNOWN : Outcome.ACK);
         }
@@ -131,7 +145,10 @@ class VoteCellTest {
   }
 
   private static List<String> violations(long first, HybridRules rules) {
-    return LongStream.range(first, first + 300).mapToObj(seed -> new World(seed, rules).run()).filter(why -> why != null).toList();
+    return LongStream.range(first, first + 300)
+        .mapToObj(seed -> new World(seed, rules).run())
+        .filter(why -> why != null)
+        .toList();
   }
 
   @Test
@@ -141,30 +158,38 @@ class VoteCellTest {
 
   static Stream<Named<HybridRules>> mutations() {
     return Stream.of(
-        Named.of("overwrite later votes", new HybridRules() {
-          @Override
-          public boolean replacesVote(long tagInCell, long offered) {
-            return offered != tagInCell;
-          }
-        }),
-        Named.of("one register", new HybridRules() {
-          @Override
-          public boolean alternatesRegisters() {
-            return false;
-          }
-        }),
-        Named.of("believe any register", new HybridRules() {
-          @Override
-          public boolean checksRegisters() {
-            return false;
-          }
-        }),
-        Named.of("forget unknown swaps", new HybridRules() {
-          @Override
-          public boolean readsAfterUnknownSwaps() {
-            return false;
-          }
-        }));
+        Named.of(
+            "overwrite later votes",
+            new HybridRules() {
+              @Override
+              public boolean replacesVote(long tagInCell, long offered) {
+                return offered != tagInCell;
+              }
+            }),
+        Named.of(
+            "one register",
+            new HybridRules() {
+              @Override
+              public boolean alternatesRegisters() {
+                return false;
+              }
+            }),
+        Named.of(
+            "believe any register",
+            new HybridRules() {
+              @Override
+              public boolean checksRegisters() {
+                return false;
+              }
+            }),
+        Named.of(
+            "forget unknown swaps",
+            new HybridRules() {
+              @Override
+              public boolean readsAfterUnknownSwaps() {
+                return false;
+              }
+            }));
   }
 
   @ParameterizedTest

@@ -1,11 +1,11 @@
 package org.remora.group.sparse;
 
-import org.remora.memory.Value;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.io.IOException;
 import org.remora.memory.Host;
 import org.remora.memory.Node;
+import org.remora.memory.Value;
 
 /** Starts the two parts of a node over one transport. */
 interface Backend {
@@ -20,5 +20,7 @@ interface Backend {
    *
    * @return closes that port, if it is not the process's own
    */
-  Runnable serve(SparseCluster cluster, Node process, Function<Value, CompletableFuture<Value>> answers) throws IOException;
+  Runnable serve(
+      SparseCluster cluster, Node process, Function<Value, CompletableFuture<Value>> answers)
+      throws IOException;
 }

@@ -16,8 +16,8 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Answers the calls of a {@link SparseClient}. A call begins with its kind. An answer begins with 0,
- * or with 1 and the text of a refusal. Each call may be repeated, also at another node.
+ * Answers the calls of a {@link SparseClient}. A call begins with its kind. An answer begins with
+ * 0, or with 1 and the text of a refusal. Each call may be repeated, also at another node.
  */
 final class Commands {
   /** A plan is the largest content of a call. */
@@ -40,7 +40,8 @@ final class Commands {
   /** By id, the proposals and changes that wait, so that a repeated call adds none. */
   private final Map<Long, CompletableFuture<Entry>> waiting = new ConcurrentHashMap<>();
 
-  Commands(SparseNode node, NodeDirectory directory, DecisionFile decisions, HybridSequence sequence) {
+  Commands(
+      SparseNode node, NodeDirectory directory, DecisionFile decisions, HybridSequence sequence) {
     this.node = node;
     this.directory = directory;
     this.decisions = decisions;
@@ -77,7 +78,8 @@ final class Commands {
         SparseCluster next = node.cluster().decode(in.takeValue());
         yield once(next.planId(), () -> node.change(next)).thenApply(entry -> entry.put(out));
       }
-      case KNOWS -> completedFuture(out.putByte(directory.knows(in.takeInt(), in.takeInt()) ? 1 : 0));
+      case KNOWS ->
+          completedFuture(out.putByte(directory.knows(in.takeInt(), in.takeInt()) ? 1 : 0));
       default -> throw new GroupException("this node's release does not know the command");
     };
   }

@@ -2,7 +2,6 @@ package org.remora.group.sparse;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import java.util.Optional;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -15,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.zip.CRC32C;
@@ -83,7 +83,8 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
     DataInputStream in = new DataInputStream(new BufferedInputStream(file.from(0), 1 << 16));
     if (!Arrays.equals(in.readNBytes(FORMAT.length), FORMAT)) {
       throw new GroupException(
-          path + " is damaged, or has the format of a later release. Without this file the node learns the decisions from the others");
+          path
+              + " is damaged, or has the format of a later release. Without this file the node learns the decisions from the others");
     }
     for (Entry entry = read(in); entry != null; entry = read(in)) {
       note(entry);
@@ -93,7 +94,10 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
       DurableFiles.replace(kept, out -> file.from(end).transferTo(out));
       file.truncate(end);
       LoggerFactory.getLogger(SparseNode.class)
-          .warn("{} has a torn or damaged end, which is now {}. The node fetches what it lacks", path, kept);
+          .warn(
+              "{} has a torn or damaged end, which is now {}. The node fetches what it lacks",
+              path,
+              kept);
     }
     DurableFiles.force(path); // The last run may have been killed before it did so.
   }
@@ -122,7 +126,10 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
   /** Notes the record at the end of the file. */
   private void note(Entry entry) {
     long index = entry.index();
-    positions.computeIfAbsent(index >> PAGE_BITS, page -> new long[PAGE_MASK + 1])[(int) index & PAGE_MASK] = end;
+    positions
+            .computeIfAbsent(index >> PAGE_BITS, page -> new long[PAGE_MASK + 1])[
+            (int) index & PAGE_MASK] =
+        end;
     end += HEADER_BYTES + entry.put(new ValueWriter()).toValue().length();
     if (entry.changesPlan()) {
       changes.put(entry.plan(), entry);
@@ -144,7 +151,11 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
       return index == last() ? last : null;
     }
     try {
-      Entry entry = read(new DataInputStream(new BufferedInputStream(file.from(position(index)), HEADER_BYTES + Entry.BYTES_MAX)));
+      Entry entry =
+          read(
+              new DataInputStream(
+                  new BufferedInputStream(
+                      file.from(position(index)), HEADER_BYTES + Entry.BYTES_MAX)));
       if (entry == null || entry.index() != index) {
         throw new IOException("decision " + index + " is damaged; start the node again");
       }

@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
-import org.jspecify.annotations.Nullable;
-import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -24,8 +22,10 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.Neighbourhoods;
 import org.remora.group.GroupException;
+import org.remora.memory.ProcessSet;
 import org.remora.socket.Endpoint;
 import org.remora.topology.BadGraphException;
 import org.remora.topology.CompactGraph;
@@ -34,8 +34,8 @@ import org.remora.topology.GraphFiles;
 /**
  * A plan with the files that its nodes need. For {@code plan.json} these lie beside it: {@code
  * plan.addresses.csv} with the columns {@code number,name,process,memory}, and {@code plan.key}
- * with a secret in hexadecimal. Any graph file of the planner can stand for the plan. After a change
- * of plan these files stay as they are, and {@code plan.current} has the plan that holds.
+ * with a secret in hexadecimal. Any graph file of the planner can stand for the plan. After a
+ * change of plan these files stay as they are, and {@code plan.current} has the plan that holds.
  *
  * @param plan the file of the plan
  */
@@ -70,7 +70,9 @@ public record Deployment(Path plan) {
     return beside(".data");
   }
 
-  /** The file with the plan that holds after a change: {@code plan.current} for {@code plan.json}. */
+  /**
+   * The file with the plan that holds after a change: {@code plan.current} for {@code plan.json}.
+   */
   public Path current() {
     return beside(".current");
   }
@@ -94,7 +96,8 @@ public record Deployment(Path plan) {
    * @param replaced the nodes that get a new machine
    * @param pattern as in {@link #write}, for added and replaced nodes. With null, replaced nodes
    *     keep their addresses
-   * @throws GroupException if a file or the pattern cannot be used, or a node would change its number
+   * @throws GroupException if a file or the pattern cannot be used, or a node would change its
+   *     number
    */
   public SparseCluster next(@Nullable Path next, ProcessSet replaced, @Nullable String pattern) {
     SparseCluster now = read();
@@ -104,10 +107,13 @@ public record Deployment(Path plan) {
     SparseCluster.checkSize(names.size());
     boolean hasAddresses = other != null && Files.exists(other.addresses());
     if (other != null && hasAddresses && pattern != null) {
-      throw new GroupException(other.addresses() + " has the addresses, so no pattern can give them");
+      throw new GroupException(
+          other.addresses() + " has the addresses, so no pattern can give them");
     }
     List<Addresses> given =
-        other != null && hasAddresses ? other.readAddresses(names) : pattern == null ? List.of() : assigned(names, pattern);
+        other != null && hasAddresses
+            ? other.readAddresses(names)
+            : pattern == null ? List.of() : assigned(names, pattern);
     List<Endpoint> processes = new ArrayList<>();
     List<Endpoint> memories = new ArrayList<>();
     for (int node = 1; node <= names.size(); node++) {
@@ -115,11 +121,14 @@ public record Deployment(Path plan) {
       String name = node > now.nodes() ? "" : now.names().get(node - 1);
       if (!isNew && !name.isEmpty() && !name.equals(names.get(node - 1))) {
         throw new GroupException(
-            "node %s is %s, but %s in %s. A node keeps its number, unless it is replaced".formatted(node, name, names.get(node - 1), next));
+            "node %s is %s, but %s in %s. A node keeps its number, unless it is replaced"
+                .formatted(node, name, names.get(node - 1), next));
       } else if (hasAddresses || (isNew && pattern != null)) {
         Addresses at = given.get(node - 1);
-        if (at.process.startsWith(RDMA) != now.isOverRdma() || at.memory.startsWith(RDMA) != now.isOverRdma()) {
-          throw new GroupException("a cluster keeps its transport: either all addresses begin with rdma:, or none");
+        if (at.process.startsWith(RDMA) != now.isOverRdma()
+            || at.memory.startsWith(RDMA) != now.isOverRdma()) {
+          throw new GroupException(
+              "a cluster keeps its transport: either all addresses begin with rdma:, or none");
         }
         processes.add(endpoint(at.process));
         memories.add(endpoint(at.memory));

@@ -23,11 +23,13 @@ final class FirstStart {
 
   private FirstStart() {}
 
-  static void refuseLostDirectory(SparseCluster cluster, int number, Path parent) throws IOException {
+  static void refuseLostDirectory(SparseCluster cluster, int number, Path parent)
+      throws IOException {
     if (NodeDirectory.exists(parent, number)) {
       return;
     }
-    Optional<String> witness = file(cluster, number).filter(Files::exists).map(file -> file + " shows");
+    Optional<String> witness =
+        file(cluster, number).filter(Files::exists).map(file -> file + " shows");
     ProcessSet others = ProcessSet.all(cluster.nodes()).without(ProcessSet.of(number));
     if (witness.isEmpty() && !others.isEmpty()) {
       try (SparseClient client = cluster.client(others, ANSWER_MAX)) {
@@ -60,12 +62,18 @@ final class FirstStart {
       }
     } catch (IOException e) {
       LoggerFactory.getLogger(SparseNode.class)
-          .warn("node {} cannot write {}, so only other nodes would notice the loss of its directory: {}", number, file, e.toString());
+          .warn(
+              "node {} cannot write {}, so only other nodes would notice the loss of its directory: {}",
+              number,
+              file,
+              e.toString());
     }
   }
 
   private static Optional<Path> file(SparseCluster cluster, int number) {
     return Optional.ofNullable(cluster.starts())
-        .map(folder -> folder.resolve("node-" + NodeDirectory.owner(cluster, number).replace(' ', '-')));
+        .map(
+            folder ->
+                folder.resolve("node-" + NodeDirectory.owner(cluster, number).replace(' ', '-')));
   }
 }

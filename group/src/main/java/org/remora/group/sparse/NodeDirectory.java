@@ -2,22 +2,21 @@ package org.remora.group.sparse;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
-import java.util.stream.Stream;
-import java.util.TreeSet;
-import java.util.Set;
-import java.util.List;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.remora.group.GroupException;
-import org.remora.memory.EarlierRuns;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StartFile;
 import org.remora.memory.files.DurableFiles;
@@ -44,7 +43,8 @@ final class NodeDirectory {
   private static final String FORMAT = "remora node 1 ";
   private static final HexFormat HEX = HexFormat.of();
 
-  private static final Pattern INSTANCE = Pattern.compile("instance-([1-9][0-9]{0,2})[.](started|decided)");
+  private static final Pattern INSTANCE =
+      Pattern.compile("instance-([1-9][0-9]{0,2})[.](started|decided)");
 
   private final Path path;
 
@@ -65,7 +65,10 @@ final class NodeDirectory {
   /** Names a node's machine among those of all clusters. */
   static String owner(SparseCluster cluster, int number) {
     int since = cluster.since(number);
-    return number + " " + HEX.formatHex(cluster.derived("owner"), 0, 16) + (since == 0 ? "" : " " + since);
+    return number
+        + " "
+        + HEX.formatHex(cluster.derived("owner"), 0, 16)
+        + (since == 0 ? "" : " " + since);
   }
 
   /**
@@ -152,9 +155,12 @@ final class NodeDirectory {
 
   static Optional<SparseCluster> readPlan(SparseCluster cluster, Path file) throws IOException {
     try {
-      return Files.exists(file) ? Optional.of(cluster.decode(Value.of(Files.readAllBytes(file)))) : Optional.empty();
+      return Files.exists(file)
+          ? Optional.of(cluster.decode(Value.of(Files.readAllBytes(file))))
+          : Optional.empty();
     } catch (GroupException e) {
-      throw new GroupException(file + ": " + e.getMessage() + "; replace it by the copy of another machine");
+      throw new GroupException(
+          file + ": " + e.getMessage() + "; replace it by the copy of another machine");
     }
   }
 
@@ -226,12 +232,16 @@ final class NodeDirectory {
   }
 
   Optional<Value> proposal(int instance) throws IOException {
-    return value(file(instance, "proposed"), "delete it and " + file(instance, "joined") + ": the node then only votes there");
+    return value(
+        file(instance, "proposed"),
+        "delete it and " + file(instance, "joined") + ": the node then only votes there");
   }
 
   /** The decision that an earlier run has kept. */
   Optional<Value> decision(int instance) throws IOException {
-    return value(file(instance, "decided"), "without this file the node learns the decision from the others");
+    return value(
+        file(instance, "decided"),
+        "without this file the node learns the decision from the others");
   }
 
   private static Optional<Value> value(Path file, String cure) throws IOException {

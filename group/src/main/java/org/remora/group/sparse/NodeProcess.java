@@ -2,13 +2,10 @@ package org.remora.group.sparse;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -94,9 +91,11 @@ final class NodeProcess {
     }
     try {
       directory.keepKnown();
-      Optional<SparseCluster> next = nextPlan().or(() -> Optional.of(cluster).filter(same -> usesReplacedMemory()));
+      Optional<SparseCluster> next =
+          nextPlan().or(() -> Optional.of(cluster).filter(same -> usesReplacedMemory()));
       // A tick later, so that the decision has left for the others.
-      node.clock().after(TICK_NANOS, next.isPresent() ? () -> successor.accept(next.get()) : this::tick);
+      node.clock()
+          .after(TICK_NANOS, next.isPresent() ? () -> successor.accept(next.get()) : this::tick);
     } catch (IOException e) {
       throw new UncheckedIOException(String.valueOf(e.getMessage()), e);
     }
@@ -121,7 +120,8 @@ final class NodeProcess {
     if (plan.isEmpty()) {
       peers().want(named);
     } else if (plan.get().generation() == cluster.generation()) {
-      throw new GroupException("the cluster has decided another plan than the one that this node was started with");
+      throw new GroupException(
+          "the cluster has decided another plan than the one that this node was started with");
     }
     return plan.filter(next -> next.generation() > cluster.generation());
   }
@@ -151,7 +151,9 @@ final class NodeProcess {
     int processes = peers().processes().size();
     int voters = peers().voters().size();
     int nodes = cluster.nodes();
-    String reach = "it reaches %s of %s processes, and these reach %s memories".formatted(processes, nodes, voters);
+    String reach =
+        "it reaches %s of %s processes, and these reach %s memories"
+            .formatted(processes, nodes, voters);
     Health health = processes == nodes && voters == nodes ? Health.UP : Health.DEGRADED;
     String detail = health == Health.UP ? "" : reach;
     if (2 * voters <= nodes) {
@@ -171,7 +173,17 @@ final class NodeProcess {
   }
 
   NodeStatus status(Health health, String detail, int processes, int voters) {
-    return new NodeStatus(node.self(), health, detail, cluster.generation(), cluster.nodes(), decisions.last(), decisions.complete(), sequence.waiting(), processes, voters);
+    return new NodeStatus(
+        node.self(),
+        health,
+        detail,
+        cluster.generation(),
+        cluster.nodes(),
+        decisions.last(),
+        decisions.complete(),
+        sequence.waiting(),
+        processes,
+        voters);
   }
 
   /** Checks a change of plan, and gives the plan to the others. */
@@ -179,7 +191,10 @@ final class NodeProcess {
     return call(
         () -> {
           if (!next.follows(cluster)) {
-            throw new GroupException("the cluster has plan " + cluster.generation() + ", which the change is not based on");
+            throw new GroupException(
+                "the cluster has plan "
+                    + cluster.generation()
+                    + ", which the change is not based on");
           }
           ProcessSet kept = next.keptFrom(cluster);
           ProcessSet all = ProcessSet.all(next.nodes());

@@ -33,7 +33,13 @@ public record NodeStatus(
     int voters) {
   ValueWriter put(ValueWriter out) {
     out.putInt(node).putValue(Value.of(health.name())).putValue(Value.of(detail));
-    return out.putInt(plan).putInt(nodes).putLong(decided).putLong(learned).putInt(waiting).putInt(processes).putInt(voters);
+    return out.putInt(plan)
+        .putInt(nodes)
+        .putLong(decided)
+        .putLong(learned)
+        .putInt(waiting)
+        .putInt(processes)
+        .putInt(voters);
   }
 
   static NodeStatus take(ValueReader in) {

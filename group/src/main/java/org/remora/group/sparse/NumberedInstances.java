@@ -71,9 +71,11 @@ final class NumberedInstances {
       return parameters.rejoin(run, decided.get());
     }
     if (votes) {
-      // Each neighbour defines the regions: a memory must serve them even if its process never runs.
+      // Each neighbour defines the regions: a memory must serve them even if its process never
+      // runs.
       cluster.graph().set(process.self()).stream()
-          .forEach(node -> parameters.regions(node).forEach(region -> process.define(node, region)));
+          .forEach(
+              node -> parameters.regions(node).forEach(region -> process.define(node, region)));
     }
     Kept part = new Kept(instance, parameters.join(run), mayPropose);
     if (votes && proposed.isPresent()) {
@@ -116,7 +118,8 @@ final class NumberedInstances {
       if (value.isBottom() || value.length() > SparseCluster.VALUE_BYTES_MAX || stored.isDone()) {
         var unused = part.propose(value); // refuses a bad value
       } else if (cluster.generation() > 0) {
-        return CompletableFuture.failedFuture(new IllegalStateException(SparseCluster.NO_INSTANCES));
+        return CompletableFuture.failedFuture(
+            new IllegalStateException(SparseCluster.NO_INSTANCES));
       } else if (!mayPropose) {
         LOG.warn(
             "node {} votes in instance {}, but cannot propose: an earlier release has joined it without noting its proposal",

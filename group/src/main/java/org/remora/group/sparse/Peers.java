@@ -60,7 +60,11 @@ final class Peers {
   }
 
   private Value report(int kind) {
-    ValueWriter out = new ValueWriter().putByte(kind).putInt(cluster.since(process.self())).putLong(cluster.planId());
+    ValueWriter out =
+        new ValueWriter()
+            .putByte(kind)
+            .putInt(cluster.since(process.self()))
+            .putLong(cluster.planId());
     reported.stream().forEach(out::putInt);
     return out.toValue();
   }
@@ -71,12 +75,15 @@ final class Peers {
 
   /** The memories of its neighbourhood to which this process is connected. */
   ProcessSet memories() {
-    return those(cluster.graph().set(process.self()).stream(), node -> process.memory(node).isReachable());
+    return those(
+        cluster.graph().set(process.self()).stream(), node -> process.memory(node).isReachable());
   }
 
   /** The processes to which this one is connected, itself included. */
   ProcessSet processes() {
-    return those(IntStream.rangeClosed(1, cluster.nodes()), node -> node == process.self() || links.unreachableNanos(node) == 0);
+    return those(
+        IntStream.rangeClosed(1, cluster.nodes()),
+        node -> node == process.self() || links.unreachableNanos(node) == 0);
   }
 
   /** The nodes whose memories those processes reach. */
@@ -117,7 +124,10 @@ final class Peers {
         directory.keepPlan(cluster.decode(in.takeValue()));
       } else if (kind == WANT_PLAN) {
         Optional<SparseCluster> plan = directory.plan(cluster, in.takeLong());
-        plan.ifPresent(known -> links.send(from, new ValueWriter().putByte(PLAN).putValue(known.encode()).toValue()));
+        plan.ifPresent(
+            known ->
+                links.send(
+                    from, new ValueWriter().putByte(PLAN).putValue(known.encode()).toValue()));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(String.valueOf(e.getMessage()), e);

@@ -1,15 +1,13 @@
 package org.remora.group.sparse;
 
-import org.remora.memory.Value;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.io.IOException;
 import org.remora.memory.Host;
 import org.remora.memory.Node;
+import org.remora.memory.Value;
 import org.remora.socket.Durability;
 import org.remora.socket.MemoryHost;
-import org.remora.socket.PreSharedKeys;
-import org.remora.socket.Security;
 import org.remora.socket.SocketProcess;
 
 /** Nodes over sockets. Their memories keep their contents in a journal. */
@@ -37,7 +35,8 @@ final class SocketBackend implements Backend {
   }
 
   @Override
-  public Runnable serve(SparseCluster cluster, Node process, Function<Value, CompletableFuture<Value>> answers) {
+  public Runnable serve(
+      SparseCluster cluster, Node process, Function<Value, CompletableFuture<Value>> answers) {
     ((SocketProcess) process).serveGuests(Commands.CALL_BYTES_MAX, answers);
     return () -> {};
   }

@@ -55,7 +55,8 @@ public final class SparseClient implements AutoCloseable {
             cluster.security(),
             null,
             false);
-    guest.execute(() -> ProcessSet.all(cluster.nodes()).without(asked).stream().forEach(guest::disconnect));
+    guest.execute(
+        () -> ProcessSet.all(cluster.nodes()).without(asked).stream().forEach(guest::disconnect));
   }
 
   /**
@@ -119,7 +120,8 @@ public final class SparseClient implements AutoCloseable {
     try {
       return accepted(answer.get(timeoutNanos, TimeUnit.NANOSECONDS));
     } catch (ExecutionException | TimeoutException e) {
-      throw new TimeoutException("no answer within " + TimeUnit.NANOSECONDS.toSeconds(timeoutNanos) + " s");
+      throw new TimeoutException(
+          "no answer within " + TimeUnit.NANOSECONDS.toSeconds(timeoutNanos) + " s");
     } finally {
       answer.cancel(false);
     }
@@ -129,7 +131,8 @@ public final class SparseClient implements AutoCloseable {
     for (int turn = 0; turn < nodes.length && !answer.isDone(); turn++) {
       int place = (first + turn) % nodes.length;
       if (guest.isConnected(nodes[place])) {
-        guest.ask(nodes[place], call, bytes -> preferred = answer.complete(bytes) ? place : preferred);
+        guest.ask(
+            nodes[place], call, bytes -> preferred = answer.complete(bytes) ? place : preferred);
         guest.clock().after(TURN_NANOS, () -> askInTurn(call, place + 1, answer));
         return;
       }
@@ -154,9 +157,11 @@ public final class SparseClient implements AutoCloseable {
     return all;
   }
 
-  private void askEach(Value call, ProcessSet asked, Map<Integer, Value> answers, CompletableFuture<Boolean> done) {
+  private void askEach(
+      Value call, ProcessSet asked, Map<Integer, Value> answers, CompletableFuture<Boolean> done) {
     ProcessSet connected = ProcessSet.of(IntStream.of(nodes).filter(guest::isConnected).toArray());
-    connected.without(asked).stream().forEach(node -> guest.ask(node, call, answer -> answers.put(node, answer)));
+    connected.without(asked).stream()
+        .forEach(node -> guest.ask(node, call, answer -> answers.put(node, answer)));
     if (IntStream.of(nodes).allMatch(node -> answers.containsKey(node) || guest.hasFailed(node))) {
       done.complete(true);
     } else if (!done.isDone()) {

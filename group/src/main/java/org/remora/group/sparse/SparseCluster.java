@@ -2,39 +2,38 @@ package org.remora.group.sparse;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.zip.CRC32C;
-import org.remora.memory.MalformedValueException;
-import org.jspecify.annotations.Nullable;
-import java.util.stream.IntStream;
-import java.util.Collections;
-import java.util.BitSet;
-import java.util.ArrayList;
 import java.io.IOException;
-import java.time.Duration;
-import org.remora.socket.Security;
-import org.remora.memory.Run;
-import org.remora.memory.ValueReader;
-import org.remora.memory.ValueWriter;
-import org.remora.memory.Value;
-import org.remora.crash.HybridSequence;
-import org.remora.memory.ProcessSet;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.HybridCoin;
 import org.remora.crash.HybridInstance;
+import org.remora.crash.HybridSequence;
 import org.remora.crash.Instance;
 import org.remora.crash.Neighbourhoods;
 import org.remora.group.GroupException;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Run;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
 import org.remora.socket.Endpoint;
 import org.remora.socket.PreSharedKeys;
+import org.remora.socket.Security;
 
 /**
  * Describes a sparse cluster: its graph, the addresses of its nodes, and its secret key. Each node
@@ -53,8 +52,7 @@ public final class SparseCluster {
    *
    * @deprecated {@link #NODES_MAX} holds for both transports
    */
-  @Deprecated
-  public static final int NODES_MAX_OVER_RDMA = 500;
+  @Deprecated public static final int NODES_MAX_OVER_RDMA = 500;
 
   /** The largest size of a proposal, in bytes. */
   public static final int VALUE_BYTES_MAX = 1_024;
@@ -129,11 +127,18 @@ public final class SparseCluster {
     checkSize(graph.processes());
     checkAddresses();
     encoded = history.generation == 0 ? Value.EMPTY : write();
-    planId = history.generation == 0 ? firstPlanId() : ByteBuffer.wrap(mac(origin.secret.toBytes()).doFinal(encoded.toBytes())).getLong();
+    planId =
+        history.generation == 0
+            ? firstPlanId()
+            : ByteBuffer.wrap(mac(origin.secret.toBytes()).doFinal(encoded.toBytes())).getLong();
   }
 
   private static SparseCluster first(
-      Neighbourhoods graph, List<Endpoint> processes, List<Endpoint> memories, byte[] key, boolean rdma) {
+      Neighbourhoods graph,
+      List<Endpoint> processes,
+      List<Endpoint> memories,
+      byte[] key,
+      boolean rdma) {
     int nodes = graph.processes();
     checkSize(nodes);
     if (key.length < PreSharedKeys.KEY_BYTES_MIN) {
@@ -151,7 +156,14 @@ public final class SparseCluster {
       graph.set(node).stream().forEach(row::putInt);
       mac.update(row.flip());
     }
-    return new SparseCluster(graph, processes, memories, rdma, new Origin(Value.of(mac.doFinal()), nodes, null), new History(0, 0, Collections.nCopies(nodes, 0)), Collections.nCopies(nodes, ""));
+    return new SparseCluster(
+        graph,
+        processes,
+        memories,
+        rdma,
+        new Origin(Value.of(mac.doFinal()), nodes, null),
+        new History(0, 0, Collections.nCopies(nodes, 0)),
+        Collections.nCopies(nodes, ""));
   }
 
   /**
@@ -282,12 +294,17 @@ public final class SparseCluster {
    * @param replaced the nodes that get a new machine, without a directory
    * @throws GroupException as {@link #overSockets}
    */
-  public SparseCluster next(Neighbourhoods other, List<Endpoint> ofProcesses, List<Endpoint> ofMemories, ProcessSet replaced) {
+  public SparseCluster next(
+      Neighbourhoods other,
+      List<Endpoint> ofProcesses,
+      List<Endpoint> ofMemories,
+      ProcessSet replaced) {
     int generation = history.generation + 1;
     if (generation > GENERATION_MAX) {
       throw new GroupException("a cluster can change its plan " + GENERATION_MAX + " times");
     } else if (!replaced.without(ProcessSet.all(other.processes())).isEmpty()) {
-      throw new GroupException("the next plan has the nodes 1 to " + other.processes() + ", not " + replaced);
+      throw new GroupException(
+          "the next plan has the nodes 1 to " + other.processes() + ", not " + replaced);
     }
     List<Integer> since = new ArrayList<>();
     List<String> known = new ArrayList<>();
@@ -295,12 +312,26 @@ public final class SparseCluster {
       since.add(node > nodes() || replaced.contains(node) ? generation : since(node));
       known.add(node > nodes() ? "" : names.get(node - 1));
     }
-    return new SparseCluster(other, ofProcesses, ofMemories, rdma, origin, new History(generation, planId, since), known);
+    return new SparseCluster(
+        other,
+        ofProcesses,
+        ofMemories,
+        rdma,
+        origin,
+        new History(generation, planId, since),
+        known);
   }
 
   /** This cluster with the names of its plan's file, and a folder for first starts. */
   SparseCluster from(List<String> labels, @Nullable Path starts) {
-    return new SparseCluster(graph, processes, memories, rdma, new Origin(origin.secret, origin.founders, starts), history, labels);
+    return new SparseCluster(
+        graph,
+        processes,
+        memories,
+        rdma,
+        new Origin(origin.secret, origin.founders, starts),
+        history,
+        labels);
   }
 
   List<String> names() {
@@ -351,7 +382,9 @@ public final class SparseCluster {
             .toArray());
   }
 
-  /** The bytes of a later plan, for {@link #decode}; empty for the first one. They have no secret. */
+  /**
+   * The bytes of a later plan, for {@link #decode}; empty for the first one. They have no secret.
+   */
   Value encode() {
     return encoded;
   }
@@ -370,7 +403,8 @@ public final class SparseCluster {
     }
     Value plan = out.putLong(checksum(out.toValue())).toValue();
     if (plan.length() > PLAN_BYTES_MAX) {
-      throw new GroupException("the names and addresses of the plan exceed " + PLAN_BYTES_MAX + " bytes");
+      throw new GroupException(
+          "the names and addresses of the plan exceed " + PLAN_BYTES_MAX + " bytes");
     }
     return plan;
   }
@@ -388,7 +422,9 @@ public final class SparseCluster {
    */
   SparseCluster decode(Value plan) {
     int end = plan.length() - Long.BYTES;
-    if (end < Integer.BYTES + Long.BYTES || new ValueReader(plan.slice(end, Long.BYTES)).takeLong() != checksum(plan.slice(0, end))) {
+    if (end < Integer.BYTES + Long.BYTES
+        || new ValueReader(plan.slice(end, Long.BYTES)).takeLong()
+            != checksum(plan.slice(0, end))) {
       throw new GroupException("the plan is damaged");
     }
     ValueReader in = new ValueReader(plan);
@@ -409,7 +445,8 @@ public final class SparseCluster {
       ofMemories.add(Endpoint.parse(in.takeValue().asText()));
       neighbours[i] = BitSet.valueOf(in.takeValue().toBytes()).stream().toArray();
     }
-    return new SparseCluster(Neighbourhoods.of(neighbours), ofProcesses, ofMemories, rdma, origin, read, labels);
+    return new SparseCluster(
+        Neighbourhoods.of(neighbours), ofProcesses, ofMemories, rdma, origin, read, labels);
   }
 
   // The settings of a node's parts.

@@ -3,8 +3,6 @@ package org.remora.group.sparse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,16 +24,16 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The cluster makes a sequence of decisions. A value that is {@linkplain #propose proposed} at
  * one node is enough, and every node learns the {@linkplain #decision decisions} in order. The
- * sequence goes on if and only if more than half of the nodes have a live memory, and a live process
- * of their own or at a neighbour.
+ * sequence goes on if and only if more than half of the nodes have a live memory, and a live
+ * process of their own or at a neighbour.
  *
  * <p>A node with its directory may restart at any time. One that has lost it is refused, until a
  * {@linkplain #change change of plan} replaces its machine. A process that hears of a decision that
  * differs from its own stops with a {@link #failure}.
  *
- * <p>Futures complete on the process's event loop, so do not block there. They fail when the process
- * stops. The methods that return one throw an {@link IllegalStateException} at a node that was
- * started without its process.
+ * <p>Futures complete on the process's event loop, so do not block there. They fail when the
+ * process stops. The methods that return one throw an {@link IllegalStateException} at a node that
+ * was started without its process.
  */
 public final class SparseNode implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SparseNode.class);
@@ -58,7 +56,8 @@ public final class SparseNode implements AutoCloseable {
   private boolean isStopped;
 
   /** The parts of the process that outlive a change of plan. */
-  private record Parts(LockFile lock, DecisionFile decisions, HybridSequence sequence, Commands commands) {}
+  private record Parts(
+      LockFile lock, DecisionFile decisions, HybridSequence sequence, Commands commands) {}
 
   private SparseNode(SparseCluster cluster, int number, NodeDirectory directory) {
     this.cluster = cluster;
@@ -138,7 +137,13 @@ public final class SparseNode implements AutoCloseable {
                         thrown ->
                             own.decisions
                                 .changeTo(next.planId()) // Another node may have proposed the same.
-                                .orElseThrow(() -> new GroupException("" + Objects.requireNonNullElse(thrown.getCause(), thrown).getMessage()))));
+                                .orElseThrow(
+                                    () ->
+                                        new GroupException(
+                                            ""
+                                                + Objects.requireNonNullElse(
+                                                        thrown.getCause(), thrown)
+                                                    .getMessage()))));
   }
 
   /**
@@ -168,7 +173,11 @@ public final class SparseNode implements AutoCloseable {
             ended ->
                 now.isReplaced && failure().isEmpty()
                     ? now.status(Health.BEHIND, "it follows a change of plan", 0, 0)
-                    : now.status(Health.ENDED, failure().map(Throwable::getMessage).orElse("it is closed"), 0, 0));
+                    : now.status(
+                        Health.ENDED,
+                        failure().map(Throwable::getMessage).orElse("it is closed"),
+                        0,
+                        0));
   }
 
   private NodeProcess process() {
@@ -195,11 +204,13 @@ public final class SparseNode implements AutoCloseable {
     LockFile lock = LockFile.claim(directory.lock());
     try {
       if (lock == null || !LockFile.tryLock(lock.open())) {
-        throw new IOException("the process of node " + number + " runs already, with " + directory.decisions());
+        throw new IOException(
+            "the process of node " + number + " runs already, with " + directory.decisions());
       }
       DecisionFile decisions = DecisionFile.open(directory.decisions());
       HybridSequence sequence = new HybridSequence(cluster.firstPlanId(), decisions);
-      parts = new Parts(lock, decisions, sequence, new Commands(this, directory, decisions, sequence));
+      parts =
+          new Parts(lock, decisions, sequence, new Commands(this, directory, decisions, sequence));
     } finally {
       if (parts == null && lock != null) {
         lock.close();
@@ -211,7 +222,8 @@ public final class SparseNode implements AutoCloseable {
   private NodeProcess connect() throws IOException {
     Parts own = Objects.requireNonNull(parts);
     Node node = backend.process(cluster, number);
-    NodeProcess started = new NodeProcess(cluster, node, directory, own.decisions, own.sequence, this::followSoon);
+    NodeProcess started =
+        new NodeProcess(cluster, node, directory, own.decisions, own.sequence, this::followSoon);
     process = started;
     node.onEnd(
         why -> {
@@ -244,8 +256,14 @@ public final class SparseNode implements AutoCloseable {
         if (!next.keptFrom(cluster).contains(number)) {
           throw new GroupException(
               number > next.nodes() || next.since(number) != cluster.since(number)
-                  ? "plan " + next.generation() + " has removed or replaced this machine; switch it off"
-                  : "plan " + next.generation() + " has moved it to " + next.processes().get(number - 1) + "; start it there with its directory");
+                  ? "plan "
+                      + next.generation()
+                      + " has removed or replaced this machine; switch it off"
+                  : "plan "
+                      + next.generation()
+                      + " has moved it to "
+                      + next.processes().get(number - 1)
+                      + "; start it there with its directory");
         }
         process().isReplaced = true;
         process().close();

@@ -95,14 +95,24 @@ class LongServiceTest {
         journals,
         () -> {
           run("plan", "grow", files.plan(), "--add", "13,14,15,16", "--output", grown);
-          run("cluster", "--plan", files.plan(), "change", grown, "--listen", "unix:" + folder, "--timeout", 600);
+          run(
+              "cluster",
+              "--plan",
+              files.plan(),
+              "change",
+              grown,
+              "--listen",
+              "unix:" + folder,
+              "--timeout",
+              600);
           start(13, 16);
         });
     assertLearned(1, 16);
     reporter.publishEntry("bytes in the journal of memory 1, after each step", journals.toString());
     assertThat(journals).allMatch(bytes -> bytes < JOURNAL_BYTES_MAX);
 
-    int certified = PlanJson.read(new StringReader(Files.readString(grown))).tolerance().certified();
+    int certified =
+        PlanJson.read(new StringReader(Files.readString(grown))).tolerance().certified();
     assertThat(certified).isGreaterThan(8);
     kill(1, certified);
     start(1, certified, "--only", "memory");
@@ -124,7 +134,11 @@ class LongServiceTest {
       client.get();
     }
     try (Stream<Path> all = Files.walk(files.directory().resolve("node-1"))) {
-      journals.add(all.filter(file -> file.toString().contains("journal")).map(Path::toFile).mapToLong(File::length).sum());
+      journals.add(
+          all.filter(file -> file.toString().contains("journal"))
+              .map(Path::toFile)
+              .mapToLong(File::length)
+              .sum());
     }
   }
 
@@ -134,7 +148,11 @@ class LongServiceTest {
     return clients.submit(
         () -> {
           // Each client asks its own nodes, so their proposals compete.
-          ProcessSet asked = ProcessSet.of(IntStream.rangeClosed(1, files.read().nodes()).filter(node -> node % 2 == first / count % 2).toArray());
+          ProcessSet asked =
+              ProcessSet.of(
+                  IntStream.rangeClosed(1, files.read().nodes())
+                      .filter(node -> node % 2 == first / count % 2)
+                      .toArray());
           try (SparseClient client = files.read().client(asked, PATIENCE)) {
             for (int i = first; i < first + count; i++) {
               Value value = Value.of("%-1024d".formatted(i));
@@ -160,13 +178,20 @@ class LongServiceTest {
                   return all.size() >= proposed + 2;
                 });
       }
-      assertThat(all.stream().filter(entry -> !entry.changesPlan()).toList()).isEqualTo(List.copyOf(answered.values()));
+      assertThat(all.stream().filter(entry -> !entry.changesPlan()).toList())
+          .isEqualTo(List.copyOf(answered.values()));
     }
   }
 
   private void start(int first, int last, String... options) throws Exception {
     for (int node = first; node <= last; node++) {
-      nodes.put(node, remora(Stream.concat(Stream.of("node", "--plan", files.plan(), "--number", node), Stream.of(options)).toArray()));
+      nodes.put(
+          node,
+          remora(
+              Stream.concat(
+                      Stream.of("node", "--plan", files.plan(), "--number", node),
+                      Stream.of(options))
+                  .toArray()));
     }
     for (int node = first; node <= last; node++) {
       assertThat(nodes.get(node).await("node ")).contains(" listens: ");
