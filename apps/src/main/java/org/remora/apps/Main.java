@@ -32,6 +32,7 @@ import org.remora.apps.group.ResolveCommand;
 import org.remora.apps.init.CertificatesCommand;
 import org.remora.apps.init.InitCommand;
 import org.remora.apps.init.UpCommand;
+import org.remora.apps.node.ClusterCommand;
 import org.remora.apps.node.NodeCommand;
 import org.remora.apps.ordering.OrderingCommand;
 import org.remora.apps.plan.PlanCommand;
@@ -79,6 +80,7 @@ public final class Main implements Runnable {
           QualifyCommand.class,
           PlanCommand.class,
           NodeCommand.class,
+          ClusterCommand.class,
           AgreeCommand.class,
           CheckCommand.class,
           CampaignCommand.class,

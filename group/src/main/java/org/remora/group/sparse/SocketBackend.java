@@ -1,12 +1,13 @@
 package org.remora.group.sparse;
 
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.remora.memory.Host;
 import org.remora.memory.Node;
+import org.remora.memory.Value;
 import org.remora.socket.Durability;
 import org.remora.socket.MemoryHost;
-import org.remora.socket.PreSharedKeys;
-import org.remora.socket.Security;
 import org.remora.socket.SocketProcess;
 
 /** Nodes over sockets. Their memories keep their contents in a journal. */
@@ -14,9 +15,10 @@ final class SocketBackend implements Backend {
   @Override
   public Host memory(SparseCluster cluster, int number, NodeDirectory directory)
       throws IOException {
-    return MemoryHost.of(number, cluster.memories().get(number - 1), security(cluster))
-        .definers(cluster.graph().set(number))
-        .connectionsMax(cluster.nodes())
+    return MemoryHost.of(number, cluster.memories().get(number - 1), cluster.security())
+        .definers(cluster.definers(number))
+        .regions(cluster.sequence().regions(number))
+        .connectionsMax(SparseCluster.NODES_MAX)
         .durable(new Durability(directory.journal(), Durability.Policy.EACH))
         .incarnationFile(directory.incarnation())
         .start();
@@ -25,13 +27,17 @@ final class SocketBackend implements Backend {
   @Override
   public Node process(SparseCluster cluster, int number) throws IOException {
     SocketProcess.Group group = new SocketProcess.Group(cluster.processes(), cluster.memories());
-    return SocketProcess.of(number, group, security(cluster))
+    return SocketProcess.of(number, group, cluster.security())
         .onlyMemories(cluster.graph().set(number))
+        .epoch(cluster.epoch(number))
         .looks(0) // a decision is too rare to poll for
         .start();
   }
 
-  private static Security security(SparseCluster cluster) {
-    return PreSharedKeys.ofGroup(cluster.derived("connections"));
+  @Override
+  public Runnable serve(
+      SparseCluster cluster, Node process, Function<Value, CompletableFuture<Value>> answers) {
+    ((SocketProcess) process).serveGuests(Commands.CALL_BYTES_MAX, answers);
+    return () -> {};
   }
 }
