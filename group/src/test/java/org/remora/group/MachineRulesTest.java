@@ -9,7 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Ownership;
 import org.remora.group.config.Roster.Rules;
@@ -85,6 +88,31 @@ class MachineRulesTest {
           }
         },
         "removed memories that count");
+  }
+
+  /** The request at the leader comes first. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 4})
+  void aRemovalAndAReplacementAtOnceLeaveAMajority(int leader) throws Exception {
+    check(
+        5,
+        fleet -> {
+          fleet.get(Site.replica(fleet.members.get(leader)).takeLead());
+          fleet.machine(5).isolate(true);
+          fleet.write(3);
+          var removal = fleet.at(1).remove(2);
+          var replacement = fleet.at(4).replace(3, fleet.next());
+          fleet.site.cluster.runFor(Duration.ofSeconds(10));
+          fleet.write(3);
+          assertThat(Stream.of(removal, replacement).filter(change -> change.isDone() && !change.isCompletedExceptionally())).hasSize(1);
+        },
+        new Rules() {
+          @Override
+          public boolean takesOneMachineAway() {
+            return false;
+          }
+        },
+        "waiting for writes");
   }
 
   @Test

@@ -147,6 +147,15 @@ public final class Replica
     return change(new Membership.Request(change, expected.index()));
   }
 
+  /**
+   * As {@link #change(Configuration.Change, Configuration)}, but also without effect if the
+   * addresses change between its check and its entry.
+   */
+  public CompletableFuture<Boolean> changeAlone(Configuration.Change change, Configuration expected) {
+    return this.<Long>ask(version -> version.complete(core.state.addressVersion()))
+        .thenCompose(version -> change(new Membership.Request(change, expected.index(), version)));
+  }
+
   private CompletableFuture<Boolean> change(Membership.Request request) {
     Configuration.Change change = Objects.requireNonNull(request.change());
     if (Membership.addsUnknown(change, process.processes(), process.memories())) {
@@ -172,7 +181,17 @@ public final class Replica
 
   @Override
   public CompletableFuture<Boolean> publish(long version, Value addresses, int leaving) {
-    Value command = new Addresses(version, addresses).encode();
+    return publish(new Addresses(version, addresses), leaving);
+  }
+
+  /** As {@link #publish}, but without effect if the members change between its check and entry. */
+  public CompletableFuture<Boolean> publishAlone(long version, Value addresses, int leaving) {
+    return this.<Long>ask(index -> index.complete(core.configuration().index()))
+        .thenCompose(index -> publish(new Addresses(version, addresses, index), leaving));
+  }
+
+  private CompletableFuture<Boolean> publish(Addresses addresses, int leaving) {
+    Value command = addresses.encode();
     Arguments.checkCommand(command, commandBytes());
     return this.<Value>ask(
             result ->

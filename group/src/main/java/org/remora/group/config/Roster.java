@@ -68,6 +68,14 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
     }
 
     /**
+     * Whether a change is checked again if another one has overtaken it. A removal and a
+     * replacement at two members could each leave a majority, and together none.
+     */
+    public boolean takesOneMachineAway() {
+      return true;
+    }
+
+    /**
      * Whether an old request gives way to later changes. It may have waited for hours at a member
      * that was cut off, and its caller has long repeated it elsewhere.
      */

@@ -238,13 +238,18 @@ public final class MachineChanges implements Machines {
     }
     Roster next = before.with(seat);
     require(
-        next.text().length() + Long.BYTES + Integer.BYTES <= replica.commandBytes(),
+        next.text().length() + 2 * Long.BYTES + Integer.BYTES <= replica.commandBytes(),
         "the list of machines outgrows an entry: run 'remora client resize --entry-bytes' first");
-    return () -> replica.publish(next.version(), Value.of(next.text()), leaving);
+    Value text = Value.of(next.text());
+    return leaving != 0 && keeper.rules.takesOneMachineAway()
+        ? () -> replica.publishAlone(next.version(), text, leaving)
+        : () -> replica.publish(next.version(), text, leaving);
   }
 
   private Step change(Change.Kind kind, int number, Configuration members) {
-    return () -> replica.change(new Change(kind, number), members);
+    return keeper.rules.takesOneMachineAway()
+        ? () -> replica.changeAlone(new Change(kind, number), members)
+        : () -> replica.change(new Change(kind, number), members);
   }
 
   /** First takes the lead from a machine that is to leave. */

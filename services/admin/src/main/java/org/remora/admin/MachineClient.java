@@ -162,7 +162,7 @@ public final class MachineClient {
             throw new AdminException("replica " + replica + " does not lead: " + why);
           }
           client.requestLead(
-              keys.ofClient(keys.log().administrator()), now.term(), replica, serving);
+              ByzantineGroup.of(group).ofClient(Succession.administrator(group)), now.term(), replica, serving);
         }
         pause(end, "replica " + replica + " does not lead: " + why);
       }

@@ -45,15 +45,24 @@ public final class Membership {
    *
    * @param expected the change has an effect only on the configuration with this index; {@link
    *     #ANY} if it has no condition. Release 0.1 reads only that form
+   * @param addresses it also needs this version of the {@link Addresses}; or {@link #ANY}
    */
-  public record Request(Change change, long expected) {
+  public record Request(Change change, long expected, long addresses) {
 
     /** The value of {@code expected} for a change without a condition. */
     public static final long ANY = -1;
 
-    /** The payload; it omits {@link #ANY}. */
+    /** A change whatever the addresses are. */
+    public Request(Change change, long expected) {
+      this(change, expected, ANY);
+    }
+
+    /** The payload; it omits {@link #ANY} at its end. */
     public Value encode() {
       ValueWriter writer = new ValueWriter().putByte(code(change.kind())).putInt(change.number());
+      if (addresses != ANY) {
+        return writer.putLong(expected).putLong(addresses).toValue();
+      }
       return (expected == ANY ? writer : writer.putLong(expected)).toValue();
     }
 
@@ -62,8 +71,9 @@ public final class Membership {
       ValueReader reader = new ValueReader(value);
       Change change = new Change(kind(reader.takeByte()), reader.takeInt());
       long expected = reader.isAtEnd() ? ANY : reader.takeLong();
+      long addresses = reader.isAtEnd() ? ANY : reader.takeLong();
       reader.end();
-      return new Request(change, expected);
+      return new Request(change, expected, addresses);
     }
 
     /** Whether the condition of the change holds for these members. */

@@ -386,7 +386,10 @@ public final class ReplicatedState implements StateKeeper.Owner {
             Value.ofWord(region.apply(index, command.payload()) ? 1 : 0),
             false);
       } else if (command.kind() == Command.Kind.ADDRESSES) {
-        boolean isNewer = adopt(Addresses.decode(command.payload()));
+        Addresses next = Addresses.decode(command.payload());
+        boolean isNewer =
+            holds(next.members(), configuration.index())
+                && adopt(new Addresses(next.version(), next.content()));
         session.done(command.sequence(), Value.ofWord(isNewer ? 1 : 0), false);
       } else if (command.kind() != Command.Kind.APPLY) {
         session.done(command.sequence(), configure(index, command.payload()), false);
@@ -401,6 +404,15 @@ public final class ReplicatedState implements StateKeeper.Owner {
     while (sessions.holdMoreThan(machine.keptResultBytesMax())) {
       owner.sessionEnded(sessions.endEldest());
     }
+  }
+
+  private static boolean holds(long condition, long present) {
+    return condition == Membership.Request.ANY || condition == present;
+  }
+
+  /** The version of the addresses in the log. */
+  public long addressVersion() {
+    return addresses.version();
   }
 
   private boolean adopt(Addresses next) {
@@ -421,6 +433,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
     Membership.Request request = Membership.Request.decode(change);
     Configuration.Change decoded = request.change();
     return !request.appliesTo(configuration)
+            || !holds(request.addresses(), addresses.version())
             || Membership.addsUnknown(
                 decoded, Integer.MAX_VALUE, core.rules().memoriesMax(core.process().memories()))
         ? configuration
