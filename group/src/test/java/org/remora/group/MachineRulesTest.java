@@ -104,7 +104,10 @@ class MachineRulesTest {
           var replacement = fleet.at(4).replace(3, fleet.next());
           fleet.site.cluster.runFor(Duration.ofSeconds(10));
           fleet.write(3);
-          assertThat(Stream.of(removal, replacement).filter(change -> change.isDone() && !change.isCompletedExceptionally())).hasSize(1);
+          assertThat(
+                  Stream.of(removal, replacement)
+                      .filter(change -> change.isDone() && !change.isCompletedExceptionally()))
+              .hasSize(1);
         },
         new Rules() {
           @Override

@@ -151,7 +151,8 @@ public final class Replica
    * As {@link #change(Configuration.Change, Configuration)}, but also without effect if the
    * addresses change between its check and its entry.
    */
-  public CompletableFuture<Boolean> changeAlone(Configuration.Change change, Configuration expected) {
+  public CompletableFuture<Boolean> changeAlone(
+      Configuration.Change change, Configuration expected) {
     return this.<Long>ask(version -> version.complete(core.state.addressVersion()))
         .thenCompose(version -> change(new Membership.Request(change, expected.index(), version)));
   }

@@ -162,7 +162,10 @@ public final class MachineClient {
             throw new AdminException("replica " + replica + " does not lead: " + why);
           }
           client.requestLead(
-              ByzantineGroup.of(group).ofClient(Succession.administrator(group)), now.term(), replica, serving);
+              ByzantineGroup.of(group).ofClient(Succession.administrator(group)),
+              now.term(),
+              replica,
+              serving);
         }
         pause(end, "replica " + replica + " does not lead: " + why);
       }

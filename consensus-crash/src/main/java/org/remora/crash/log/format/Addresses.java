@@ -30,7 +30,11 @@ public record Addresses(long version, Value content, long members) {
   /** Reads a payload; throws {@link org.remora.memory.MalformedValueException} if it is none. */
   public static Addresses decode(Value payload) {
     ValueReader reader = new ValueReader(payload);
-    Addresses read = new Addresses(reader.takeLong(), reader.takeValue(), reader.isAtEnd() ? Membership.Request.ANY : reader.takeLong());
+    Addresses read =
+        new Addresses(
+            reader.takeLong(),
+            reader.takeValue(),
+            reader.isAtEnd() ? Membership.Request.ANY : reader.takeLong());
     reader.end();
     return read;
   }

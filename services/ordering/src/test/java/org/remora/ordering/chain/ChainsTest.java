@@ -181,7 +181,9 @@ class ChainsTest {
     Chains chains = startJoined(2, Samples.RAFT);
     log.order = order;
     List<Envelope> sent =
-        IntStream.range(0, 41).mapToObj(i -> envelope(USER, i % 10 == 5 ? 150_000 : i + 1)).toList();
+        IntStream.range(0, 41)
+            .mapToObj(i -> envelope(USER, i % 10 == 5 ? 150_000 : i + 1))
+            .toList();
     assertThat(statuses(submit(chains, sent))).containsOnly(Status.SUCCESS);
     orderers.forEach(each -> awaitStored(each, sent));
   }
