@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.hybrid.HybridRules;
@@ -14,22 +13,24 @@ import org.remora.memory.Costs;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Search;
 
 /** Counts the messages and bytes of a {@link HybridSequence} in the simulator, at degree 16. */
 class SequenceCostsTest {
   private static final int DECISIONS = 3;
   private static final int HALF_DEGREE = 8;
 
+  @Search
   @Nightly
   @ParameterizedTest
   @ValueSource(ints = {1_000, 10_000})
-  void inLargeClusters(int nodes, TestReporter reporter) {
-    aDecisionTakesFiveMessagesForEachNode(nodes, reporter);
+  void inLargeClusters(int nodes) {
+    aDecisionTakesFiveMessagesForEachNode(nodes);
   }
 
   @ParameterizedTest
   @ValueSource(ints = 100)
-  void aDecisionTakesFiveMessagesForEachNode(int nodes, TestReporter reporter) {
+  void aDecisionTakesFiveMessagesForEachNode(int nodes) {
     var plan =
         new HybridSequence.Plan(0, ring(nodes), nodes, node -> 0, 1, 1_000 * Clock.DELAY_NANOS);
     SimWorld world = SimWorld.of(nodes, nodes).build();
@@ -55,8 +56,7 @@ class SequenceCostsTest {
     Costs after = world.costs();
     long messages = (after.messages() - before.messages()) / DECISIONS;
     long operations = (operations(after) - operations(before)) / DECISIONS;
-    reporter.publishEntry(
-        "each decision of 32 bytes",
+    System.err.println(
         "%,d nodes: %,d messages, %,d operations on memories, %,d bytes"
             .formatted(nodes, messages, operations, (after.bytes() - before.bytes()) / DECISIONS));
     assertThat(messages).isBetween(4L * (nodes - 1), 5L * nodes);

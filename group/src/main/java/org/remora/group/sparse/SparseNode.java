@@ -279,6 +279,7 @@ public final class SparseNode implements AutoCloseable {
   }
 
   /** Stops the process. The memory lives on, so the neighbours still vote on its behalf. */
+  @SuppressWarnings("try") // the files only have to be closed
   public void stopProcess() {
     synchronized (changing) {
       Parts own = parts;
