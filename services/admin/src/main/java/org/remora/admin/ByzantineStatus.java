@@ -3,10 +3,10 @@ package org.remora.admin;
 import static org.remora.admin.Json.number;
 
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.http.FailureText;
@@ -90,18 +90,19 @@ final class ByzantineStatus {
    * silence, but cannot hide a correct replica that is behind.
    */
   @Nullable String missing(List<Optional<String>> statuses) {
-    List<Map<String, Object>> all = new ArrayList<>();
+    Map<Integer, Map<String, Object>> all = new TreeMap<>();
     for (int replica : ProcessSet.all(statuses.size()).without(removed).stream().toArray()) {
       if (statuses.get(replica - 1).isEmpty()) {
         return "replica " + replica + " does not answer";
       }
-      all.add(Json.parse(statuses.get(replica - 1).orElseThrow()));
+      all.put(replica, Json.parse(statuses.get(replica - 1).orElseThrow()));
     }
     if (entry < 0) {
-      entry = all.stream().mapToLong(each -> number(each, "applied")).max().orElseThrow();
+      entry = all.values().stream().mapToLong(each -> number(each, "applied")).max().orElseThrow();
     }
-    for (Map<String, Object> status : all) {
-      long replica = number(status, "replica");
+    for (Map.Entry<Integer, Map<String, Object>> answer : all.entrySet()) {
+      int replica = answer.getKey();
+      Map<String, Object> status = answer.getValue();
       if (!"UP".equals(status.get("health"))) {
         String detail = status.containsKey("detail") ? ": " + status.get("detail") : "";
         return "replica " + replica + " is " + FailureText.line(status.get("health") + detail);
