@@ -2,6 +2,7 @@ package org.remora.crash;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +39,7 @@ public final class HybridSequence {
   private final Entry beginning;
   private final Store store;
   private final HybridRules rules;
-  private final Proposals proposals = new Proposals();
+  private final Proposals proposals;
   private volatile @Nullable SequenceProcess part;
   private volatile @Nullable Throwable ended;
 
@@ -86,6 +87,9 @@ public final class HybridSequence {
 
     /** Keeps decisions that were unknown, durably. */
     void add(List<Entry> entries);
+
+    /** An empty queue for the waiting proposals. It must be safe for all threads that propose. */
+    <T> Queue<T> newQueue();
   }
 
   /**
@@ -135,6 +139,7 @@ public final class HybridSequence {
     beginning = new Entry(0, firstPlan, 0, Value.BOTTOM);
     this.store = Objects.requireNonNull(store);
     this.rules = rules;
+    proposals = new Proposals(store.newQueue());
   }
 
   /**

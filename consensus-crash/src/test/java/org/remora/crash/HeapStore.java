@@ -1,6 +1,8 @@
 package org.remora.crash;
 
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +22,11 @@ final class HeapStore implements HybridSequence.Store {
   @Override
   public @Nullable Entry get(long index) {
     return entries.get(index);
+  }
+
+  @Override
+  public <T> Queue<T> newQueue() {
+    return new ArrayDeque<>();
   }
 
   @Override

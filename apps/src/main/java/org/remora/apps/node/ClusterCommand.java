@@ -115,7 +115,7 @@ public final class ClusterCommand implements Runnable {
       spec.commandLine().getErr().println("remora cluster: " + e.getMessage() + "; " + advice);
       return ExitCode.FAILS;
     } catch (IOException e) {
-      throw new BadInputException(OutputFile.reason(e));
+      throw new BadInputException(String.valueOf(OutputFile.reason(e)));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return ExitCode.FAILS;
@@ -258,7 +258,7 @@ public final class ClusterCommand implements Runnable {
         "",
         "Examples:",
         "  remora cluster --plan plan.json change --replace 3",
-        "  remora cluster --plan plan.json change next.json --listen 'tcp:{name}.example.org:7400'"
+        "  remora cluster --plan plan.json change next.json --listen tcp:{name}:7400"
       })
   int change(
       @Parameters(

@@ -157,12 +157,12 @@ public final class OrderingCommand implements Callable<Integer> {
     if (explain) {
       return explain(settings);
     }
-    settings.check();
     try {
       List<Block> blocks = new ArrayList<>();
       for (Path block : moves.isEmpty() ? joins : moves) {
         blocks.add(module.readBlock(block, moves.isEmpty()));
       }
+      settings.check();
       return moves.isEmpty()
           ? serve(member, settings, blocks)
           : MoveReports.check(spec.commandLine(), settings, blocks, sources, json);

@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.HybridSequence;
@@ -163,6 +165,11 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + path + ": " + e.getMessage(), e);
     }
+  }
+
+  @Override
+  public <T> Queue<T> newQueue() {
+    return new ConcurrentLinkedQueue<>();
   }
 
   @Override
