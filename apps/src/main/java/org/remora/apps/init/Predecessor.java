@@ -59,6 +59,12 @@ final class Predecessor {
           "--succeeds needs 'directory', 'keys', 'tls' and TCP addresses as 'remora init' writes them;"
               + " OPERATING.md says how to write the successor of another group");
     }
+    int written = ((List<?>) Objects.requireNonNull(yaml.get("replicas"))).size();
+    if (!group.removed().isEmpty() || group.replicas().size() != written) {
+      throw new BadInputException(
+          "--succeeds cannot follow added or removed machines; OPERATING.md says how to write a"
+              + " successor, under \"Hand it over to another group\"");
+    }
   }
 
   /** The hosts of the replicas; over RDMA, their cards. */

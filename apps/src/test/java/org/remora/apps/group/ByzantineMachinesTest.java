@@ -136,6 +136,8 @@ class ByzantineMachinesTest {
       assertThat(succeed("machine list")).hasLineCount(4).doesNotContain(net + 2);
       assertThatThrownBy(() -> start(first, 2)).hasMessageContaining("was removed");
       refused("machine replace 2 " + net + 6, 2, "no machine 2");
+      assertThat(Ran.remora("init " + directory.resolve("next") + " --succeeds " + file()).err())
+          .contains("added or removed machines");
       assertThat(succeed("lead 5") + succeed("status")).contains("\"confirmed\":{\"leader\":5,");
       try (var learner = Group.read(file()).learner(3).start(SUM)) {
         learner.awaitReady(WAIT);
