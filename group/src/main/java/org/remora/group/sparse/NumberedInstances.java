@@ -40,7 +40,10 @@ final class NumberedInstances {
   /** Takes up all instances in the directory, to vote in them or to answer for their decisions. */
   void resume() throws IOException {
     for (int instance : directory.instances()) {
-      var unused = join(instance);
+      // Under a later plan nobody votes in them.
+      if (cluster.generation() == 0 || directory.decision(instance).isPresent()) {
+        var unused = join(instance);
+      }
     }
   }
 
