@@ -92,7 +92,7 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
       note(entry);
     }
     if (end < file.size()) {
-      Path kept = Path.of(path + ".damaged-at-" + end);
+      Path kept = path.resolveSibling(path.getFileName() + ".damaged-at-" + end);
       DurableFiles.replace(kept, out -> file.from(end).transferTo(out));
       file.truncate(end);
       LoggerFactory.getLogger(SparseNode.class)

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,9 @@ import org.remora.memory.ProcessSet;
 /** The process of a node under one plan. A change of plan replaces it by another. Thread-safe. */
 final class NodeProcess {
   private static final long TICK_NANOS = 200_000_000;
+
+  /** A change waits 4 s for its majority, because nodes that have just started still connect. */
+  private static final int OFFER_TICKS = (int) (4_000_000_000L / TICK_NANOS);
 
   /** Proposals that wait so long without any decision show that the cluster does not work. */
   private static final long STALL_NANOS = 10_000_000_000L;
@@ -188,28 +192,40 @@ final class NodeProcess {
 
   /** Checks a change of plan, and gives the plan to the others. */
   CompletableFuture<SparseCluster> offer(SparseCluster next) {
-    return call(
-        () -> {
-          if (!next.follows(cluster)) {
-            throw new GroupException(
-                "the cluster has plan "
-                    + cluster.generation()
-                    + ", which the change is not based on");
-          }
-          ProcessSet kept = next.keptFrom(cluster);
-          ProcessSet all = ProcessSet.all(next.nodes());
-          ProcessSet absent = all.without(kept);
-          ProcessSet running = kept.without(kept.without(peers().processes()));
-          int voters = next.graph().spokenFor(running, absent.union(all.without(peers().voters())));
-          // Otherwise a mistyped address would stop the cluster for good.
-          if (2 * voters <= next.nodes()) {
-            throw new GroupException(
-                "the running nodes that stay would vote for only %s of %s nodes, which is no majority: start more of them, or change the plan in smaller steps"
-                    .formatted(voters, next.nodes()));
-          }
-          peers().offer(next);
-          return next;
-        });
+    return offer(next, OFFER_TICKS);
+  }
+
+  private CompletableFuture<SparseCluster> offer(SparseCluster next, int ticksLeft) {
+    return call(() -> tryOffer(next, ticksLeft == 0))
+        .thenCompose(
+            isOffered ->
+                isOffered
+                    ? CompletableFuture.completedFuture(next)
+                    : new CompletableFuture<Integer>()
+                        .completeOnTimeout(ticksLeft - 1, TICK_NANOS, TimeUnit.NANOSECONDS)
+                        .thenComposeAsync(left -> offer(next, left)));
+  }
+
+  private boolean tryOffer(SparseCluster next, boolean isLastTry) {
+    if (!next.follows(cluster)) {
+      throw new GroupException(
+          "the cluster has plan " + cluster.generation() + ", which the change is not based on");
+    }
+    ProcessSet kept = next.keptFrom(cluster);
+    ProcessSet all = ProcessSet.all(next.nodes());
+    ProcessSet absent = all.without(kept);
+    ProcessSet running = kept.without(kept.without(peers().processes()));
+    int voters = next.graph().spokenFor(running, absent.union(all.without(peers().voters())));
+    // Otherwise a mistyped address would stop the cluster for good.
+    if (2 * voters > next.nodes()) {
+      peers().offer(next);
+      return true;
+    } else if (isLastTry) {
+      throw new GroupException(
+          "the running nodes that stay would vote for only %s of %s nodes, which is no majority: start more of them, or change the plan in smaller steps"
+              .formatted(voters, next.nodes()));
+    }
+    return false;
   }
 
   /** Stops the process, and frees its addresses. */

@@ -9,11 +9,13 @@ import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.platform.commons.support.ReflectionSupport;
 import org.remora.apps.common.BadInputException;
 import org.remora.coordination.migrate.SnapshotWriter;
 import org.remora.coordination.state.ReplicatedState;
+import org.remora.crash.HybridSequence;
 import org.remora.crash.Neighbourhoods;
 import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
@@ -157,13 +159,81 @@ final class SmallFileScenarios {
         });
   }
 
+  private static SparseCluster oneNode() {
+    return SparseCluster.overSockets(
+        Neighbourhoods.complete(1),
+        List.of(Endpoint.tcp("127.0.0.1", 1)),
+        List.of(Endpoint.tcp("127.0.0.1", 2)),
+        new byte[32]);
+  }
+
+  static void sparsePlan(Trial trial) throws Exception {
+    SparseCluster cluster = oneNode();
+    Value plan = (Value) call(cluster, "encode");
+    Trial.Action isWhole =
+        disk -> assertThat(Files.readAllBytes(disk.path("/plan"))).isEqualTo(plan.toBytes());
+    trial.complete(
+        disk -> call("group.sparse.NodeDirectory", "writePlan", cluster, disk.path("/plan")),
+        absentOr("/plan", isWhole),
+        isWhole);
+    Object deployed = call(cluster, "from", List.of("1"), trial.disk.path("/a/started"));
+    call("group.sparse.FirstStart", "record", deployed, 1);
+    trial.afterCuts(
+        disk -> {
+          try (Stream<Path> starts = Files.list(disk.path("/a/started"))) {
+            assertThat(starts.count()).isOne();
+          }
+        });
+  }
+
+  private static Trial.Action onDecisions(Consumer<HybridSequence.Store> action) {
+    return disk -> {
+      try (AutoCloseable file =
+          (AutoCloseable) call("group.sparse.DecisionFile", "open", disk.path("/decisions"))) {
+        action.accept((HybridSequence.Store) file);
+      }
+    };
+  }
+
+  /** A decision that a node has once shown stays, and the file always opens. */
+  static void decisions(Trial trial) throws Exception {
+    var red = new HybridSequence.Entry(1, 0, 7, Value.of("red"));
+    trial.complete(
+        onDecisions(
+            file -> {
+              if (file.last() == 0) {
+                file.add(List.of(red));
+              }
+            }),
+        onDecisions(file -> assertThat(file.get(1)).isIn(null, red)),
+        onDecisions(file -> assertThat(file.get(1)).isEqualTo(red)));
+  }
+
+  /** The damaged end is kept before it is cut off. */
+  static void damagedDecisions(Trial trial) throws Exception {
+    String text = "remora decisions 1\ndamage";
+    DurableFiles.replace(trial.disk.path("/decisions"), out -> out.write(text.getBytes(UTF_8)));
+    Trial.Action isKept = has("/decisions.damaged-at-19", "damage");
+    trial.complete(
+        onDecisions(file -> assertThat(file.last()).isZero()),
+        disk -> {
+          if (Files.size(disk.path("/decisions")) < text.length()) {
+            isKept.on(disk);
+          }
+        },
+        isKept);
+  }
+
+  static void ordererKey(Trial trial) throws Exception {
+    writes(
+        trial,
+        "/crypto/o5/key",
+        "secret",
+        disk -> call("apps.group.OrdererFiles", "write", disk.path("/crypto/o5/key"), "secret"));
+  }
+
   static void sparseNode(Trial trial) throws Exception {
-    SparseCluster cluster =
-        SparseCluster.overSockets(
-            Neighbourhoods.complete(1),
-            List.of(Endpoint.tcp("127.0.0.1", 1)),
-            List.of(Endpoint.tcp("127.0.0.1", 2)),
-            new byte[32]);
+    SparseCluster cluster = oneNode();
     writes(
         trial,
         "/a/node-1/instance-1.decided",
