@@ -89,6 +89,12 @@ public interface Archive extends AutoCloseable {
   /** Whether a new snapshot is due, for example because the records take too much space. */
   boolean wantsSnapshot();
 
+  /**
+   * Says whether a snapshot pauses the state machine, so that the archive asks for none that it
+   * could do without. Only speed depends on it; by default the call is ignored.
+   */
+  default void snapshotsPause(boolean pauses) {}
+
   /** Whether a snapshot is due if a Byzantine log has a newer stable state; by default not. */
   default boolean wantsCheckpoint() {
     return false;

@@ -346,9 +346,14 @@ public final class Starts {
   }
 
   private static FileArchive open(GroupFile file, Path store) throws IOException {
-    return file.replicas().size() == 1
-        ? FileArchive.openOnlyCopy(store, file.forcesStores())
-        : FileArchive.open(store, file.forcesStores());
+    FileArchive archive =
+        file.replicas().size() == 1
+            ? FileArchive.openOnlyCopy(store, file.forcesStores())
+            : FileArchive.open(store, file.forcesStores());
+    if (file.byzantine() == null && file.stores().forcesEachWrite()) {
+      archive.preferSnapshots(8L << 20); // Fewer bytes cost less than a snapshot's four forces.
+    }
+    return archive;
   }
 
   /** Creates a directory and its parents, so that they are still there after a power failure. */

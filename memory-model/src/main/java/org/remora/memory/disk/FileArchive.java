@@ -141,7 +141,7 @@ public final class FileArchive implements Archive {
     identifying = watch.lane();
     staging = watch.lane();
     records = new RecordWriter(directory, forces, last, spares, watch.lane());
-    records.metrics.setSnapshotBytes(snapshotBytes);
+    records.setSnapshotBytes(snapshotBytes);
     snapshots = new SnapshotWriter(directory, records, spares, watch.lane());
     watch.start();
     // A run that ends before it has recovered cannot have fetched what is missing.
@@ -322,6 +322,23 @@ public final class FileArchive implements Archive {
     recordBytesMin = bytes;
   }
 
+  /**
+   * Lets records stay unforced for a few seconds while they arrive fast and the state is small. The
+   * archive then asks for a snapshot in their place, so they never reach the disk. {@link #kept}
+   * still counts only what is on the disk. Use it if the log's memories force every write, because
+   * they then have the later records. Call it before a replica gets this archive.
+   *
+   * @param bytesMin the fewest bytes of records that such a snapshot replaces
+   */
+  public void preferSnapshots(long bytesMin) {
+    records.deferForces(bytesMin);
+  }
+
+  @Override
+  public void snapshotsPause(boolean pauses) {
+    records.snapshotsPause(pauses);
+  }
+
   /** Asks for one snapshot, whatever the size of the records. Call it on the event loop. */
   public void requestSnapshot() {
     isSnapshotRequested = true;
@@ -342,6 +359,7 @@ public final class FileArchive implements Archive {
     return (distrustsDisk
             || isSnapshotRequested
             || records.hasGap()
+            || records.wantsSnapshot()
             // Only a success ends the trouble, and an idle log would bring no other attempt.
             || (!snapshots.trouble().isEmpty() && snapshots.isReady(6 * RETRY_NANOS))
             || recordBytes > Math.max(recordBytesMin, 2 * snapshots.lastBytes()))

@@ -104,6 +104,11 @@ final class RecordWriter {
   /** A complete snapshot has everything up to this record. Older files are deleted. */
   private long covered;
 
+  /** The last record that was submitted. */
+  private long added;
+
+  private final ForceDeferral deferral = new ForceDeferral();
+
   final DiskMetrics metrics;
 
   private volatile long kept;
@@ -122,6 +127,17 @@ final class RecordWriter {
   private boolean pauses;
   private long pausedAt;
   private @Nullable FileChannel channel;
+
+  /** Whether the taken records stay unforced. */
+  private boolean defers;
+
+  /** The last record that is written but not kept yet; 0 for none. */
+  private long unforced;
+
+  /** The file before the open one, while it has unforced records, and the last of them. */
+  private @Nullable FileChannel previous;
+
+  private long previousLast;
 
   /** The file of the {@link ForcedNote}, once this run has forced it. */
   private @Nullable FileChannel forcedNote;
@@ -197,6 +213,8 @@ final class RecordWriter {
     }
     queue.add(new Item(number, record));
     queueBytes += record.length() + ArchiveFiles.RECORD_HEADER_BYTES;
+    added = number;
+    deferral.added(record.length());
     if (queueBytes > QUEUE_BYTES_MAX) {
       drop();
     }
@@ -213,6 +231,25 @@ final class RecordWriter {
   synchronized void gatherAtMost(int records) {
     gatherMax = Math.max(1, records);
     worker.wake();
+  }
+
+  /** Allows {@link ForceDeferral}, for snapshots that replace at least so many bytes. */
+  synchronized void deferForces(long bytesMin) {
+    deferral.bytesMin = forces ? bytesMin : 0;
+  }
+
+  synchronized void snapshotsPause(boolean value) {
+    deferral.pauses = value;
+  }
+
+  synchronized void setSnapshotBytes(long bytes) {
+    deferral.snapshotBytes = bytes;
+    metrics.setSnapshotBytes(bytes);
+  }
+
+  /** Whether a snapshot now would save forcing many records. */
+  synchronized boolean wantsSnapshot() {
+    return deferral.isActive() && deferral.isSnapshotDue(gatherMax, platform.nanoTime());
   }
 
   /** Drops all records until the next snapshot. */
@@ -241,6 +278,7 @@ final class RecordWriter {
       resumesAt = first;
     }
     dropped = forgets;
+    deferral.snapshotBegins(platform.nanoTime());
     queue.add(new Item(first, null));
     worker.wake();
   }
@@ -248,6 +286,7 @@ final class RecordWriter {
   /** Called when a snapshot of everything up to {@code number} is complete. */
   synchronized void coveredUpTo(long number) {
     covered = number;
+    deferral.snapshotEnded();
     if (!dropped && number + 1 >= resumesAt) {
       gap = false;
     }
@@ -274,12 +313,14 @@ final class RecordWriter {
       return nanos;
     }
     try {
+      boolean hasWork = !taken.isEmpty() || unforced != 0;
       while (done < taken.size()) {
         disk.begin();
         done = write(taken, done);
         trouble = "";
       }
-      if (forcedNote != null && !taken.isEmpty()) {
+      keepUnlessDeferred();
+      if (forcedNote != null && hasWork && !defers) {
         ForcedNote.write(forcedNote, bootId, forced());
         trouble = "";
       }
@@ -305,7 +346,7 @@ final class RecordWriter {
   /** Takes the items to write now, and returns 0; otherwise the result of this step. */
   private synchronized long take() {
     boolean hasFailed = !taken.isEmpty();
-    if (!hasFailed && queue.isEmpty()) {
+    if (!hasFailed && queue.isEmpty() && !deferral.isActive()) {
       asleep = ++emptyLooks > EMPTY_LOOKS_MAX;
       return closing ? Worker.END : asleep ? Worker.IDLE : MILLISECONDS.toNanos(LOOK_MILLIS);
     }
@@ -319,7 +360,14 @@ final class RecordWriter {
     pauses = left > 0 && !hurried && !closing;
     if (pauses) {
       return left;
-    } else if (!hasFailed) {
+    }
+    if (hasFailed || hurried || closing || gap) {
+      deferral.end();
+      defers = false;
+    } else {
+      defers = deferral.defers(queueBytes, queue.size(), added - kept, gatherMax, now);
+    }
+    if (!hasFailed) {
       hurried = false;
       done = 0;
       taken.addAll(queue);
@@ -372,18 +420,48 @@ final class RecordWriter {
       }
     }
     at = flush(to, at);
-    if (forces) {
-      force(to);
-    }
+    unforced = items.get(next - 1).number;
+    keepUnlessDeferred();
     end = at;
+    fillAhead(to, at - from);
+    return next;
+  }
+
+  /** Counts the written records as kept, after forcing them if this archive forces. */
+  private void keepUnlessDeferred() throws IOException {
+    long number = unforced;
+    if (defers || number == 0) {
+      return;
+    }
+    unforced = 0;
+    disk.begin();
+    closePrevious();
+    if (forces && channel != null) {
+      force(channel);
+    }
     if (isDeleted()) {
       drop();
     } else {
-      wrote(items.get(next - 1).number);
+      wrote(number);
       keptListener.run();
-      fillAhead(to, at - from);
     }
-    return next;
+  }
+
+  /** Later records are useless without those of the previous file, or a snapshot of them. */
+  private void closePrevious() throws IOException {
+    FileChannel open = previous;
+    previous = null;
+    if (open != null) {
+      try (open) {
+        if (!isCovered(previousLast)) {
+          force(open);
+        }
+      }
+    }
+  }
+
+  private synchronized boolean isCovered(long number) {
+    return number <= covered;
   }
 
   /**
@@ -431,12 +509,7 @@ final class RecordWriter {
    * run would not find it.
    */
   private boolean isDeleted() {
-    if (file != null && Files.exists(file)) {
-      return false;
-    }
-    synchronized (this) {
-      return begunAt > covered;
-    }
+    return (file == null || !Files.exists(file)) && !isCovered(begunAt);
   }
 
   private synchronized void wrote(long number) {
@@ -479,6 +552,14 @@ final class RecordWriter {
   }
 
   private void begin(long number) throws IOException {
+    FileChannel last = channel;
+    if (last != null && unforced != 0) {
+      closePrevious();
+      last.truncate(reached);
+      previous = last;
+      previousLast = unforced;
+      channel = null;
+    }
     closeChannel();
     Path path = ArchiveFiles.file(directory, ArchiveFiles.Kind.RECORDS, number);
     FileChannel made =
@@ -533,6 +614,9 @@ final class RecordWriter {
   private void closeFiles() {
     closeChannel();
     try {
+      if (previous != null) {
+        previous.close();
+      }
       if (forcedNote != null) {
         forcedNote.close();
       }

@@ -162,7 +162,7 @@ final class SnapshotWriter {
         }
         endResolution();
         lastBytes = Files.size(file);
-        records.metrics.setSnapshotBytes(lastBytes);
+        records.setSnapshotBytes(lastBytes);
         records.metrics.snapshots().record(platform.nanoTime() - begunAt, 1);
         records.coveredUpTo(job.number);
         disk.end(); // Freeing large files takes long on a sound disk, too.

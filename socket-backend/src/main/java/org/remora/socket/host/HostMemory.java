@@ -53,6 +53,9 @@ public final class HostMemory {
 
   private static final long PAGE_BYTES = 144;
 
+  /** The most bytes of a promise or a counter, as opposed to an entry of a log. */
+  private static final int SMALL_BYTES = 32;
+
   /**
    * The most registers in a region of a durable memory, which also records which of them were
    * written.
@@ -97,6 +100,11 @@ public final class HostMemory {
 
   /** Those that a new journal file still lacks. Guarded by the journal's lock. */
   private final TreeMap<Integer, BitSet> uncopied = new TreeMap<>();
+
+  /** The place of the last write that was not small. Guarded by the journal's lock. */
+  private int newestRegion;
+
+  private int newestRegister;
 
   /** The largest admitted run of each process, by its number. */
   private final Map<Integer, Run> runs = new ConcurrentHashMap<>();
@@ -218,9 +226,18 @@ public final class HostMemory {
     }
   }
 
-  /** Copies the contents into a new journal file: the registers in steps, all else at once. */
+  /**
+   * Copies the contents into a new journal file: the registers in steps, all else at once.
+   *
+   * <p>The copy goes backwards from the newest write. Meanwhile a log overwrites its ring forwards,
+   * and those writes reach the new file too. So no entry is copied that is about to be overwritten.
+   */
   private final class Copy implements Journal.Snapshot, Journal.Rest {
+    /** The register to go back from, in the first region of {@link #uncopied}. */
     private int next;
+
+    private int startRegion;
+    private int startRegister;
 
     @Override
     public void writeTo(JournalFile copy) throws IOException {
@@ -243,16 +260,22 @@ public final class HostMemory {
     public Journal.Rest rest() {
       uncopied.clear();
       written.forEach((id, registers) -> uncopied.put(id, (BitSet) registers.clone()));
-      next = 0;
+      startRegion = newestRegion;
+      startRegister = newestRegister;
+      next = -1;
       return this;
     }
 
     @Override
     public boolean writeNext(JournalFile copy) throws IOException {
       for (var region = uncopied.firstEntry(); region != null; region = uncopied.firstEntry()) {
-        int register = region.getValue().nextSetBit(next);
-        next = register + 1;
+        BitSet left = region.getValue();
+        next = next < 0 && region.getKey() == startRegion ? startRegister : next;
+        int register = left.previousSetBit(next);
+        register = register < 0 ? left.length() - 1 : register;
+        next = register;
         if (register >= 0) {
+          left.clear(register);
           Value value = source.apply(region.getKey(), register);
           if (!value.isBottom()) {
             copy.append(Journal.WRITE, region.getKey(), register, value);
@@ -461,14 +484,24 @@ public final class HostMemory {
     // because a value that others may have read must not be lost.
     synchronized (kept) {
       kept.reserve(value.length());
+      // A write that changes nothing needs no record: a leader confirms each read by one. Its answer
+      // still waits until the earlier record of this value is forced, as every answer does.
+      boolean changes = !holds(region, register, value);
       synchronized (kept.showing) {
         Outcome outcome = writeInMemory(process, epoch, region, register, source, from, length);
-        if (outcome == Outcome.ACK) {
+        if (outcome == Outcome.ACK && changes) {
           keep(kept, region, register, value);
         }
         return outcome;
       }
     }
+  }
+
+  /** Whether a register has this small value. Looking at a large one would cost its storage. */
+  private boolean holds(int region, int register, Value value) {
+    return value.length() <= SMALL_BYTES
+        && table.has(region, register)
+        && table.peek(region, register).equals(value);
   }
 
   /** As {@link RegionTable#compareAndSwap}. */
@@ -533,6 +566,10 @@ public final class HostMemory {
       kept.putUnforced(Journal.WRITE, region, register, value);
     } else {
       kept.put(Journal.WRITE, region, register, value);
+    }
+    if (value.length() > SMALL_BYTES) {
+      newestRegion = region;
+      newestRegister = register;
     }
     BitSet lacking = uncopied.get(region);
     if (lacking != null) {

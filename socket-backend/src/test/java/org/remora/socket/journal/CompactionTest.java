@@ -87,6 +87,29 @@ final class CompactionTest {
     assertRecovers(file, memory, regions);
   }
 
+  /** The new file gets each position of a ring once: by the copy, or by the log's next write. */
+  @Test
+  void aCompactionDoesNotCopyWhatALogIsAboutToOverwrite() throws Exception {
+    Path file = directory.resolve("journal");
+    HostMemory memory = memory(file);
+    Journal journal = Objects.requireNonNull(memory.journal);
+    memory.define(Region.of(0, "ring", REGISTERS, BYTES, Permission.open(1), LegalChange.NEVER));
+    int next = 0;
+    while (next < REGISTERS + 5) {
+      memory.write(1, RegionTable.UNTAGGED, 0, next++ % REGISTERS, anyValue().asBuffer(), 0, BYTES);
+    }
+    Replacement copy = journal.beginReplacement();
+    assertThat(copy.copySome()).isTrue();
+    for (int ahead = 0; ahead < REGISTERS - 4; ahead++) { // all but the four that were copied
+      memory.write(1, RegionTable.UNTAGGED, 0, next++ % REGISTERS, anyValue().asBuffer(), 0, BYTES);
+    }
+    long copied = copy.copied();
+    assertThat(copy.copySome()).isFalse();
+    assertThat(copy.copied()).isEqualTo(copied);
+    copy.abandon();
+    memory.close();
+  }
+
   @Test
   void aJournalWithoutOutdatedRecordsIsNotCompacted() throws Exception {
     Path file = directory.resolve("journal");

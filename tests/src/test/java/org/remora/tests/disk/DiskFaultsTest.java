@@ -51,6 +51,8 @@ final class DiskFaultsTest {
         new Case("damaged store", 10, trial -> new StoreScenarios(trial, true).damaged()),
         new Case("uncompared history", 10, trial -> new StoreScenarios(trial, true).uncompared()),
         new Case("forced store", 30, trial -> new StoreScenarios(trial, true).life()),
+        new Case("written once", 10, trial -> new StoreScenarios(trial, true).writtenOnce()),
+        new Case("deferring store", 30, trial -> new StoreScenarios(trial, true).deferring()),
         new Case("unforced store", 30, trial -> new StoreScenarios(trial, false).life()),
         new Case("ledger", 20, trial -> new LedgerDiskScenarios(trial).life()),
         new Case("channel", 2, trial -> new LedgerDiskScenarios(trial).channel()),

@@ -13,6 +13,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CancellationException;
+import java.util.stream.Stream;
 import org.remora.group.Divergence;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
@@ -25,12 +27,14 @@ import org.remora.sim.disk.SimDisk.Operation;
 /** The real store of a replica under the faults of a disk. */
 final class StoreScenarios {
   private static final String STORE = "/data/replica";
+  private static final int QUARTER = 8;
 
   private final Trial trial;
   private final boolean forces;
   private final Map<Long, Value> records = new HashMap<>();
   private FileArchive archive;
   private long last;
+  private boolean prefersSnapshots;
 
   /** The last record that must survive a power cut. */
   private long promised;
@@ -79,9 +83,64 @@ final class StoreScenarios {
     trial.afterCuts(disk -> assertThat(StoreCheck.of(disk.path(STORE)).isWhole()).isTrue());
   }
 
+  /** As {@link #life}, with records that wait unforced for a snapshot, which may never come. */
+  void deferring() throws Exception {
+    prefersSnapshots = true;
+    life();
+  }
+
+  /**
+   * Under load no record is forced, and none counts as kept before its snapshot. If that snapshot
+   * fails, the records before it are forced with those after it.
+   */
+  void writtenOnce() throws Exception {
+    prefersSnapshots = true;
+    open(trial.disk);
+    snapshot(++last);
+    awaitKept();
+    List<Path> forced = new ArrayList<>();
+    trial.disk.hook(
+        (operation, path) -> {
+          if (operation == Operation.FORCE && path.toString().contains("records-")) {
+            forced.add(path);
+          }
+        });
+    for (int round = 0; round < 5; round++) {
+      loadUntilSnapshot();
+      snapshot(last);
+      awaitKept();
+    }
+    assertThat(forced).isEmpty();
+    loadUntilSnapshot();
+    archive.snapshot(last, Stream.<Value>generate(StoreScenarios::cancel).iterator());
+    append(1);
+    awaitKept();
+    trial.heal();
+    trial.afterCuts(this::verify);
+  }
+
+  private static Value cancel() {
+    throw new CancellationException();
+  }
+
+  private void loadUntilSnapshot() {
+    long before = archive.kept();
+    for (int i = 0; i < 2 * QUARTER; i++) {
+      records.put(++last, Value.of(new byte[1000]));
+      archive.append(last, records.get(last));
+    }
+    trial.until(archive::wantsSnapshot);
+    assertThat(archive.kept()).isEqualTo(before);
+    trial.afterCuts(this::verify);
+  }
+
   private void open(SimDisk disk) throws IOException {
     notePromise();
     archive = FileArchive.open(disk.path(STORE), forces);
+    if (prefersSnapshots) {
+      archive.preferSnapshots(1000);
+      archive.gatherAtMost(QUARTER);
+    }
     last = archive.recover(new Compared());
   }
 

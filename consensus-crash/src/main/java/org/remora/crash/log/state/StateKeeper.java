@@ -138,6 +138,7 @@ public final class StateKeeper {
               }
             });
     recovers = false;
+    archive.snapshotsPause(owner.pausedBytes() != 0);
     archive.markIncomplete(!archive.isWhole());
     isFirstRun = last == 0 && !isDamaged();
     replacedUpTo = resolution == null ? 0 : last;
@@ -326,6 +327,7 @@ public final class StateKeeper {
     try {
       // The frame is encoded here, because only this thread may read the sessions.
       Iterator<Value> parts = new Parts(owner.frame(), owner.capture());
+      archive.snapshotsPause(owner.pausedBytes() != 0);
       archive.snapshot(index, owner.pausedBytes() == 0 ? parts : cancelling(parts));
       lacksSnapshot = false;
       snapshotRequested = false;
