@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.codec.flat.FlatCodec;
 import org.remora.memory.Value;
 
 /**
@@ -45,7 +46,11 @@ public final class Codec {
   private final ObjectWriter writer;
   private final ObjectReader reader;
 
-  private Codec(ObjectMapper mapper, JavaType type, boolean state) {
+  /** Null if only Jackson can code the type. */
+  private final @Nullable FlatCodec flat;
+
+  private Codec(ObjectMapper mapper, JavaType type, boolean state, @Nullable FlatCodec flat) {
+    this.flat = flat;
     nesting = new Nesting(state);
     this.type = type;
     this.state = state;
@@ -58,6 +63,7 @@ public final class Codec {
     private final ObjectMapper messages;
     private final ObjectMapper states;
     private final Map<Class<?>, Conversion> conversions;
+    private final boolean isModified;
 
     /** A factory for values whose sorted collections use these comparators, by name. */
     public Factory(Map<String, Comparator<?>> comparators) {
@@ -70,6 +76,7 @@ public final class Codec {
         Map<Class<?>, Conversion> conversions,
         List<com.fasterxml.jackson.databind.Module> modules) {
       this.conversions = conversions;
+      isModified = !modules.isEmpty();
       messages = mapper(false, comparators, conversions).registerModules(modules);
       states = mapper(true, comparators, conversions).registerModules(modules);
     }
@@ -83,7 +90,8 @@ public final class Codec {
      */
     public Codec message(JavaType type, String where) {
       Types.check(type, where, conversions);
-      return new Codec(messages, type, false);
+      FlatCodec flat = isModified ? null : FlatCodec.of(messages, type, conversions.keySet());
+      return new Codec(messages, type, false, flat);
     }
 
     /**
@@ -94,7 +102,7 @@ public final class Codec {
      */
     public Codec state(JavaType type) {
       Types.check(type, type.getRawClass().getSimpleName(), conversions);
-      return new Codec(states, type, true);
+      return new Codec(states, type, true, null);
     }
   }
 
@@ -130,6 +138,10 @@ public final class Codec {
    * @throws IllegalArgumentException if the value cannot be encoded; names the field
    */
   public Value encode(Value header, @Nullable Object value) {
+    Value direct = flat == null ? null : flat.encode(header, value);
+    if (direct != null) {
+      return direct;
+    }
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(header.length() + 64);
     encode(
         header,
@@ -213,7 +225,16 @@ public final class Codec {
    * @throws IllegalArgumentException if the bytes are no value of the type; names the field
    */
   public @Nullable Object decode(Value bytes) {
-    return decode(factory -> factory.createParser(bytes.toBytes()), false);
+    Object direct = flat == null ? FlatCodec.OTHER : flat.decode(bytes);
+    return FlatCodec.OTHER.equals(direct)
+        ? decode(factory -> factory.createParser(bytes.toBytes()), false)
+        : direct;
+  }
+
+  /** Decodes a flat value in the spelling of {@link #encode}; null for all other bytes. */
+  @Nullable Object decodeIfFlat(Value bytes) {
+    Object direct = flat == null ? null : flat.decode(bytes);
+    return FlatCodec.OTHER.equals(direct) ? null : direct;
   }
 
   /** As {@link #decode(Value)}. A state that is deep or has cycles opens its source repeatedly. */

@@ -339,6 +339,19 @@ public final class Schema {
     return new Request(kind, value);
   }
 
+  /**
+   * Decodes a request of single values that has only this program's names, in the spelling of
+   * {@link #encode}; null for all other requests. It refuses a malformed header as {@link #decode}
+   * does.
+   */
+  public @Nullable Request decodeIfFlat(Value bytes) {
+    int end = headerBytes(bytes);
+    Kind kind = byHeader.get(bytes.slice(0, end));
+    Object value =
+        kind == null ? null : kind.fields().decodeIfFlat(bytes.slice(end, bytes.length() - end));
+    return kind == null || value == null ? null : new Request(kind, value);
+  }
+
   private static void checkVersion(Value bytes) {
     if (bytes.byteAt(1) != VERSION) {
       throw new IllegalArgumentException(

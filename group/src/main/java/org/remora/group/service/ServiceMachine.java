@@ -238,6 +238,10 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
     // The codec accepts a few spellings that the shape does not. A liar could use one to make
     // replicas with different programs differ, so all of them check its commands.
     if (!agreed.isOwn() || !isTrusted) {
+      Schema.Request flat = agreed.isOwn() ? agreed.schema().decodeIfFlat(command) : null;
+      if (flat != null) {
+        return flat; // It has the shape's spelling.
+      }
       agreed.check(command);
     }
     try {
