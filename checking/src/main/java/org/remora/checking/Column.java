@@ -10,6 +10,10 @@ import org.jspecify.annotations.Nullable;
  * communication model, such as message passing. It holds the measured fault tolerance and costs of
  * the algorithms for that model.
  *
+ * <p>The sparse graphs have 16 and 24 nodes with 4 links each. Every seed must survive as many
+ * random crashes as the exact tolerance, and the planner's worst set of one crash more must be
+ * stuck.
+ *
  * @param name the name of the column
  * @param forCrashes the measurement of the model's crash-tolerant algorithm
  * @param forByzantine the measurement of the model's Byzantine-tolerant algorithm; null if there is

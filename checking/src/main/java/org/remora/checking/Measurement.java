@@ -12,6 +12,14 @@ import org.remora.sim.explore.Report;
  * The measured fault tolerance and costs of one consensus algorithm. Fault tolerance is measured by
  * simulating runs with more and more faults, until a run violates safety or does not terminate.
  *
+ * <p>The runs have 2 to 5 processes, and 1 to 5 memories (Byzantine: 1 to 4). A bound is the
+ * formula s ≥ k·f + 1 that gives exactly the survived number at every size; if there is none, the
+ * numbers are listed. Both bounds are then tested together, with 5 processes. A run is stuck if it
+ * has no decision after ten times the events of the longest run with fewer faults.
+ *
+ * <p>Delays are measured with 1, 3 and 5 memories. For Hybrid Ben-Or all processes then propose the
+ * same value, and its bounds are those of a complete graph.
+ *
  * @param claim the claimed values that the measured values are compared with
  * @param processes how many of n processes may fail. The failures are Byzantine if the claim is
  *     about Byzantine faults, and crashes otherwise

@@ -21,7 +21,13 @@ import org.remora.memory.ProcessSet;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
-/** Machines are added, replaced and removed under load, and no other member restarts. */
+/**
+ * Machines are added, replaced and removed under load, and no other member restarts.
+ *
+ * <p>Machines crash after any event of a change, or in the middle of a write to the disk, and the
+ * change is repeated at any member. Old machines return with or without the new list, and must
+ * stop. The campaign fails unless a crash has met each state between two entries of a change.
+ */
 class MachinesTest {
   @ParameterizedTest
   @MethodSource("org.remora.group.Site#seeds")

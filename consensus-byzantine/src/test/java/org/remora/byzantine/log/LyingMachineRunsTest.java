@@ -11,7 +11,12 @@ import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
-/** The random runs of the Byzantine log, with memories that lie and never stop. */
+/**
+ * The random runs of the Byzantine log, with memories that lie and never stop.
+ *
+ * <p>Of 3f + 1 machines, f lie with replica and memory. With six memories correct ones also fail,
+ * or the machine of one liar has been removed. {@code LyingMemoryTest} has a script for each rule.
+ */
 class LyingMachineRunsTest {
   /** One of four machines lies, or two of seven. Some may hold only a memory. */
   private static Executions onMachines(int replicas) {

@@ -16,6 +16,23 @@ import org.remora.tests.support.Seeds;
 
 /**
  * Tests the Byzantine log in random faulty runs. With a safety rule turned off, some run must fail.
+ *
+ * <p>The faults are those of {@code LogWorlds}, and these:
+ *
+ * <ul>
+ *   <li>Up to f replicas lie, or restart up to three times without their state. They count among
+ *       the f for the whole run.
+ *   <li>In half of the runs the clients change ({@link ChangingClients}).
+ *   <li>In half, the replicas have disks ({@link RandomDisks}), and {@link OutputMonitor} checks
+ *       what they sign. This finds each mutation about disks but {@code REPLACE_BY_UNSTABLE};
+ *       {@code DiskRulesTest} has a script for each.
+ *   <li>In a quarter, an operator empties up to four more memories, each as soon as one correct
+ *       replica allows it. All must count again in the end.
+ *   <li>In a quarter, writes tear, and stay torn if their writer crashes.
+ * </ul>
+ *
+ * <p>Random timeouts go on for 8,000 events, or until all work is done and every replica has had an
+ * epoch since. Then the run must finish: no request may wait at any correct replica.
  */
 class RandomRunsTest {
   private static final long EVENTS_OF_MUTANT = 4_000;

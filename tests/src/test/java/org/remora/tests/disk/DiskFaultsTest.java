@@ -10,7 +10,20 @@ import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 import org.remora.verbs.HostJournalScenario;
 
-/** Runs all code that keeps files on a disk that loses power, fills up, fails and hangs. */
+/**
+ * Runs all code that keeps files on a disk that loses power, fills up, fails and hangs.
+ *
+ * <p>Background workers overtake slow forces. The requirements:
+ *
+ * <ul>
+ *   <li>A journal shows the last answered state or a later one after a restart. Without {@code
+ *       fsync: each} it may be empty, under a new incarnation. No damage is reported.
+ *   <li>A replica's store shows no wrong record, and reports no damage. A forced store loses no
+ *       kept record. Damaged and uncompared files stay kept.
+ *   <li>An orderer's forced blocks survive, and a removed channel stays removed.
+ *   <li>A completed write of any small file survives.
+ * </ul>
+ */
 final class DiskFaultsTest {
   /** A scenario, and the number of its seeds. */
   record Case(String name, int seeds, Trial.Scenario scenario) {

@@ -21,6 +21,9 @@ import org.remora.tests.support.Search;
  * Removes each forced write of the main code in turn: the disk ignores every force that has that
  * line on its stack. A scenario of {@link DiskFaultsTest} must then fail. The lines come from the
  * sources, so a new force fails this test until a scenario needs it.
+ *
+ * <p>Three forces only spread the disk's work: those of snapshots, compactions and a journal's new
+ * room. Their scenarios count forces.
  */
 @Search
 final class ForcedWritesTest {

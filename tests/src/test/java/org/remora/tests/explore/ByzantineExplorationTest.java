@@ -22,6 +22,25 @@ import org.remora.tests.support.Search;
  * Explores the broadcast and Cheap Quorum against an adversary that may take any of its steps at
  * any time. The numbers of states are pinned: if one changes, check why the code or the explorer
  * covers other executions.
+ *
+ * <p>The correct processes poll as often as they like, and any timer may expire at any time. The
+ * space is still finite, because a poll that finds nothing new leads back to the same state. The
+ * receivers of a broadcast poll only its sender; polling three would multiply the states.
+ *
+ * <p>Totality is checked from every state with a delivery, in rounds in which everything arrives
+ * and the adversary shows only ⊥. Against an adversary that stays active, every read in those
+ * rounds may return anything that it may show. No choice may then lead back to a state in which
+ * some process has not delivered.
+ *
+ * <p>Other fair schedules would need a search for a cycle in which everything due happens. Such
+ * cycles consist of polls that find nothing, which the reduction leaves out. The proof needs no
+ * schedule: the L2 of a correct process is in a region that no other process can write, and {@code
+ * Broadcast.adopt} looks for an L2 before anything else.
+ *
+ * <p>In Cheap Quorum, decisions must agree, and there are never proofs for two values. After a
+ * follower has decided, every abort carries that value with a proof of unanimity. After a correct
+ * leader has, it carries at least the leader's signature. Some executions must abort and some must
+ * decide; with several correct processes, one must decide while another aborts.
  */
 class ByzantineExplorationTest {
   /**

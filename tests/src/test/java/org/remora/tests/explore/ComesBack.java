@@ -16,6 +16,9 @@ import org.remora.sim.explore.Program;
  * explored world, which {@link #memories} does not count. The old one may go on for process 1, as
  * if it had been cut off from the others instead of ended. Its end needs no event of its own: in an
  * execution where it has ended, no further operation of process 1 takes effect there.
+ *
+ * <p>A world needs three memories: with two, the other one still has everything that the restarted
+ * one has lost.
  */
 final class ComesBack extends ForwardingProcess {
   private static final int MEMORY = 1;

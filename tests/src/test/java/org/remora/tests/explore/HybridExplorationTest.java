@@ -18,6 +18,9 @@ import org.remora.tests.support.Search;
 /**
  * Explores Hybrid Ben-Or with the possible outcomes of its coins. The numbers of states are pinned:
  * if one changes, check why the algorithm or the explorer covers other executions.
+ *
+ * <p>The path {@code a-b} is the smallest world in which one process decides and the other must
+ * continue with that value. The two share one memory of three, and receive different majorities.
  */
 class HybridExplorationTest {
   /** The graphs whose edges connect processes that share memory. */

@@ -21,6 +21,9 @@ import org.remora.tests.support.Search;
 /**
  * Explores the replicated log with two replicas that both lead. The numbers of states are pinned:
  * if one changes, check why the log or the explorer covers other executions.
+ *
+ * <p>An expiry can be that of any timer: the follower's next poll, another attempt, the notice of a
+ * decision, or the end of waiting for a replica that holds back the ring.
  */
 class LogExplorationTest {
   private static final Property SESSIONS = LogRivals.distinctSessions();

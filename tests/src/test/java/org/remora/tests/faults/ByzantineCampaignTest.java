@@ -7,6 +7,9 @@ import org.remora.tests.support.Integration;
 /**
  * The campaign over TCP with TLS, with every write forced to the disk. {@code
  * remora.campaign.rounds} sets the number of faults, and {@code remora.test.seed} their order.
+ *
+ * <p>One replica lies throughout, with another behaviour at each start. {@code
+ * ByzantineCampaignOverRdmaTest} runs five rounds over RDMA.
  */
 @Integration
 class ByzantineCampaignTest extends ByzantineCampaign {

@@ -13,7 +13,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.support.Integration;
 
-/** Four machines keep one history, and serve, while one has a twin or is put back to a copy. */
+/**
+ * Four machines keep one history, and serve, while one has a twin or is put back to a copy.
+ *
+ * <p>The copy runs beside the original or in its place, and each meets another correct machine. The
+ * same steps fork a key-value store of three machines.
+ */
 @Integration
 class TwinMachinesTest {
   @TempDir private Path directory;

@@ -15,6 +15,10 @@ import org.remora.memory.Value;
  *
  * <p>Held messages leave with the next urgent one, when they are many or large, and after {@link
  * Config#promptNanos} at the latest. The order is kept. For safety this is only a slower link.
+ *
+ * <p>Held back are reports of decisions, signatures for the leader, and everything for replicas
+ * that are not active. A replica at which a request or a read waits tells the others, and gets its
+ * messages at once.
  */
 final class Outbox {
   private static final int BYTES_MAX = 64 * 1024;

@@ -30,6 +30,24 @@ import org.remora.memory.Value;
  * <p>If one correct process then has a certificate in time, all have it. Otherwise all correct
  * processes are late, the leader too, and they vote together ({@link LeaderSpeed}). A Byzantine
  * process that asks without need costs each other one a certificate and a mark for each entry.
+ *
+ * <p>Further rules keep a liar from starving one process or client. {@code StarvationTest} finds
+ * the mutation of each:
+ *
+ * <ul>
+ *   <li>Processes also pass on the certificates that they receive, because a liar may give them to
+ *       the leader alone.
+ *   <li>While anybody asks for certificates, and at most 4 KiB wait, all forward new requests at
+ *       once. A liar may ignore the requests of one process.
+ *   <li>After the help has ended, a process asks again after two slow requests.
+ *   <li>The leader judges the actives as soon as its ring is full, and shows its requests to all. A
+ *       liar may sign late while only the leader has commands.
+ *   <li>A read is ordered after five steps ({@link Pace}), and then up to 255 reads at once. A liar
+ *       may keep entries in its ring that it never proposes.
+ *   <li>A client sends up to 255 requests to all if one active answers three times as late as
+ *       another. It orders a read that correct replicas answer differently while a liar is silent,
+ *       from the second time on without a wait.
+ * </ul>
  */
 public final class CertificateRelay {
   private static final int TIMEOUTS = 16;

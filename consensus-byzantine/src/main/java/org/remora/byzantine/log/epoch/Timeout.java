@@ -18,6 +18,8 @@ import org.remora.memory.Clock;
  * <p>A Byzantine process may keep the others busy. So the timeout doubles at most {@value
  * #DOUBLINGS_MAX} times, and is halved after every {@value #CALM} configured timeouts without such
  * an observation.
+ *
+ * <p>After a late timer the process also waits once more before it votes.
  */
 public final class Timeout {
   /** The most doublings. */

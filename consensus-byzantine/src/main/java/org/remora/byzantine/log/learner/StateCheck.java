@@ -14,6 +14,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compares a learner's checked machine with stable checkpoints, and replaces a state that differs.
+ *
+ * <p>The learner hashes its state at the checkpoints that the number of entries or the machine
+ * triggers, and skips some to stay near 3% of its time. It polls for the stable proof. If its state
+ * differs, it logs an error, fetches the stable state, and applies the later entries again.
  */
 final class StateCheck {
   private static final Logger LOG = LoggerFactory.getLogger(Learner.class);

@@ -33,6 +33,9 @@ import org.remora.memory.Value;
  * kept for one. A learner has two polls here at most: one for decisions, and one for entries or a
  * chunk. A newer poll takes the place of the older one. All learners together have the quota of one
  * replica ({@link AnswerLimits}), and are served in turns.
+ *
+ * <p>A poll for decisions is answered as soon as there is a new one. Short entries go with the
+ * answer; the learner fetches longer ones from one replica at a time.
  */
 public final class LearnerFeed {
   /** The most learners that a replica serves at a time. */
