@@ -7,8 +7,8 @@ package org.remora.log;
  * <p><b>Two replicas can believe at the same time that they lead</b>, because a leader learns of
  * its successor only after a delay. So use the term as a <em>fencing token</em>: pass it with every
  * request to an outside resource, and let the resource refuse terms below the highest that it has
- * seen. A term belongs to one replica, and a later leader has a higher term. docs/LOG.md has the
- * limits of this guarantee.
+ * seen. A term belongs to one replica, and a later leader has a higher term. docs/log/leaders.md
+ * has the limits of this guarantee.
  *
  * <p>The methods are called one at a time, and must return soon. They run on the event loop, except
  * for {@link Reason#PROCESS_ENDED}. An exception from them is logged, and has no other effect.

@@ -53,7 +53,8 @@ import org.remora.memory.Value;
  * </ul>
  *
  * <p>A type that cannot be encoded is refused by {@link #machine}, and so at the start of a member.
- * docs/LOG.md says how these types may change between versions of a program.
+ * docs/log/types.md has the rules for these types, and docs/log/versions.md says how they may
+ * change.
  *
  * @param <S> the type of the state
  */

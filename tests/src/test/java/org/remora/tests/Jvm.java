@@ -45,7 +45,17 @@ public final class Jvm implements AutoCloseable {
       options.add("-Dremora.rdma.address=" + card);
     }
     List<String> words = Stream.of(arguments).map(Object::toString).toList();
-    return new Jvm(Processes.start(Processes.java(options, program, words)));
+    return start(Processes.java(options, program, words));
+  }
+
+  /** Starts any program, such as a shell. */
+  public static Jvm start(ProcessBuilder program) throws IOException {
+    return new Jvm(Processes.start(program));
+  }
+
+  /** The running processes that it has started. */
+  public List<ProcessHandle> descendants() {
+    return process.descendants().toList();
   }
 
   private void read() {

@@ -25,6 +25,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts a replica of a log: defines the log's regions at the memories, starts the leader detector,
  * and joins the log. Made by {@link ReplicatedLog#starter}. Not thread-safe.
+ *
+ * <p>Over sockets and RDMA, replicas always compare identities and histories. For handshakes to
+ * refuse other logs, pass one {@code LogIdentity} to {@link #identity}, and to {@code identity} in
+ * the settings of the {@code SocketProcess} or {@code VerbsNode}. For Micrometer, give a {@code
+ * ReplicaMetrics} to {@link #listener}.
  */
 public final class ReplicaStarter {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);

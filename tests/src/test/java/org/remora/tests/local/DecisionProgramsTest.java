@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
 
-/** Runs the programs of README.md and docs/DECISIONS.md as they are printed, in real processes. */
+/** Runs the programs of DECISIONS.md and ALGORITHMS.md as they are printed, in real processes. */
 @Integration
 class DecisionProgramsTest {
   private static final Path TOP = Path.of("").toAbsolutePath().getParent();
@@ -42,7 +42,7 @@ class DecisionProgramsTest {
   @CsvSource({"3, --members 3", "3, --byzantine", "4, --byzantine --members 4"})
   void allOwnersPrintTheSameAndEndAlsoAfterARestartOfAll(int members, String options)
       throws Exception {
-    Path program = save("README.md", "Owner");
+    Path program = save("docs/DECISIONS.md", "Owner");
     assertThat(Files.readAllLines(program)).hasSizeLessThanOrEqualTo(10);
     Path group = directory.resolve("group");
     Object[] init =
@@ -90,7 +90,7 @@ class DecisionProgramsTest {
 
   @Test
   void anyTwoProcessesOfTheAlgorithmKnowTheDecisionAfterAKillOfAll() throws Exception {
-    Path program = save("docs/DECISIONS.md", "Agree");
+    Path program = save("docs/ALGORITHMS.md", "Agree");
     Files.writeString(directory.resolve("key"), "5e".repeat(16));
     Jvm one = start(program, directory, 1);
     Jvm two = start(program, directory, 2);

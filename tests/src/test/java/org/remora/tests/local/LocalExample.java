@@ -13,7 +13,7 @@ import org.remora.memory.Value;
 import org.remora.socket.LocalMachine;
 
 /**
- * The example of docs/DECISIONS.md in one JVM; {@link LocalExampleTest} checks that the page shows
+ * The example of docs/ALGORITHMS.md in one JVM; {@link LocalExampleTest} checks that the page shows
  * exactly this code.
  */
 final class LocalExample {

@@ -56,6 +56,6 @@ class LocalExampleTest {
   }
 
   private static String manual() throws IOException {
-    return Files.readString(TOP.resolve("docs/DECISIONS.md"));
+    return Files.readString(TOP.resolve("docs/ALGORITHMS.md"));
   }
 }
