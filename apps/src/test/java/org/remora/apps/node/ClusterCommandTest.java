@@ -18,6 +18,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -233,6 +235,46 @@ class ClusterCommandTest {
     URI uri = URI.create("http://127.0.0.1:" + port.address().getPort() + path);
     return HttpClient.newHttpClient()
         .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  @Test
+  void aLaterPlanIsRefusedWithTheAdviceToNameTheFirst() {
+    Path next = folder.resolve("next.json");
+    assertThat(Ran.remora("plan grow " + files.plan() + " --add 6 --output " + next).code())
+        .isZero();
+    Ran ran = Ran.remora("cluster --plan " + next + " status");
+    assertThat(ran.err())
+        .containsSubsequence("name its first plan", "Only for a new cluster", "plan deploy")
+        .hasLineCount(1);
+    assertThat(ran.code()).isEqualTo(2);
+  }
+
+  /** Adds only a folder for the files, and Unix-domain sockets in place of fixed ports. */
+  @Integration
+  @Test
+  void theFirstCommandsOfTheManualRun(@TempDir Path empty) throws Exception {
+    String block = Files.readString(Path.of("../docs/SPARSE-CLUSTER.md")).split("```")[1];
+    ExecutorService background = Executors.newSingleThreadExecutor();
+    StringBuilder printed = new StringBuilder();
+    try {
+      for (String line : block.strip().lines().toList()) {
+        String command =
+            line.replaceAll("^\\./remora | +#.*", "")
+                .replace("plan.json", empty.resolve("plan.json").toString());
+        if (command.endsWith(" &")) {
+          var unused = background.submit(() -> Ran.remora(command.replace(" &", "")));
+        } else {
+          Ran ran =
+              Ran.remora(command + (command.contains(" deploy ") ? " --listen unix:" + empty : ""));
+          assertThat(ran.code()).as("%s: %s", line, ran).isZero();
+          printed.append(ran.out());
+        }
+      }
+    } finally {
+      background.shutdownNow();
+      assertThat(background.awaitTermination(60, SECONDS)).isTrue();
+    }
+    assertThat(printed.toString()).containsSubsequence("decision 1: red", "node 1: ");
   }
 
   @Test

@@ -276,9 +276,11 @@ public record Deployment(Path plan) {
       if (!Files.exists(file)) {
         throw new GroupException(
             file
-                + " is missing. Write it once with 'remora plan deploy "
+                + " is missing. For a cluster that has run, name its first plan, also after a"
+                + " change of plan, and copy that plan's files from a node. Only for a new cluster,"
+                + " run 'remora plan deploy "
                 + plan
-                + "', and copy it to every node");
+                + "' once, and copy its files to every node");
       }
     }
     SparseCluster first = cluster(graph, readAddresses(graph.labels()), readKey());
