@@ -38,7 +38,7 @@ import org.remora.sim.SimWorld;
  *   <li>{@code torn=framed}: writes to registers can be torn, so that a reader may see them half
  *       done. Each value is framed with its length and a checksum, so the reader can detect this.
  *   <li>{@code lead=2:1500>2,60000>1}: process 2 sees itself as the leader from 1,500 ns on, and
- *       sees process 1 as the leader from 60,000 ns on.
+ *       sees process 1 as the leader from 60,000 ns on. Before its first change, process 1 leads.
  *   <li>{@code propose=2:v2@5000!9}: process 2 proposes v2 at 5,000 ns with priority 9. Some
  *       algorithms prefer proposals of higher priority. If the text has a {@code propose} field,
  *       only the processes named in such fields propose.

@@ -128,6 +128,36 @@ public record Cabling(List<Node> nodes, List<Cable> cables, List<String> notes) 
    * file with any other name may be the output of {@code ibnetdiscover}, or Slurm's {@code
    * topology.conf}. The nodes of a JSON plan have the attribute {@code zone} if the plan has zones.
    *
+   * <p>Several spellings of one thing count once, in every format and in files of zones:
+   *
+   * <ul>
+   *   <li>{@code spine1}, {@code Spine1.example.org.} and {@code spine1(FOX1234ABCD)} are one
+   *       device, under its shortest name. A file of zones may list it only once.
+   *   <li>{@code gpu[01-40]}, {@code gpu[01:40]}, <code>gpu{01..40}</code> and {@code gpu1,gpu2}
+   *       are one device for each name, with a cable each. The port {@code swp[1-40]} is one port
+   *       for each cable, in order.
+   *   <li>{@code <none>}, {@code (null)} and {@code N/A} are no device. In tables, neither are
+   *       signs alone except {@code _}, or words such as {@code none}, {@code TBD} and {@code
+   *       unused}. As a port, role, rack or zone, a placeholder is no value. A plan needs a zone
+   *       for every node or for none.
+   *   <li>The same port and neighbour again, from either end, is one cable; {@code Eth1/1} is
+   *       {@code Ethernet1/1}. So are a cable and its reverse, if no ports tell them apart.
+   * </ul>
+   *
+   * <p>Refused are lists of devices at both ends of a cable, lists of different lengths, a list as
+   * a zone, and two spellings of a host in different zones. These cases get a warning:
+   *
+   * <ul>
+   *   <li>Two neighbours on one port, except a bond or a breakout cable in one row. A host's port
+   *       counts once.
+   *   <li>{@code spine1.dc1.org} beside {@code spine1.dc2.org}, and IP or MAC addresses beside
+   *       names. They are different devices.
+   *   <li>{@code gpu01-gpu40} and {@code gpu*}; outside tables also {@code none} and {@code -}.
+   *       Each is one device.
+   *   <li>{@code NA} or {@code NC} as a zone, outside tables of cables. It is a zone, since regions
+   *       have these names.
+   * </ul>
+   *
    * @throws BadGraphException with a one-line message, which includes the line number if a line is
    *     wrong
    * @throws java.io.UncheckedIOException if reading fails

@@ -37,7 +37,24 @@ public sealed interface Construction {
       List<Change> changes)
       implements Construction {
 
-    /** The version of the drawing rules, fixed by docs/TOPOLOGY.md. */
+    /**
+     * The version of the rules by which the layers follow from the seed. The rules never change,
+     * because old plans are verified with them.
+     *
+     * <ul>
+     *   <li><b>Stream(seed, label):</b> key = SHA-256(seed bytes ‖ 00 ‖ label in UTF-8); block i =
+     *       SHA-256(key ‖ i as 8 bytes, big-endian); the stream is the 32-bit words of the blocks
+     *       in order, big-endian.
+     *   <li><b>below(b):</b> w·b for the next word w. If its low 32 bits are less than 2³² mod b,
+     *       take the next word; otherwise the result is its high 32 bits.
+     *   <li><b>permutation(n):</b> for i = 0..n−1: j = below(i+1), p[i] ← p[j], p[j] ← i.
+     *   <li><b>layer l, candidate c:</b> uses the stream "layer l candidate c". Permutations come
+     *       before matchings. A matching pairs p[0]–p[1], p[2]–p[3], … of a permutation, and leaves
+     *       the last one out if n is odd.
+     *   <li><b>growth:</b> uses the stream "grow" of its own seed. For each new node, each
+     *       permutation takes below(n+1), then each matching of an even number of nodes does.
+     * </ul>
+     */
     public static final String GENERATOR = "sha256-ctr-1";
 
     /**

@@ -34,9 +34,9 @@ import org.remora.topology.io.Table;
  * <p>A CSV file has a header that names the two ends of a link, like {@code node_a,node_b}, and a
  * row for each link; a row without the second name is a node without links. DOT and GraphML store a
  * node's zone (such as its rack) in the node attribute {@code zone}. Files are written as UTF-8.
- * Input may also be in the other encodings that spreadsheets save. docs/TOPOLOGY.md lists how
- * irregular input, such as duplicate links, is handled: whether it is accepted, reported to the
- * user, or rejected.
+ * Input may also be in the other encodings that spreadsheets save. docs/topology/graph-files.md
+ * lists how irregular input, such as duplicate links, is handled: whether it is accepted, reported
+ * to the user, or rejected.
  */
 public final class GraphFiles {
   private static final Set<String> WRITTEN = Set.of("csv", "dot", "graphml", "json");

@@ -18,7 +18,7 @@ import org.remora.topology.io.JsonTree;
  * Reads and writes a {@link Plan} as JSON, with the schema {@value #SCHEMA}. A plan is a graph of
  * shared-memory links, with proofs of how many crashes consensus survives on that graph. Nodes are
  * numbered from 1; the links are stored in one flat list, with two node numbers per link. The
- * fields are described in docs/TOPOLOGY.md.
+ * fields are described in docs/topology/plan-files.md.
  */
 public final class PlanJson {
   /** The version of the schema that is written and read. */

@@ -32,7 +32,7 @@ class LargePlanTest {
     assertThat(checks).allMatch(PlanVerifier.Check::confirmed);
   }
 
-  /** The values of the table in docs/TOPOLOGY.md, which older plans claim. */
+  /** The values of the table in docs/topology/tolerance.md, which older plans claim. */
   @Test
   void largeSeedCertificatesStayWhatTheyAre() {
     assertThat(new SeedCertificate(100_000, 0, 16).tolerance(0, 0)).isEqualTo(91_724);

@@ -63,7 +63,7 @@ final class OrderingLimits {
       files.add(OrdererFiles.BLOCK);
     }
     lines.add(
-        "Once it runs, update each channel as ORDERING.md describes, before the next change:");
+        "Once it runs, update each channel as ordering/change-machines.md describes, before the next change:");
     lines.add(
         "  endpoint:  "
             + (seat.addresses().containsKey("clients")
@@ -162,7 +162,7 @@ final class OrderingLimits {
     if (appliesTo(file)) {
       throw new BadInputException(
           "the ordering service has no backup and restore, because its log's state contains no"
-              + " blocks; copy a stopped member's directory instead, as ORDERING.md describes");
+              + " blocks; copy a stopped member's directory instead, as ordering/repair.md describes");
     }
   }
 
@@ -170,7 +170,7 @@ final class OrderingLimits {
     if (appliesTo(file) && file.toleratesLies()) {
       throw new BadInputException(
           "a Byzantine ordering service changes its orderers one at a time, by 'machine add',"
-              + " 'replace' and 'remove'; see ORDERING.md");
+              + " 'replace' and 'remove'; see ordering/change-machines.md");
     }
   }
 }

@@ -126,7 +126,7 @@ record NewOrderers(NewGroup group) {
         joinPeer(directory));
     if (group.isConsortium()) {
       out.println(
-          "Each orderer has an organisation of its own. ORDERING.md says how each makes its own keys.");
+          "Each orderer has an organisation of its own. ordering/consortium.md says how each makes its own keys.");
     }
     if (group.isByzantine()) {
       out.println(gateway(group.hosts().size()));

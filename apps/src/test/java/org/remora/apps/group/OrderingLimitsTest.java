@@ -93,7 +93,7 @@ class OrderingLimitsTest {
   private void certify(String name, String member, String options) throws Exception {
     Matcher line =
         Pattern.compile("(?s)openssl req .*?URI:remora:process:2")
-            .matcher(Files.readString(Path.of("../docs/ORDERING.md")));
+            .matcher(Files.readString(Path.of("../docs/ordering/consortium.md")));
     assertThat(line.find()).isTrue();
     String command = line.group().replace("process-2", name).replace("process:2", member);
     Process openssl =

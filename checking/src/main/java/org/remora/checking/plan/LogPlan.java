@@ -51,7 +51,8 @@ import org.remora.testing.Plan;
  * calls=p1:append@0,p2:read@5000
  *                  additional requests, each as process:request@nanoseconds
  * changes=p1:add-memory-4@5000,p2:resize@7000
- *                  requests to reconfigure the log, in the same form
+ *                  requests to reconfigure the log, in the same form; also remove-memory-4,
+ *                  add-replica-3 and remove-replica-3
  * </pre>
  *
  * <p>{@link LogSettings} has the details of the settings from {@code ring} to {@code places}.

@@ -22,6 +22,9 @@ import org.remora.memory.Value;
  * Changes permissions as far as the regions' policies allow, at all memories, and writes the
  * registers that the liar may write then. It acts at random times, and right after a correct
  * process has changed a permission.
+ *
+ * <p>It offers each policy every permission; with more than five processes, the usual ones and
+ * those that differ in one process. In fenced regions the liar makes only the wishes of its copies.
  */
 final class Usurper {
   /** Up to so many processes, all 4ⁿ permissions are offered to a policy. */

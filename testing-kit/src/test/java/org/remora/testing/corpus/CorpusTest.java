@@ -26,7 +26,8 @@ import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /**
- * The promises of docs/TESTING.md: the kit finds every planted bug, and accuses no correct twin.
+ * The promises of docs/testing/passing.md: the kit finds every planted bug, and accuses no correct
+ * twin.
  */
 class CorpusTest {
   private static final int STARTS = 20;

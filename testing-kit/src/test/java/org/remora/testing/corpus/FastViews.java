@@ -22,7 +22,8 @@ import org.remora.memory.Value;
  * proposal.
  *
  * <p>The flaws are those of Abraham, Gueta, Malkhi, Alvisi, Kotla and Martin, "Revisiting Fast
- * Practical Byzantine Fault Tolerance" (2017). Both correct twins choose by {@link #newest}.
+ * Practical Byzantine Fault Tolerance" (2017), for one log slot and four views. Zyzzyva's leader
+ * also acts as its client. Both correct twins choose by {@link #newest}.
  */
 abstract class FastViews extends Views {
   /** The last vote of this process, and the last certificate that it has. */

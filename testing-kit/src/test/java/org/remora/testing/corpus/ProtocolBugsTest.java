@@ -18,7 +18,7 @@ import org.remora.tests.support.Seeds;
 
 /** The kit finds the bugs of whole protocols at the default budget, and accuses no twin. */
 class ProtocolBugsTest {
-  /** The bugs that docs/TESTING.md lists with fewer starting seeds. */
+  /** The bugs that docs/testing/passing.md lists with fewer starting seeds. */
   private static final List<String> BEYOND_THE_BUDGET =
       List.of("reads-another-majority", "commit-across-gap", "relabelled-certificate");
 

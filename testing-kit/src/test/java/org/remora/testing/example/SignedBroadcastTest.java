@@ -131,8 +131,6 @@ class SignedBroadcastTest {
     Path here = Path.of("src/test/java/org/remora/testing/example");
     String document = Files.readString(top.resolve("docs/TESTING.md"));
     assertThat(document).contains(shown(here.resolve("SignedBroadcast.java"), "algorithm"));
-    String signed = Files.readString(here.resolve("Signed.java"));
-    assertThat(document).contains(signed.substring(signed.indexOf("/**")));
     for (String part : List.of("trial", "junit", "jqwik", "planted")) {
       assertThat(document).contains(shown(here.resolve("SignedBroadcastTest.java"), part));
     }

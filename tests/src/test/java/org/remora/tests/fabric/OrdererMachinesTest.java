@@ -173,10 +173,10 @@ class OrdererMachinesTest {
     }
   }
 
-  /** The action of the first command in ORDERING.md that has these words. */
+  /** The action of the first command in the manual that has these words. */
   private static String manual(String words) throws IOException {
     String prefix = "remora client --group chain/group.yaml ";
-    return Files.readAllLines(Path.of("../docs/ORDERING.md")).stream()
+    return Files.readAllLines(Path.of("../docs/ordering/change-machines.md")).stream()
         .filter(line -> line.startsWith(prefix) && line.contains(words))
         .findFirst()
         .orElseThrow()
