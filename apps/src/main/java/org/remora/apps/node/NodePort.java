@@ -106,6 +106,10 @@ final class NodePort {
               "voters", "The nodes whose memories those processes reach.", NodeStatus::voters));
 
   private static Response metrics(List<NodeStatus> all) {
+    return Response.of(200, PrometheusText.CONTENT_TYPE, Value.of(metricsText(all)));
+  }
+
+  static String metricsText(List<NodeStatus> all) {
     PrometheusText page = new PrometheusText();
     for (Gauge gauge : GAUGES) {
       String name = "remora_node_" + gauge.name;
@@ -114,6 +118,6 @@ final class NodePort {
           status ->
               page.sample(name, Map.of("node", "" + status.node()), gauge.value.apply(status)));
     }
-    return Response.of(200, PrometheusText.CONTENT_TYPE, Value.of(page.toString()));
+    return page.toString();
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.apps.init;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.apps.init.ServedMetrics.request;
 import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.io.StringWriter;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -78,11 +78,7 @@ class MonitoringTest {
       if (service.equals("store")) {
         assertThat(Ran.remora("client put a b --patience 120 --group " + file).code()).isZero();
       }
-      HttpRequest.Builder request =
-          request(Access.ofClient(group).scheme(), group.admins().get(0).getPort());
-      Access.ofClient(group)
-          .token()
-          .ifPresent(token -> request.header("Authorization", "Bearer " + token));
+      HttpRequest.Builder request = request(group, group.admins().get(0));
       HttpClient http = Access.ofClient(group).connections(1).get(0);
       String page = check(name, http, request, lacks, "log_command_seconds_count");
       assertThat(page).doesNotContain("of mntr");
@@ -126,10 +122,6 @@ class MonitoringTest {
         .isEqualTo(find("alert: (\\w+)", Files.readString(MONITORING.resolve("alerts.yaml"))));
   }
 
-  private static HttpRequest.Builder request(String scheme, int port) {
-    return HttpRequest.newBuilder(URI.create(scheme + "://127.0.0.1:" + port + "/metrics"));
-  }
-
   /** Checks the first complete page on which the metric {@code positive} is not 0. */
   private String check(
       String name, HttpClient http, HttpRequest.Builder request, String lacks, String positive)
@@ -150,7 +142,9 @@ class MonitoringTest {
         .as(name)
         .containsAll(named(MONITORING.resolve("alerts.yaml"), lacks))
         .containsAll(named(MONITORING.resolve("dashboard.json"), lacks));
-    assertThat(named(Path.of("../docs/METRICS.md"), lacks))
+    String reference = Files.readString(Path.of("../docs/reference/metrics.md"));
+    assertThat(named(reference.substring(0, reference.indexOf("## The crash log")), lacks))
+        .isNotEmpty()
         .allMatch(each -> samples.contains(each) || samples.contains(each + "_bucket"));
     assertThat(find("^# HELP (\\w+) \\S", page)).isEqualTo(find("^# TYPE (\\w+)", page));
     String id = Ownership.nameOf(Group.read(directory.resolve("group.yaml")));
@@ -159,9 +153,11 @@ class MonitoringTest {
   }
 
   private static List<String> named(Path file, String except) throws IOException {
-    return find("remora_(\\w+)", Files.readString(file)).stream()
-        .filter(name -> !name.matches(except))
-        .toList();
+    return named(Files.readString(file), except);
+  }
+
+  private static List<String> named(String text, String except) {
+    return find("remora_(\\w+)", text).stream().filter(name -> !name.matches(except)).toList();
   }
 
   private static Set<String> find(String pattern, String text) {

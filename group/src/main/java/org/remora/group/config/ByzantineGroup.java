@@ -16,8 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.keys.Ed25519;
@@ -59,23 +57,6 @@ import org.slf4j.LoggerFactory;
  */
 @SuppressWarnings("exports") // the command requires the Byzantine log
 public final class ByzantineGroup {
-  private static final List<String> OWN_KEYS =
-      List.of(
-          "members",
-          "keys",
-          "run",
-          "memories",
-          "administrator",
-          "administrator-key",
-          "signed-notes",
-          "limit-servers",
-          "succeeds",
-          "state");
-
-  static final Set<String> KEYS =
-      Stream.concat(OWN_KEYS.stream(), ByzantineSettings.KEYS.stream())
-          .collect(Collectors.toUnmodifiableSet());
-
   private final YamlMap settings;
   private final Membership members;
   private final ByzantineLog log;

@@ -1,6 +1,5 @@
 package org.remora.group.config;
 
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.remora.byzantine.log.ByzantineLog;
 
@@ -9,16 +8,6 @@ import org.remora.byzantine.log.ByzantineLog;
  * byzantine}.
  */
 final class ByzantineSettings {
-  static final List<String> KEYS =
-      List.of(
-          "lying-memories",
-          "timeout-millis",
-          "ring",
-          "entry-bytes",
-          "checkpoint-entries",
-          "checkpoint-bytes",
-          "chunk-bytes");
-
   private static final int ENTRY_BYTES = 64 * 1024;
 
   /** A Byzantine leader can make a replica keep several rings of entries, so the ring is short. */

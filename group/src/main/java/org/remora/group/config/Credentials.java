@@ -44,7 +44,7 @@ public final class Credentials {
       throw top.mistake("either " + (top.isFile() ? "key-file" : "a key") + " or tls is needed");
     }
     this.top = top;
-    tls = top.has("tls") ? top.map("tls", Set.of("stores", "password-file")) : null;
+    tls = top.has("tls") ? top.map("tls", FileSection.TLS) : null;
     given = key == null ? null : Secrets.checked(key.clone(), "the key");
   }
 

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -27,35 +26,6 @@ import org.remora.socket.SocketProcess;
  * their credentials, and the settings of the log.
  */
 public final class GroupFile implements Group {
-  private static final Set<String> KEYS =
-      Set.of(
-          "id",
-          "service",
-          "directory",
-          "state-limit",
-          "key-file",
-          "tls",
-          "transport",
-          "bind",
-          "memories",
-          "replicas",
-          "log",
-          "rdma",
-          "byzantine");
-
-  private static final Set<String> REPLICA_KEYS =
-      Set.of(
-          "listen",
-          "clients",
-          "admin",
-          "learners",
-          "store",
-          "spare",
-          "added",
-          "bind",
-          "bind-clients",
-          "bind-admin");
-
   /** The service that a file without {@code service} stands for. */
   public static final String DEFAULT_SERVICE = "store";
 
@@ -102,10 +72,8 @@ public final class GroupFile implements Group {
     service = top.has("service") ? top.value("service", GroupFile::service) : null;
     id = top.has("id") ? top.value("id", Ownership::parseId) : 0;
     roster = new Roster(id, 0, null, List.of());
-    Set<String> ofMemory = new TreeSet<>(MemorySettings.KEYS);
-    ofMemory.addAll(List.of("listen", "spare", "bind"));
     List<Integer> firstMemories = new ArrayList<>();
-    memoryEntries = top.list("memories", ofMemory);
+    memoryEntries = top.list("memories", FileSection.MEMORIES);
     for (YamlMap memory : memoryEntries) {
       memories.add(memory.endpoint("listen"));
       if (!is("spare", memory)) {
@@ -114,7 +82,7 @@ public final class GroupFile implements Group {
     }
     List<Integer> firstReplicas = new ArrayList<>();
     int begun = 0;
-    for (YamlMap replica : top.list("replicas", REPLICA_KEYS)) {
+    for (YamlMap replica : top.list("replicas", FileSection.REPLICAS)) {
       replicas.add(replica.endpoint("listen"));
       replicaEntries.add(replica);
       if (replica.has("clients")) {
@@ -224,7 +192,7 @@ public final class GroupFile implements Group {
    * @param option takes precedence over the file; null if it was not given
    */
   public static GroupFile read(Path file, @Nullable Transport option) {
-    YamlMap top = YamlMap.read(file, KEYS);
+    YamlMap top = YamlMap.read(file, FileSection.TOP.keys());
     GroupFile written =
         new GroupFile(top, option, new Credentials(top, null, false), Stores.directory(top));
     return Successions.follow(RosterFiles.follow(written, RosterFiles.beside(written)));
@@ -239,7 +207,7 @@ public final class GroupFile implements Group {
    */
   public static GroupFile parse(
       String text, byte @Nullable [] key, boolean isTrial, FileSystem files) {
-    YamlMap top = YamlMap.parse(text, files, KEYS);
+    YamlMap top = YamlMap.parse(text, files);
     return new GroupFile(top, null, new Credentials(top, key, isTrial), Stores.directory(top));
   }
 
@@ -527,7 +495,7 @@ public final class GroupFile implements Group {
     // Otherwise a machine needs no file of members for its certificates.
     boolean succeeds =
         step != null
-            || (toleratesLies() && top.map("byzantine", ByzantineGroup.KEYS).has("succeeds"));
+            || (toleratesLies() && top.map("byzantine", FileSection.BYZANTINE).has("succeeds"));
     return succeeds ? ByzantineGroup.of(this).revoked() : Set.of();
   }
 
@@ -623,7 +591,7 @@ public final class GroupFile implements Group {
           "byzantine", "a Byzantine group cannot have spares, because its members cannot change");
     }
     requireModule("byzantine", "org.remora.byzantine.log.ByzantineLog", "consensus-byzantine");
-    YamlMap part = top.map("byzantine", ByzantineGroup.KEYS);
+    YamlMap part = top.map("byzantine", FileSection.BYZANTINE);
     ByzantineGroup predecessor = step == null ? null : step.before().byzantine(successors);
     if (step == null && part.has("succeeds")) {
       if (successors == SUCCESSIONS_MAX) {
@@ -646,7 +614,7 @@ public final class GroupFile implements Group {
 
   /** The files that the section {@code byzantine} names for every member. */
   public List<Path> byzantineFiles() {
-    YamlMap part = top.map("byzantine", ByzantineGroup.KEYS);
+    YamlMap part = top.map("byzantine", FileSection.BYZANTINE);
     List<Path> files = new ArrayList<>();
     Stream.of("members", "memories", "succeeds")
         .filter(part::has)

@@ -1,14 +1,10 @@
 package org.remora.group.config;
 
-import java.util.Set;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.LogSettings;
 
 /** The section {@code log} of a group file: the settings of the crash log and its heartbeats. */
 record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats, boolean setsPeriod) {
-  private static final Set<String> KEYS =
-      Set.of("ring", "window", "entry-bytes", "heartbeat-micros", "snapshot-bytes-max");
-
   /** Entries are also sent in messages, which have at most 1 MiB over RDMA. */
   private static final int RDMA_ENTRY_BYTES_MAX = 1_000_000;
 
@@ -44,7 +40,7 @@ record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats, bool
     if (!top.has("log")) {
       return new LogSection(standard, heartbeats, false);
     }
-    YamlMap log = top.map("log", KEYS);
+    YamlMap log = top.map("log", FileSection.LOG);
     LogSettings settings =
         entries(log, ring(log, standard), memories)
             .withSnapshotBytesMax(

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 import org.remora.group.GroupException;
 import org.remora.memory.ProcessSet;
 import org.remora.socket.Durability;
@@ -26,8 +27,9 @@ public final class MemorySettings {
 
   /** The keys that a memory's entry in a group file may have, besides its address. */
   public static final Set<String> KEYS =
-      Set.of(
-          "definers", "bytes-max", "regions-max", "connections-max", "store", "fsync", "metrics");
+      FileSection.MEMORIES.keys().stream()
+          .filter(key -> !Set.of("listen", "spare", "bind").contains(key))
+          .collect(Collectors.toUnmodifiableSet());
 
   /** Those of them that memories over RDMA do not support. */
   static final List<String> SOCKETS_ONLY = List.of("connections-max");

@@ -1,7 +1,6 @@
 package org.remora.group.config;
 
 import java.util.Locale;
-import java.util.Set;
 
 /**
  * The section {@code rdma} of a group file. A number is −1 if the file does not set it.
@@ -11,15 +10,12 @@ import java.util.Set;
  */
 record RdmaSection(
     boolean isGiven, String answerFrom, int spinMicros, int resendMicros, int trafficClass) {
-  private static final Set<String> KEYS =
-      Set.of("answer-from", "spin-micros", "resend-micros", "traffic-class");
-
   /** Reads the section. A file without it has the defaults. */
   static RdmaSection of(YamlMap top) {
     if (!top.has("rdma")) {
       return new RdmaSection(false, "", -1, -1, -1);
     }
-    YamlMap rdma = top.map("rdma", KEYS);
+    YamlMap rdma = top.map("rdma", FileSection.RDMA);
     return new RdmaSection(
         true,
         rdma.has("answer-from") ? rdma.value("answer-from", RdmaSection::place) : "",

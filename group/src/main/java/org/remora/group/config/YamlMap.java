@@ -80,9 +80,9 @@ public final class YamlMap implements SettingSource {
   }
 
   /** As {@link #read}, for a text that a program has made. Errors name no line. */
-  static YamlMap parse(String text, FileSystem files, Set<String> known) {
+  static YamlMap parse(String text, FileSystem files) {
     Path file = files.equals(NO_FILE.getFileSystem()) ? NO_FILE : files.getPath(NO_FILE.toString());
-    return new YamlMap(file, compose(file, text), known);
+    return new YamlMap(file, compose(file, text), FileSection.TOP.keys());
   }
 
   /** The root of a file, whatever its keys. */
@@ -183,18 +183,18 @@ public final class YamlMap implements SettingSource {
   }
 
   /** The maps of the list at a key, at least one. */
-  List<YamlMap> list(String key, Set<String> known) {
+  List<YamlMap> list(String key, FileSection section) {
     if (!(value(key) instanceof SequenceNode list) || list.getValue().isEmpty()) {
       throw mistake(value(key), key + " must be a list");
     }
     List<YamlMap> maps = new ArrayList<>();
-    list.getValue().forEach(each -> maps.add(new YamlMap(file, each, known)));
+    list.getValue().forEach(each -> maps.add(new YamlMap(file, each, section.keys())));
     return maps;
   }
 
   /** The map at a key. */
-  YamlMap map(String key, Set<String> known) {
-    return new YamlMap(file, value(key), known);
+  YamlMap map(String key, FileSection section) {
+    return new YamlMap(file, value(key), section.keys());
   }
 
   /** Parses the text at a key. If {@code parser} rejects it, the error names the line. */

@@ -19,10 +19,24 @@ record DiskSpace(long used, long free, long total) {
     Map<String, DiskSpace> all = new TreeMap<>();
     paths.forEach((name, path) -> all.put(name, of(path)));
     return new Samples()
-        .gauges("disk_used_bytes", "Size of these files", "files", all, DiskSpace::used)
         .gauges(
-            "disk_free_bytes", "Usable space on their file system", "files", all, DiskSpace::free)
-        .gauges("disk_capacity_bytes", "Size of their file system", "files", all, DiskSpace::total)
+            "disk_used_bytes",
+            "Size of the files that the label names",
+            "files",
+            all,
+            DiskSpace::used)
+        .gauges(
+            "disk_free_bytes",
+            "Usable space on the file system of the files",
+            "files",
+            all,
+            DiskSpace::free)
+        .gauges(
+            "disk_capacity_bytes",
+            "Size of the file system of the files",
+            "files",
+            all,
+            DiskSpace::total)
         .toString();
   }
 
