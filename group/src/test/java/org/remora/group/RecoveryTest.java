@@ -104,7 +104,7 @@ class RecoveryTest {
     }
   }
 
-  /** The steps of OPERATING.md. */
+  /** The steps of docs/operate/certificates.md. */
   @Test
   void aNewKeyGoesToOneMachineAfterAnother() throws Exception {
     Site site = new Site(seed);

@@ -254,7 +254,7 @@ record NewGroup(
 
   private String yaml() {
     StringBuilder text = new StringBuilder("# Every machine of the group has this same file.\n");
-    text.append("# Paths are relative to it. OPERATING.md explains all settings.\n");
+    text.append("# Paths are relative to it. docs/reference/settings.md explains all settings.\n");
     if (!isByzantine()) { // a Byzantine group is identified by its keys
       int id = new SecureRandom().nextInt(1, Integer.MAX_VALUE);
       text.append("id: \"%08x\" # never change it, and give it to no other group\n".formatted(id));

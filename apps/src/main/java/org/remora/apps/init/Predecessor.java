@@ -57,13 +57,13 @@ final class Predecessor {
         || group.replicas().stream().anyMatch(at -> at.host() == null)) {
       throw new BadInputException(
           "--succeeds needs 'directory', 'keys', 'tls' and TCP addresses as 'remora init' writes them;"
-              + " OPERATING.md says how to write the successor of another group");
+              + " docs/operate/hand-over.md says how to write the successor of another group");
     }
     int written = ((List<?>) Objects.requireNonNull(yaml.get("replicas"))).size();
     if (!group.removed().isEmpty() || group.replicas().size() != written) {
       throw new BadInputException(
-          "--succeeds cannot follow added or removed machines; OPERATING.md says how to write a"
-              + " successor, under \"Hand it over to another group\"");
+          "--succeeds cannot follow added or removed machines; docs/operate/hand-over.md says how to"
+              + " write a successor");
     }
   }
 

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +62,11 @@ final class Shop implements AutoCloseable {
   /** The action of the manual's first line for this group that has these words. */
   static String manual(String words) throws IOException {
     String prefix = "remora client --group shop/group.yaml ";
-    return Files.readAllLines(Path.of("../docs/OPERATING.md")).stream()
+    List<String> lines = new ArrayList<>();
+    for (String task : List.of("restart", "change-machines", "backup", "restore")) {
+      lines.addAll(Files.readAllLines(Path.of("../docs/operate", task + ".md")));
+    }
+    return lines.stream()
         .filter(line -> line.startsWith(prefix) && line.contains(words))
         .findFirst()
         .orElseThrow()

@@ -62,6 +62,8 @@ import org.slf4j.LoggerFactory;
  *   <li>Requests and answers of more than 4 KiB hold an eighth of the heap at most, unless there is
  *       only one. Beyond that, unauthenticated transfers and those a second behind are ended, and
  *       then new ones get 503.
+ *   <li>A request line has at most 384 KiB. A request has at most 64 headers, with 16 KiB together.
+ *       Beyond that it gets 431.
  *   <li>The requests of a connection are served one after the other.
  * </ul>
  */
