@@ -10,6 +10,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.AddressConverter;
 import org.remora.apps.common.BadInputException;
@@ -23,6 +24,7 @@ import org.remora.apps.devices.BareWrite;
 import org.remora.apps.devices.LocalCard;
 import org.remora.bench.Contender;
 import org.remora.bench.Load;
+import org.remora.bench.Operation;
 import org.remora.bench.Peer;
 import org.remora.bench.Run;
 import org.remora.byzantine.log.Liar;
@@ -52,19 +54,21 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     footer = {
       "",
-      "In 'bench log', one client submits a new command whenever an earlier one completes. Each"
-          + " measurement is repeated (--rounds), and the table shows the median.",
+      "In 'bench log', one client submits a new command whenever an earlier one completes. The"
+          + " systems take turns in each round (--rounds), and the tables show the medians.",
       "Exit code: 0 if every measurement finished, no command failed and the replicas of each log"
           + " agreed; 1 if not.",
       "",
       "Examples:",
       "  remora bench log --seconds 2",
       "  remora bench log --durable --against all",
+      "  remora bench log --service typed,bytes --durable --reads --follower --rate 5000",
       "  remora bench log --over rdma,tcp --byzantine",
       "  remora bench failover"
     })
 public final class BenchCommand implements Callable<Integer> {
   private static final int OUTSTANDING_MAX = 4096;
+  private static final int RATE_MAX = 10_000_000;
   private static final int BYTES_MAX = 1 << 15;
   private static final int STATE_MIB_MAX = 1 << 16;
   private static final int KILLS_MAX = 10_000;
@@ -114,7 +118,8 @@ public final class BenchCommand implements Callable<Integer> {
       description =
           "For 'bench log': every log forces each command to the disk before it answers. The table"
               + " also shows the longest waits, the bytes that the disk has written for each"
-              + " command, and the resident memory.")
+              + " command, the resident memory, and how many compactions and snapshots of Remora's"
+              + " members fell into a measurement.")
   private boolean durable;
 
   @Option(
@@ -158,6 +163,35 @@ public final class BenchCommand implements Callable<Integer> {
   private List<Liar> liars = List.of();
 
   @Option(
+      names = "--service",
+      split = ",",
+      paramLabel = "MACHINE",
+      description =
+          "For 'bench log': measures three members as a program starts them, in place of Remora's"
+              + " other rows. With 'typed' they run a map of 1,000 keys as a Service, and with"
+              + " 'bytes' a StateMachine. --byzantine adds the Byzantine log. With --durable, each"
+              + " group is measured with and without disks.",
+      converter = MachineConverter.class)
+  private List<LogSubjects.Machine> services = List.of();
+
+  @Option(names = "--reads", description = "For --service: also measures linearizable reads.")
+  private boolean reads;
+
+  @Option(
+      names = "--follower",
+      description = "For --service: also measures at a member that does not lead.")
+  private boolean follower;
+
+  @Option(
+      names = "--rate",
+      split = ",",
+      paramLabel = "N",
+      description =
+          "For 'bench log': also measures with N commands a second, which are due at fixed times."
+              + " A latency counts from that time, so it includes the client's own delay.")
+  private List<Integer> rates = List.of();
+
+  @Option(
       names = "--outstanding",
       split = ",",
       paramLabel = "N",
@@ -188,7 +222,7 @@ public final class BenchCommand implements Callable<Integer> {
       defaultValue = "10",
       description =
           "The warm-up time of each JVM before it is measured, in seconds (default"
-              + " ${DEFAULT-VALUE}).")
+              + " ${DEFAULT-VALUE}). The result has the speed in each 5 seconds of it.")
   private double warmUp;
 
   @Option(
@@ -267,6 +301,13 @@ public final class BenchCommand implements Callable<Integer> {
     }
   }
 
+  /** Parses the state machine of {@code --service}. */
+  static final class MachineConverter extends ConstantConverter<LogSubjects.Machine> {
+    MachineConverter() {
+      super(LogSubjects.Machine.class, "service");
+    }
+  }
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     check();
@@ -274,7 +315,7 @@ public final class BenchCommand implements Callable<Integer> {
     if (benchmark == Benchmark.FAILOVER) {
       return failover();
     }
-    List<Contender> contenders = durable ? withDisks() : withoutDisks();
+    List<Contender> contenders = ownContenders();
     if (over.contains(LogSubjects.Way.RDMA)) {
       contenders.addAll(overRdma());
     }
@@ -292,6 +333,26 @@ public final class BenchCommand implements Callable<Integer> {
       picture.write(result.plot());
     }
     return result.isComplete() ? ExitCode.HOLDS : ExitCode.FAILS;
+  }
+
+  private List<Contender> ownContenders() {
+    if (services.isEmpty()) {
+      return durable ? withDisks() : withoutDisks();
+    }
+    List<Contender> contenders = new ArrayList<>();
+    for (LogSubjects.Way way : withoutCard(LogSubjects.Way.TCP)) {
+      for (boolean tolerant : choices(byzantine)) {
+        for (boolean disks : choices(durable)) {
+          services.forEach(
+              machine -> contenders.add(LogSubjects.service(machine, way, tolerant, disks)));
+        }
+      }
+    }
+    return contenders;
+  }
+
+  private static List<Boolean> choices(boolean alsoWith) {
+    return alsoWith ? List.of(false, true) : List.of(false);
   }
 
   private List<Contender> overRdma() {
@@ -393,6 +454,7 @@ public final class BenchCommand implements Callable<Integer> {
     if ((directory != null || stateMib != 0) && !durable) {
       throw new BadInputException("--directory and --state-mib need --durable");
     }
+    checkService();
     if (stateMib < 0 || stateMib > STATE_MIB_MAX) {
       throw new BadInputException("--state-mib must be in 0.." + STATE_MIB_MAX);
     }
@@ -424,16 +486,43 @@ public final class BenchCommand implements Callable<Integer> {
     }
   }
 
+  private void checkService() {
+    if ((reads || follower) && services.isEmpty()) {
+      throw new BadInputException("--reads and --follower need --service");
+    }
+    if (benchmark != Benchmark.LOG && !(services.isEmpty() && rates.isEmpty())) {
+      throw new BadInputException("--service and --rate are for 'bench log'");
+    }
+    if (!services.isEmpty()
+        && (over.contains(LogSubjects.Way.LOCAL)
+            || over.contains(LogSubjects.Way.RDMA)
+            || !liars.isEmpty()
+            || stateMib != 0)) {
+      throw new BadInputException(
+          "--service runs over tcp or unix, and cannot be combined with --liar or --state-mib");
+    }
+    if (rates.stream().anyMatch(n -> n < 1 || n > RATE_MAX)) {
+      throw new BadInputException("--rate must be in 1.." + RATE_MAX);
+    }
+  }
+
   /**
    * Measures every contender in every round, so that a temporary disturbance affects all of them.
+   * Every second round runs backwards, so that none always follows the same one.
    */
   private List<List<Run>> measure(List<Contender> contenders)
       throws IOException, InterruptedException {
-    Load load = new Load(outstanding, bytes, warmUp, seconds, durable ? disk(directory) : null);
+    List<Operation> operations =
+        Stream.of(Operation.values())
+            .filter(kind -> (reads || !kind.reads()) && (follower || !kind.isAtFollower()))
+            .toList();
+    Path disk = durable ? disk(directory) : null;
+    Load load = new Load(operations, outstanding, rates, bytes, warmUp, seconds, disk);
     List<List<Run>> runs = new ArrayList<>();
     contenders.forEach(contender -> runs.add(new ArrayList<>()));
     for (int round = 1; round <= rounds; round++) {
-      for (int i = 0; i < contenders.size(); i++) {
+      for (int turn = 0; turn < contenders.size(); turn++) {
+        int i = round % 2 == 1 ? turn : contenders.size() - 1 - turn;
         progress("round " + round + " of " + rounds + ": " + contenders.get(i).name());
         runs.get(i).add(Run.of(contenders.get(i), load));
       }

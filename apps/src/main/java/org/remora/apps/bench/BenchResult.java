@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 import org.knowm.xchart.XYChart;
 import org.knowm.xchart.XYChartBuilder;
 import org.knowm.xchart.style.Styler.LegendPosition;
@@ -17,12 +17,19 @@ import org.remora.admin.text.JsonText;
 import org.remora.apps.common.ChartText;
 import org.remora.bench.Contender;
 import org.remora.bench.Measurement;
+import org.remora.bench.Operation;
 import org.remora.bench.Run;
+import org.remora.bench.Step;
+import org.remora.bench.Upkeep;
+import org.remora.memory.Names;
 
 /** The results of a benchmark: a row for each combination of a measured system and a load. */
 final class BenchResult {
   private final List<Row> rows = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
+
+  /** The median commands a second in each step of the warm-up. */
+  private final Map<Contender, List<Double>> warmUps = new LinkedHashMap<>();
 
   /** The names of the contenders that {@link #failures} mentions. */
   private final Set<String> failed = new LinkedHashSet<>();
@@ -34,26 +41,28 @@ final class BenchResult {
    * @param p50Min the lowest median latency of a round
    * @param p50Max the highest
    */
-  private record Row(Contender contender, Measurement median, double p50Min, double p50Max) {
-    boolean isOfLoad(Measurement other) {
-      return median.bytes() == other.bytes() && median.outstanding() == other.outstanding();
-    }
-  }
+  private record Row(Contender contender, Measurement median, double p50Min, double p50Max) {}
 
   /** Creates the result from the runs of each contender, in the same order. */
   BenchResult(List<Contender> contenders, List<List<Run>> runs) {
     for (int i = 0; i < contenders.size(); i++) {
       Contender contender = contenders.get(i);
-      List<List<Measurement>> good = new ArrayList<>();
+      List<Run> good = new ArrayList<>();
       for (Run run : runs.get(i)) {
-        run.failure()
-            .ifPresentOrElse(why -> fail(contender, why), () -> good.add(run.measurements()));
+        run.failure().ifPresentOrElse(why -> fail(contender, why), () -> good.add(run));
       }
-      int loads = good.isEmpty() ? 0 : good.get(0).size();
-      for (int load = 0; load < loads; load++) {
+      if (good.isEmpty()) {
+        continue;
+      }
+      for (int load = 0; load < good.get(0).measurements().size(); load++) {
         int at = load;
-        add(contender, good.stream().map(measured -> measured.get(at)).toList());
+        add(contender, good.stream().map(run -> run.measurements().get(at)).toList());
       }
+      warmUps.put(
+          contender,
+          IntStream.range(0, good.get(0).warmUp().size())
+              .mapToObj(step -> median(good, run -> run.warmUp().get(step)))
+              .toList());
     }
   }
 
@@ -69,12 +78,7 @@ final class BenchResult {
       } else {
         fail(
             contender,
-            String.format(
-                Locale.ROOT,
-                "completed no command with %d outstanding, %d bytes; %d failed",
-                round.outstanding(),
-                round.bytes(),
-                round.failed()));
+            "completed no command with " + title(round.step()) + "; " + round.failed() + " failed");
       }
     }
     if (!completed.isEmpty()) {
@@ -92,8 +96,7 @@ final class BenchResult {
     double[] p50 = sorted(rounds, Measurement::p50);
     Measurement median =
         new Measurement(
-            first.outstanding(),
-            first.bytes(),
+            first.step(),
             median(rounds, Measurement::perSecond),
             median(rounds, Measurement::p50),
             median(rounds, Measurement::p99),
@@ -101,17 +104,20 @@ final class BenchResult {
             median(rounds, Measurement::max),
             rounds.stream().mapToLong(Measurement::failed).sum(),
             median(rounds, Measurement::diskBytes),
-            (long) median(rounds, Measurement::residentBytes));
+            (long) median(rounds, Measurement::residentBytes),
+            new Upkeep(
+                (long) median(rounds, round -> round.upkeep().compactions()),
+                (long) median(rounds, round -> round.upkeep().snapshots())));
     return new Row(contender, median, p50[0], p50[p50.length - 1]);
   }
 
-  private static double median(List<Measurement> rounds, ToDoubleFunction<Measurement> figure) {
+  private static <T> double median(List<T> rounds, ToDoubleFunction<T> figure) {
     double[] sorted = sorted(rounds, figure);
     int half = sorted.length / 2;
     return sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
   }
 
-  private static double[] sorted(List<Measurement> rounds, ToDoubleFunction<Measurement> figure) {
+  private static <T> double[] sorted(List<T> rounds, ToDoubleFunction<T> figure) {
     double[] values = rounds.stream().mapToDouble(figure).toArray();
     Arrays.sort(values);
     return values;
@@ -122,79 +128,92 @@ final class BenchResult {
     return failures.isEmpty() && rows.stream().allMatch(row -> row.median.failed() == 0);
   }
 
-  /** The loads in the order in which they were measured. */
-  private List<Measurement> loads() {
-    List<Measurement> loads = new ArrayList<>();
-    for (Row row : rows) {
-      if (loads.stream().noneMatch(row::isOfLoad)) {
-        loads.add(row.median);
-      }
-    }
-    return loads;
-  }
-
   /** The result as text, with a table for each load. */
   String text() {
-    return tables("", row -> "");
+    return tables(false);
   }
 
   /** As {@link #text}, with the columns that matter for logs on disks. */
   String durableText() {
-    return tables(
-        String.format(
-            Locale.ROOT,
-            " %9s %9s %14s %12s",
-            "p99.9",
-            "longest",
-            "disk B/command",
-            "resident MiB"),
-        row ->
-            String.format(
-                Locale.ROOT,
-                " %9.0f %9.0f %14.0f %12d",
-                row.p999(),
-                row.max(),
-                row.diskBytes(),
-                row.residentBytes() >> 20));
+    return tables(true);
   }
 
-  private String tables(String moreTitles, Function<Measurement, String> moreColumns) {
+  private String tables(boolean durable) {
+    int width = rows.stream().mapToInt(row -> row.contender.name().length()).reduce(22, Math::max);
     StringBuilder text = new StringBuilder();
-    for (Measurement load : loads()) {
-      text.append(
-          String.format(
-              Locale.ROOT,
-              "%d outstanding, %d bytes: latency in µs%n" + "%-22s %9s %17s %9s%s %11s %9s  %s%n",
-              load.outstanding(),
-              load.bytes(),
-              "",
-              "p50",
-              "p50 min..max",
-              "p99",
-              moreTitles,
-              "commands/s",
-              "failed",
-              "path"));
-      for (Row row : rows) {
-        if (row.isOfLoad(load)) {
-          text.append(
+    for (Step step : rows.stream().map(row -> row.median.step()).distinct().toList()) {
+      boolean tail = durable || step.rate() > 0;
+      text.append(String.format(Locale.ROOT, "%s: latency in µs%n", title(step)))
+          .append(" ".repeat(width))
+          .append(String.format(Locale.ROOT, " %9s %17s %9s", "p50", "p50 min..max", "p99"))
+          .append(tail ? String.format(Locale.ROOT, " %9s %9s", "p99.9", "longest") : "")
+          .append(durable ? " disk B/command resident MiB compactions snapshots" : "")
+          .append(
               String.format(
                   Locale.ROOT,
-                  "%-22s %9.1f %17s %9.1f%s %11.0f %9d  %s%n",
-                  row.contender.name(),
-                  row.median.p50(),
-                  String.format(Locale.ROOT, "%.1f..%.1f", row.p50Min, row.p50Max),
-                  row.median.p99(),
-                  moreColumns.apply(row.median),
-                  row.median.perSecond(),
-                  row.median.failed(),
-                  row.contender.path()));
+                  " %11s %9s  path%n",
+                  step.operation().reads() ? "reads/s" : "commands/s",
+                  "failed"));
+      for (Row row : rows) {
+        Measurement median = row.median;
+        if (median.step().equals(step)) {
+          String range = String.format(Locale.ROOT, "%.1f..%.1f", row.p50Min, row.p50Max);
+          text.append(padded(row.contender.name(), width))
+              .append(
+                  String.format(
+                      Locale.ROOT, " %9.1f %17s %9.1f", median.p50(), range, median.p99()))
+              .append(
+                  tail
+                      ? String.format(Locale.ROOT, " %9.0f %9.0f", median.p999(), median.max())
+                      : "")
+              .append(durable ? diskColumns(median) : "")
+              .append(
+                  String.format(Locale.ROOT, " %11.0f %9d", median.perSecond(), median.failed()))
+              .append(String.format(Locale.ROOT, "  %s%n", row.contender.path()));
         }
       }
       text.append(System.lineSeparator());
     }
+    if (warmUps.values().stream().anyMatch(steps -> steps.size() > 1)) {
+      text.append(
+          String.format(
+              Locale.ROOT,
+              "from a cold start: commands/s in each %d s%n",
+              Run.WARM_UP_STEP_SECONDS));
+      warmUps.forEach(
+          (contender, steps) -> {
+            text.append(padded(contender.name(), width));
+            steps.forEach(
+                perSecond -> text.append(String.format(Locale.ROOT, " %9.0f", perSecond)));
+            text.append(System.lineSeparator());
+          });
+      text.append(System.lineSeparator());
+    }
     failures.forEach(failure -> text.append("FAILED " + failure + System.lineSeparator()));
     return text.toString();
+  }
+
+  private static String diskColumns(Measurement row) {
+    Upkeep upkeep = row.upkeep();
+    return String.format(Locale.ROOT, " %14.0f %12d", row.diskBytes(), row.residentBytes() >> 20)
+        + (upkeep.known()
+            ? String.format(Locale.ROOT, " %11d %9d", upkeep.compactions(), upkeep.snapshots())
+            : String.format(Locale.ROOT, " %11s %9s", "-", "-"));
+  }
+
+  private static String title(Step step) {
+    return (step.rate() > 0 ? step.rate() + " a second" : step.outstanding() + " outstanding")
+        + (", " + step.bytes() + " bytes")
+        + kind(step.operation());
+  }
+
+  private static String kind(Operation operation) {
+    return (operation.reads() ? ", reads" : "")
+        + (operation.isAtFollower() ? ", at a follower" : "");
+  }
+
+  private static String padded(String name, int width) {
+    return name + " ".repeat(Math.max(0, width - name.length()));
   }
 
   /** The result as one JSON object. */
@@ -206,11 +225,14 @@ final class BenchResult {
           generator.writeNumberField("cores", Runtime.getRuntime().availableProcessors());
           generator.writeArrayFieldStart("rows");
           for (Row row : rows) {
+            Step step = row.median.step();
             generator.writeStartObject();
             generator.writeStringField("name", row.contender.name());
             generator.writeStringField("path", row.contender.path());
-            generator.writeNumberField("outstanding", row.median.outstanding());
-            generator.writeNumberField("bytes", row.median.bytes());
+            generator.writeNumberField("outstanding", step.outstanding());
+            generator.writeNumberField("bytes", step.bytes());
+            generator.writeStringField("operation", Names.of(step.operation()));
+            generator.writeNumberField("rate", step.rate());
             generator.writeNumberField("p50Micros", row.median.p50());
             generator.writeNumberField("p50MicrosMin", row.p50Min);
             generator.writeNumberField("p50MicrosMax", row.p50Max);
@@ -221,6 +243,23 @@ final class BenchResult {
             generator.writeNumberField("failed", row.median.failed());
             generator.writeNumberField("diskBytesPerCommand", row.median.diskBytes());
             generator.writeNumberField("residentBytes", row.median.residentBytes());
+            if (row.median.upkeep().known()) {
+              generator.writeNumberField("compactions", row.median.upkeep().compactions());
+              generator.writeNumberField("snapshots", row.median.upkeep().snapshots());
+            }
+            generator.writeEndObject();
+          }
+          generator.writeEndArray();
+          generator.writeArrayFieldStart("warmUps");
+          for (Map.Entry<Contender, List<Double>> warmUp : warmUps.entrySet()) {
+            generator.writeStartObject();
+            generator.writeStringField("name", warmUp.getKey().name());
+            generator.writeNumberField("stepSeconds", Run.WARM_UP_STEP_SECONDS);
+            generator.writeArrayFieldStart("perSecond");
+            for (double perSecond : warmUp.getValue()) {
+              generator.writeNumber(perSecond);
+            }
+            generator.writeEndArray();
             generator.writeEndObject();
           }
           generator.writeEndArray();
@@ -255,9 +294,11 @@ final class BenchResult {
     chart.getStyler().setLegendPosition(LegendPosition.OutsideE);
     Map<String, List<Row>> lines = new LinkedHashMap<>();
     for (Row row : rows) {
+      Step step = row.median.step();
       lines
           .computeIfAbsent(
-              row.contender.name() + ", " + row.median.bytes() + " bytes",
+              (row.contender.name() + ", " + step.bytes() + " bytes" + kind(step.operation()))
+                  + (step.rate() > 0 ? ", fixed rate" : ""),
               line -> new ArrayList<>())
           .add(row);
     }

@@ -20,8 +20,8 @@ class BenchCommandTest {
   void measuresOurLogBesideTheFloors() throws IOException {
     Path plot = folder.resolve("bench.svg");
 
-    assertThat(measured("--over unix --plot " + plot))
-        .contains("1 outstanding, 64 bytes")
+    assertThat(measured("--over unix --rate 200 --plot " + plot))
+        .contains("1 outstanding, 64 bytes", "200 a second, 64 bytes")
         .contains("floor: hand-off")
         .contains("floor: TCP echo")
         .contains("Remora, Unix");
@@ -52,11 +52,28 @@ class BenchCommandTest {
   void measuresBothLogsWithTheirDisks() throws IOException {
     Path disk = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "disk");
     assertThat(measured("--durable --byzantine --state-mib 2 --directory " + disk))
-        .contains("p99.9", "disk B/command", "resident MiB")
+        .contains("p99.9", "disk B/command", "resident MiB", "compactions", "snapshots")
         .contains(
             "floor: forced echo", "Remora, TCP", "Remora Byzantine, tcp", "Remora untrusted, tcp");
     assertThat(disk).isEmptyDirectory();
     Files.delete(disk);
+  }
+
+  @Integration
+  @Test
+  void measuresTheTypedServiceOnBothLogs() {
+    assertThat(measured("--service typed --byzantine --reads --follower"))
+        .contains("Remora, typed, no disks", "Remora Byzantine, typed, no disks")
+        .contains("bytes, at a follower:", "bytes, reads:", "bytes, reads, at a follower:");
+  }
+
+  @Integration
+  @Test
+  void measuresReadsWithAndWithoutDisksInOneRun() throws IOException {
+    Path disk = Files.createDirectories(Path.of("target"));
+    assertThat(measured("--service bytes --reads --json --durable --directory " + disk))
+        .containsPattern("bytes, no disks\"[^}]*\"operation\":\"read\"")
+        .containsPattern("bytes, disks\"[^}]*\"operation\":\"read\"[^}]*\"compactions\":0");
   }
 
   private static String measured(String what) {
@@ -83,6 +100,11 @@ class BenchCommandTest {
         "bench log --durable --against microraft | microraft has no durable log",
         "bench log --durable --directory /nowhere | /nowhere is not a writable directory",
         "bench log --state-mib 1 | --directory and --state-mib need --durable",
+        "bench log --service map | unknown service map; known: bytes, typed",
+        "bench log --service typed --over local | --service runs over tcp or unix",
+        "bench log --reads | --reads and --follower need --service",
+        "bench log --rate 0 | --rate must be in 1..10000000",
+        "bench failover --rate 5 | --service and --rate are for 'bench log'",
         "bench log --outstanding 0 | --outstanding must be in 1..4096",
         "bench log --plot /nowhere/x.svg | --plot: /nowhere/x.svg cannot be written",
         "bench log --against raft | --against: unknown system raft;"

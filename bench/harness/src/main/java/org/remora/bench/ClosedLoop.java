@@ -5,6 +5,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +14,10 @@ import org.jspecify.annotations.Nullable;
  * A closed-loop client: it keeps a fixed number of commands outstanding, and submits a new command
  * whenever an outstanding command completes. Latency is measured from just before the submission to
  * the call of {@link Subject.Done}.
+ *
+ * <p>With a rate, the loop is open: commands are due at fixed times, whether or not earlier ones
+ * have completed, and latency is measured from those times. So a pause of the subject counts for
+ * every command that it delays, also for those that wait here because too many are outstanding.
  */
 public final class ClosedLoop {
   /** By default, a subject has stalled if it completes no command for this long. */
@@ -21,6 +26,7 @@ public final class ClosedLoop {
   private static final long LATENCY_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
   private final Subject subject;
+  private final Step step;
   private final int outstanding;
   private final int bytes;
   private final long stallSeconds;
@@ -35,16 +41,21 @@ public final class ClosedLoop {
   /** The number of submitted commands. It makes each command of a run different. */
   private long submitted;
 
-  ClosedLoop(Subject subject, int outstanding, int bytes) {
-    this(subject, outstanding, bytes, STALL_SECONDS);
+  ClosedLoop(Subject subject, Step step) {
+    this(subject, step, STALL_SECONDS);
   }
 
   /** A client that gives up if the subject completes no command for {@code stallSeconds}. */
   public ClosedLoop(Subject subject, int outstanding, int bytes, long stallSeconds) {
+    this(subject, new Step(Operation.WRITE, outstanding, bytes, 0), stallSeconds);
+  }
+
+  private ClosedLoop(Subject subject, Step step, long stallSeconds) {
     this.stallSeconds = stallSeconds;
     this.subject = subject;
-    this.outstanding = outstanding;
-    this.bytes = bytes;
+    this.step = step;
+    outstanding = step.outstanding();
+    bytes = step.bytes();
     pattern = new byte[bytes + 256];
     for (int i = 0; i < pattern.length; i++) {
       pattern[i] = (byte) i;
@@ -73,8 +84,11 @@ public final class ClosedLoop {
    */
   Measurement run(long nanos, Usage usage) throws Exception {
     long before = usage.diskBytes();
+    Upkeep upkeep = subject.upkeep();
     long start = System.nanoTime();
-    if (subject.isPolled()) {
+    if (step.rate() > 0) {
+      pace(start, nanos);
+    } else if (subject.isPolled()) {
       poll(start + nanos);
     } else {
       await(start + nanos);
@@ -82,12 +96,12 @@ public final class ClosedLoop {
     double seconds = (System.nanoTime() - start) / 1e9;
     Histogram seen = latencies.getIntervalHistogram();
     return Measurement.of(
-        outstanding,
-        bytes,
+        step,
         seen,
         seconds,
         failed.get(),
         usage.diskBytes() - before,
+        subject.upkeep().since(upkeep),
         usage.residentBytes());
   }
 
@@ -121,7 +135,44 @@ public final class ClosedLoop {
         subject.poll();
       }
     }
-    for (long seen = done.get(); seen < submitted; seen = done.get()) {
+    pollUntilOutstanding(0);
+  }
+
+  /** Submits the commands that are due within {@code nanos}, but gives up after twice that time. */
+  private void pace(long start, long nanos) throws Exception {
+    Semaphore free = new Semaphore(outstanding);
+    long commands = (long) Math.ceil(step.rate() * (nanos / 1e9));
+    for (long i = 0; i < commands && System.nanoTime() - start < 2 * nanos; i++) {
+      long due = start + (long) (i * 1e9 / step.rate());
+      waitUntil(due);
+      if (subject.isPolled()) {
+        pollUntilOutstanding(outstanding - 1);
+      }
+      acquire(free);
+      submit(command(submitted++), due, free::release);
+    }
+    if (subject.isPolled()) {
+      pollUntilOutstanding(0);
+    }
+    for (int i = 0; i < outstanding; i++) {
+      acquire(free);
+    }
+    waitUntil(start + nanos);
+  }
+
+  /** Sleeps rather than spins, because the subject needs the processors. */
+  private void waitUntil(long time) {
+    for (long left = time - System.nanoTime(); left > 0; left = time - System.nanoTime()) {
+      if (subject.isPolled() && done.get() < submitted) {
+        subject.poll();
+      } else {
+        LockSupport.parkNanos(left);
+      }
+    }
+  }
+
+  private void pollUntilOutstanding(int most) {
+    for (long seen = done.get(); submitted - seen > most; seen = done.get()) {
       long stalled = System.nanoTime() + TimeUnit.SECONDS.toNanos(stallSeconds);
       while (done.get() == seen) {
         if (System.nanoTime() - stalled > 0) {
@@ -147,8 +198,10 @@ public final class ClosedLoop {
   }
 
   private void submit(Runnable then) throws Exception {
-    byte[] command = command(submitted++);
-    long start = System.nanoTime();
+    submit(command(submitted++), System.nanoTime(), then);
+  }
+
+  private void submit(byte[] command, long start, Runnable then) throws Exception {
     subject.submit(
         command,
         bad -> {

@@ -7,8 +7,7 @@ import org.HdrHistogram.Histogram;
 /**
  * The throughput and latencies that one run of {@link ClosedLoop} has measured.
  *
- * @param outstanding the number of outstanding commands
- * @param bytes the size of one command
+ * @param step the requests
  * @param perSecond commands a second
  * @param p50 the median latency, in microseconds
  * @param p99 the 99th percentile, in microseconds
@@ -19,10 +18,10 @@ import org.HdrHistogram.Histogram;
  *     without a disk, or if the system does not say
  * @param residentBytes the resident memory of the JVM at the end, without the free part of its
  *     heap; 0 without a disk, or if the system does not say
+ * @param upkeep the compactions and snapshots that ended during the run
  */
 public record Measurement(
-    int outstanding,
-    int bytes,
+    Step step,
     double perSecond,
     double p50,
     double p99,
@@ -30,20 +29,20 @@ public record Measurement(
     double max,
     long failed,
     double diskBytes,
-    long residentBytes) {
+    long residentBytes,
+    Upkeep upkeep) {
   private static final String MARK = "measured";
 
   static Measurement of(
-      int outstanding,
-      int bytes,
+      Step step,
       Histogram latencies,
       double seconds,
       long failed,
       long written,
+      Upkeep upkeep,
       long resident) {
     return new Measurement(
-        outstanding,
-        bytes,
+        step,
         latencies.getTotalCount() / seconds,
         micros(latencies.getValueAtPercentile(50)),
         micros(latencies.getValueAtPercentile(99)),
@@ -51,7 +50,8 @@ public record Measurement(
         micros(latencies.getMaxValue()),
         failed,
         (double) written / Math.max(1, latencies.getTotalCount()),
-        resident);
+        resident,
+        upkeep);
   }
 
   private static double micros(long nanos) {
@@ -62,10 +62,9 @@ public record Measurement(
   String line() {
     return String.format(
         Locale.ROOT,
-        "%s %d %d %.3f %.3f %.3f %.3f %.3f %d %.3f %d",
+        "%s %s %.3f %.3f %.3f %.3f %.3f %d %.3f %d %d %d",
         MARK,
-        outstanding,
-        bytes,
+        step.word(),
         perSecond,
         p50,
         p99,
@@ -73,7 +72,9 @@ public record Measurement(
         max,
         failed,
         diskBytes,
-        residentBytes);
+        residentBytes,
+        upkeep.compactions(),
+        upkeep.snapshots());
   }
 
   /**
@@ -82,20 +83,20 @@ public record Measurement(
    */
   static Optional<Measurement> parse(String line) {
     String[] parts = line.split(" ", -1);
-    if (parts.length != 11 || !parts[0].equals(MARK)) {
+    if (parts.length != 12 || !parts[0].equals(MARK)) {
       return Optional.empty();
     }
     return Optional.of(
         new Measurement(
-            Integer.parseInt(parts[1]),
-            Integer.parseInt(parts[2]),
+            Step.parse(parts[1]),
+            Double.parseDouble(parts[2]),
             Double.parseDouble(parts[3]),
             Double.parseDouble(parts[4]),
             Double.parseDouble(parts[5]),
             Double.parseDouble(parts[6]),
-            Double.parseDouble(parts[7]),
-            Long.parseLong(parts[8]),
-            Double.parseDouble(parts[9]),
-            Long.parseLong(parts[10])));
+            Long.parseLong(parts[7]),
+            Double.parseDouble(parts[8]),
+            Long.parseLong(parts[9]),
+            new Upkeep(Long.parseLong(parts[10]), Long.parseLong(parts[11]))));
   }
 }

@@ -20,11 +20,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * One benchmark run of a {@link Contender} in a JVM of its own.
  *
- * @param measurements one for each command size and number of outstanding commands; fewer if the
- *     run failed
+ * @param measurements one for each step of the load that the contender can take; fewer if the run
+ *     failed
+ * @param warmUp the commands a second in each {@link #WARM_UP_STEP_SECONDS} from the start; the
+ *     last step may be shorter
  * @param failure the reason why the run does not count, human-readable; empty if it succeeded
  */
-public record Run(List<Measurement> measurements, Optional<String> failure) {
+public record Run(List<Measurement> measurements, List<Double> warmUp, Optional<String> failure) {
+  /** The warm-up is measured in steps of this length. */
+  public static final int WARM_UP_STEP_SECONDS = 5;
+
   private static final int QUOTE_CHARS_MAX = 300;
 
   /**
@@ -60,19 +65,24 @@ public record Run(List<Measurement> measurements, Optional<String> failure) {
   private static Run await(Process worker, Load load, File errors)
       throws IOException, InterruptedException {
     List<Measurement> measured = new ArrayList<>();
+    List<Double> warmUp = new ArrayList<>();
+    boolean finished = false;
     Thread killer = killer(worker, load);
     try (BufferedReader out = worker.inputReader(StandardCharsets.UTF_8)) {
       for (String line = out.readLine(); line != null; line = out.readLine()) {
         Measurement.parse(line).ifPresent(measured::add);
+        if (line.startsWith(Worker.WARMED)) {
+          warmUp.add(Double.valueOf(line.substring(Worker.WARMED.length())));
+        }
+        finished |= line.equals(Worker.FINISHED);
       }
     }
     int code = worker.waitFor();
     killer.interrupt();
-    int expected = load.outstanding().size() * load.bytes().size();
-    if (code == 0 && measured.size() == expected) {
-      return new Run(measured, Optional.empty());
+    if (code == 0 && finished) {
+      return new Run(measured, warmUp, Optional.empty());
     }
-    return new Run(measured, Optional.of("exit code " + code + ": " + lastLine(errors)));
+    return new Run(measured, warmUp, Optional.of("exit code " + code + ": " + lastLine(errors)));
   }
 
   private static Thread killer(Process worker, Load load) {
@@ -109,17 +119,12 @@ public record Run(List<Measurement> measurements, Optional<String> failure) {
     command.add(Worker.class.getName());
     command.add(contender.subject());
     command.add(files.toString());
-    command.add("outstanding=" + list(load.outstanding()));
-    command.add("bytes=" + list(load.bytes()));
+    command.add("steps=" + load.steps().stream().map(Step::word).collect(Collectors.joining(",")));
     command.add("warm=" + load.warmSeconds());
     command.add("settle=" + load.seconds() / 4);
     command.add("seconds=" + load.seconds());
     contender.options().forEach((name, value) -> command.add(name + "=" + value));
     return command;
-  }
-
-  private static String list(List<Integer> numbers) {
-    return numbers.stream().map(String::valueOf).collect(Collectors.joining(","));
   }
 
   /** A directory in memory if there is one, for all files but those of a durable log. */

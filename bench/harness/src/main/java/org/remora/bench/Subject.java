@@ -30,6 +30,20 @@ public interface Subject {
    */
   void submit(byte[] command, Done done) throws Exception;
 
+  /**
+   * Makes {@link #submit} send this kind of request from now on. Called while none is outstanding.
+   *
+   * @return false if the subject has no such requests
+   */
+  default boolean select(Operation operation) throws Exception {
+    return operation == Operation.WRITE;
+  }
+
+  /** The compactions and snapshots so far. */
+  default Upkeep upkeep() {
+    return Upkeep.UNKNOWN;
+  }
+
   /** Whether the client must call {@link #poll} for commands to complete. */
   default boolean isPolled() {
     return false;

@@ -3,9 +3,11 @@ package org.remora.bench;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.LogManager;
@@ -16,6 +18,12 @@ import java.util.logging.LogManager;
  * standard input ends, so that it does not outlive its parent.
  */
 public final class Worker {
+  /** Begins the line with the commands a second of one step of the warm-up. */
+  static final String WARMED = "warmed ";
+
+  /** The line after the last measurement. */
+  static final String FINISHED = "finished measuring";
+
   private static final int WARM_UP_OUTSTANDING = 64;
   private static final long AGREE_SECONDS = 40;
 
@@ -27,9 +35,8 @@ public final class Worker {
   /**
    * Measures.
    *
-   * @param args the class of the subject, its directory, then NAME=VALUE: outstanding and bytes
-   *     (lists with commas), warm, settle and seconds (of each measurement), and what the subject
-   *     takes
+   * @param args the class of the subject, its directory, then NAME=VALUE: steps (a list with
+   *     commas), warm, settle and seconds (of each measurement), and what the subject takes
    */
   public static void main(String[] args) throws Exception {
     endWithInput();
@@ -44,17 +51,22 @@ public final class Worker {
         Class.forName(args[0]).asSubclass(Subject.class).getDeclaredConstructor().newInstance();
     subject.start(Path.of(args[1]), options);
     Usage usage = Usage.of(options.get(Subject.DISK));
-    List<Integer> sizes = numbers(options, "bytes");
-    // Warm up with many outstanding commands, even if only one is measured: a slow subject would
-    // not warm up otherwise.
-    run(subject, usage, WARM_UP_OUTSTANDING, sizes.get(0), nanos(options, "warm"));
-    for (int bytes : sizes) {
-      for (int outstanding : numbers(options, "outstanding")) {
-        run(subject, usage, outstanding, bytes, nanos(options, "settle"));
-        Measurement measured = run(subject, usage, outstanding, bytes, nanos(options, "seconds"));
-        System.out.println(measured.line());
+    List<Step> steps =
+        Arrays.stream(value(options, "steps").split(",", -1)).map(Step::parse).toList();
+    int bytes = steps.get(0).bytes();
+    long warm = nanos(options, "warm");
+    warmUp(subject, bytes, warm);
+    Set<Operation> warmed = EnumSet.of(Operation.WRITE);
+    for (Step step : steps) {
+      if (subject.select(step.operation())) {
+        if (warmed.add(step.operation())) {
+          run(subject, Usage.of(null), warming(step.operation(), bytes), warm / 3);
+        }
+        run(subject, usage, step, nanos(options, "settle"));
+        System.out.println(run(subject, usage, step, nanos(options, "seconds")).line());
       }
     }
+    System.out.println(FINISHED);
     boolean agreed = agree(subject);
     if (!agreed) {
       System.err.println(
@@ -68,11 +80,25 @@ public final class Worker {
     Runtime.getRuntime().halt(agreed ? 0 : 1);
   }
 
-  private static Measurement run(
-      Subject subject, Usage usage, int outstanding, int bytes, long nanos) throws Exception {
-    ClosedLoop loop = new ClosedLoop(subject, outstanding, bytes);
+  private static void warmUp(Subject subject, int bytes, long nanos) throws Exception {
+    long each = TimeUnit.SECONDS.toNanos(Run.WARM_UP_STEP_SECONDS);
+    for (long left = nanos; left > 0; left -= each) {
+      Step step = warming(Operation.WRITE, bytes);
+      System.out.println(
+          WARMED + run(subject, Usage.of(null), step, Math.min(left, each)).perSecond());
+    }
+  }
+
+  /** Many outstanding commands, even if only one is measured: a slow subject needs them to warm. */
+  private static Step warming(Operation operation, int bytes) {
+    return new Step(operation, WARM_UP_OUTSTANDING, bytes, 0);
+  }
+
+  private static Measurement run(Subject subject, Usage usage, Step step, long nanos)
+      throws Exception {
+    ClosedLoop loop = new ClosedLoop(subject, step);
     Measurement measured = loop.run(nanos, usage);
-    acknowledged += loop.done();
+    acknowledged += step.operation().reads() ? 0 : loop.done();
     Throwable failure = loop.failure();
     if (failure != null) {
       System.err.println(measured.failed() + " commands failed, the first with " + failure);
@@ -116,10 +142,6 @@ public final class Worker {
             "end-with-input");
     watch.setDaemon(true);
     watch.start();
-  }
-
-  private static List<Integer> numbers(Map<String, String> options, String name) {
-    return Arrays.stream(value(options, name).split(",", -1)).map(Integer::valueOf).toList();
   }
 
   private static long nanos(Map<String, String> options, String name) {

@@ -3,6 +3,7 @@ package org.remora.subjects;
 import java.net.InetAddress;
 import java.util.Map;
 import org.remora.bench.Contender;
+import org.remora.memory.Names;
 
 /** Provides Remora's replicated log as a system to benchmark, in one variant per transport. */
 public final class LogSubjects {
@@ -18,6 +19,38 @@ public final class LogSubjects {
     TCP,
     /** An RDMA card of this machine. */
     RDMA
+  }
+
+  /** The state machines of whole members that can be measured. */
+  public enum Machine {
+    /** A hash of the commands' bytes, through {@code Member.log()}. */
+    BYTES,
+    /** The README's map, through {@code Replicated}. */
+    TYPED
+  }
+
+  /**
+   * Three members over sockets, with a client that submits as a program does: it never polls.
+   *
+   * @param disks whether they use the disk of the load, which must then have one
+   */
+  public static Contender service(Machine machine, Way way, boolean byzantine, boolean disks) {
+    return Contender.ofOwn(
+        (byzantine ? "Remora Byzantine, " : "Remora, ")
+            + Names.of(machine)
+            + (way == Way.UNIX ? ", Unix" : "")
+            + (disks ? ", disks" : ", no disks"),
+        "three members with their default settings; latency measured at a member",
+        MembersSubject.class,
+        Map.of(
+            SocketLogSubject.TRANSPORT,
+            Names.of(way),
+            MembersSubject.MACHINE,
+            machine.name(),
+            MembersSubject.BYZANTINE,
+            Boolean.toString(byzantine),
+            MembersSubject.VOLATILE,
+            Boolean.toString(!disks)));
   }
 
   /** Our log with memories behind this transport. */

@@ -8,21 +8,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.bench.Digest;
+import org.remora.bench.Operation;
 import org.remora.bench.Subject;
+import org.remora.bench.Upkeep;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
 import org.remora.group.Member;
-import org.remora.log.Log;
+import org.remora.group.MemberStarter;
+import org.remora.group.Replicated;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 
 /**
  * Runs three members of one of Remora's logs for the benchmark, with the settings that a program
  * gets by default: each hosts a memory and a replica, which force their writes if there is a disk.
- * They run in this JVM, as the other benchmarked systems do. Commands are submitted at the leader.
+ * They run in this JVM, as the other benchmarked systems do.
  */
 public final class MembersSubject implements Subject {
   /** Option key; the value is the size of the state in MiB. */
@@ -34,11 +38,29 @@ public final class MembersSubject implements Subject {
   /** Option key; the value is {@code true} for the Byzantine log. */
   static final String BYZANTINE = "byzantine";
 
+  /**
+   * Option key; the value is the name of a {@link LogSubjects.Machine}. With it, the client never
+   * polls, like most programs.
+   */
+  static final String MACHINE = "machine";
+
+  /** Option key; the value is {@code true} to leave the {@link #DISK} unused. */
+  static final String VOLATILE = "volatile";
+
+  private static final Value QUESTION = Value.of("the hash");
   private static final int MEMBERS = 3;
   private static final long WAIT_NANOS = 1_000_000;
 
   private final List<Digest> digests = new ArrayList<>();
+  private final List<Member> members = new ArrayList<>();
+
+  /** The same members if they run the typed map; otherwise empty. */
+  private final List<Replicated<MapService.State>> typed = new ArrayList<>();
+
+  private final MapService map = new MapService();
+  private @Nullable UpkeepCounter upkeep;
   private @Nullable Member entry;
+  private boolean reads;
   private boolean polls;
 
   /** Creates the subject. */
@@ -62,7 +84,7 @@ public final class MembersSubject implements Subject {
     byte[] key = new byte[32];
     new SecureRandom().nextBytes(key);
     String card = options.get(CARD);
-    String disk = options.get(DISK);
+    String disk = Boolean.parseBoolean(options.get(VOLATILE)) ? null : options.get(DISK);
     GroupBuilder builder = Group.builder().key(key).set("directory", disk == null ? "none" : disk);
     for (int p = 1; p <= MEMBERS; p++) {
       builder.member(
@@ -84,19 +106,37 @@ public final class MembersSubject implements Subject {
       random.nextBytes(part);
       ballast.add(Value.of(part));
     }
-    List<Member> members = new ArrayList<>();
     for (int p = 1; p <= MEMBERS; p++) {
-      Digest digest = new Digest();
-      digests.add(digest);
-      members.add(group.member(p).withMemory(true).start(new DigestMachine(digest, ballast)));
+      MemberStarter starter = group.member(p).withMemory(true);
+      if (LogSubjects.Machine.TYPED.name().equals(options.get(MACHINE))) {
+        typed.add(starter.start(MapService.SERVICE));
+        members.add(typed.get(p - 1));
+      } else {
+        digests.add(new Digest());
+        members.add(starter.start(new DigestMachine(digests.get(p - 1), ballast)));
+      }
     }
     for (Member member : members) {
       member.awaitReady(Duration.ofSeconds(60));
     }
-    Log first = members.get(0).log();
-    first.append(Value.of("awaits a leader")).get(60, TimeUnit.SECONDS);
-    entry = members.get(Math.max(1, first.summary().join().leader()) - 1);
-    polls = disk == null;
+    entry = members.get(0);
+    send(new byte[Long.BYTES]).get(60, TimeUnit.SECONDS); // Waits for a leader.
+    select(Operation.WRITE);
+    polls = disk == null && !options.containsKey(MACHINE);
+    upkeep = disk == null ? null : new UpkeepCounter(members);
+  }
+
+  @Override
+  public boolean select(Operation operation) {
+    int leader = Math.max(1, members.get(0).log().summary().join().leader());
+    entry = members.get(operation.isAtFollower() ? leader % MEMBERS : leader - 1);
+    reads = operation.reads();
+    return true;
+  }
+
+  @Override
+  public Upkeep upkeep() {
+    return upkeep == null ? Upkeep.UNKNOWN : upkeep.count();
   }
 
   private static Endpoint on(@Nullable String card, Endpoint free) {
@@ -115,15 +155,20 @@ public final class MembersSubject implements Subject {
 
   @Override
   public void submit(byte[] command, Done done) {
-    var unused =
-        Objects.requireNonNull(entry, "start() has not been called")
-            .log()
-            .append(Value.of(command))
-            .whenComplete((result, failure) -> done.done(failure));
+    var unused = send(command).whenComplete((result, failure) -> done.done(failure));
+  }
+
+  private CompletableFuture<?> send(byte[] command) {
+    Member member = Objects.requireNonNull(entry, "start() has not been called");
+    if (typed.isEmpty()) {
+      return reads ? member.log().read(QUESTION) : member.log().append(Value.of(command));
+    }
+    Replicated<MapService.State> service = typed.get(member.number() - 1);
+    return reads ? map.get(service) : map.put(service, command.length);
   }
 
   @Override
   public List<Digest> replicas() {
-    return digests;
+    return typed.isEmpty() ? digests : typed.stream().map(MapService::digest).toList();
   }
 }
