@@ -484,7 +484,8 @@ public final class HostMemory {
     // because a value that others may have read must not be lost.
     synchronized (kept) {
       kept.reserve(value.length());
-      // A write that changes nothing needs no record: a leader confirms each read by one. Its answer
+      // A write that changes nothing needs no record: a leader confirms each read by one. Its
+      // answer
       // still waits until the earlier record of this value is forced, as every answer does.
       boolean changes = !holds(region, register, value);
       synchronized (kept.showing) {

@@ -55,7 +55,8 @@ public final class FlatCodec {
    * @param mapper gives the names of the components, and their order
    * @param converted the classes that the service codes in its own way
    */
-  public static @Nullable FlatCodec of(ObjectMapper mapper, JavaType type, Set<Class<?>> converted) {
+  public static @Nullable FlatCodec of(
+      ObjectMapper mapper, JavaType type, Set<Class<?>> converted) {
     Class<?> raw = type.getRawClass();
     if (converted.stream().anyMatch(each -> each.isAssignableFrom(raw) || Item.of(each) != null)) {
       return null;

@@ -47,7 +47,8 @@ enum Item {
       put(TEXT_HEAD, Value.of(text), out);
     } else if (this == BYTES && value instanceof byte[] bytes) {
       put(BYTES_HEAD, Value.of(bytes), out);
-    } else if ((this == INT && value instanceof Integer) || (this == LONG && value instanceof Long)) {
+    } else if ((this == INT && value instanceof Integer)
+        || (this == LONG && value instanceof Long)) {
       long number = ((Number) value).longValue();
       putHead(number < 0 ? NEGATIVE_HEAD : 0, number < 0 ? ~number : number, out);
     } else if (this == BOOLEAN && value instanceof Boolean flag) {
