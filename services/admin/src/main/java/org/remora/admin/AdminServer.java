@@ -37,7 +37,9 @@ import org.remora.memory.Value;
  * POST /members/CHANGE/NUMBER  200; CHANGE is add-replica, remove-replica, add-memory
  *                              or remove-memory
  * GET  /machines               at a {@link Member} of the crash log: its list of machines
- * POST /machines/CHANGE        likewise: see {@link MachineClient}
+ * POST /machines/CHANGE        likewise: the machine's number, and then the list. CHANGE is add,
+ *                              admit/N, replace/N, move/N or remove/N; the parameters are host,
+ *                              card and port. {@link MachineClient} calls it
  * POST /lead                   200 once this replica leads
  * POST /log?ring=N             200: sets the size of the log's ring buffer; the
  *                              parameters window and entry-bytes work likewise

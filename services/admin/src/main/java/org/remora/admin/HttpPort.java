@@ -54,9 +54,11 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A request or an answer of any size may take as long as it moves at 2 KiB/s. A request may
  *       pause, or fall behind that rate, for 10 seconds. For the first request that time begins
- *       with the connection, and includes the TLS handshake.
+ *       with the connection, and includes the TLS handshake. A slower request gets 408, or its
+ *       connection is closed.
  *   <li>A connection is closed if its socket takes nothing of an answer for 20 seconds, or falls
- *       that far behind; or if its client sends no request for 60 seconds.
+ *       that far behind; or if its client sends no request for 60 seconds. The first two may take
+ *       20 more seconds to notice.
  *   <li>There are at most 4,096 connections. A further one replaces the one that has waited longest
  *       for its client, and an unauthenticated one first.
  *   <li>Requests and answers of more than 4 KiB hold an eighth of the heap at most, unless there is
