@@ -21,7 +21,13 @@ import org.remora.sim.explore.Report;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 
-/** Small worlds of a {@link HybridSequence}, in which no timer expires. */
+/**
+ * Small worlds of a {@link HybridSequence}, in which no timer expires.
+ *
+ * <p>They have reused registers, a restart, and a change of plan. {@code VoteCellTest} has
+ * competing votes in one memory. {@code HybridSequenceTest} has all of these in random runs of 3 to
+ * 6 nodes, with lost stores and crashed memories, and {@code LongServiceTest} has real processes.
+ */
 @Search
 class SequenceExplorationTest {
   enum World {

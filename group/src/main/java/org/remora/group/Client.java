@@ -32,8 +32,8 @@ import org.remora.group.service.Events;
  *   <li>{@link DeadlineException};
  *   <li>{@link org.remora.crash.log.SessionEndedException}: the group has dropped this client's
  *       session for those of others. The command may have taken effect, but will not later;
- *   <li>{@link org.remora.crash.log.ClosedReplicaException}: this client is closed, or the replicas
- *       refuse its key. The command takes effect at most once.
+ *   <li>{@link org.remora.crash.log.ClosedReplicaException}: this client is closed, the replicas
+ *       refuse its key, or the log was handed over. The command takes effect at most once.
  * </ul>
  *
  * <p>Later commands are applied whether or not earlier ones have failed. Cancelling a future does

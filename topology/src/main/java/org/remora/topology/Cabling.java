@@ -158,6 +158,21 @@ public record Cabling(List<Node> nodes, List<Cable> cables, List<String> notes) 
    *       have these names.
    * </ul>
    *
+   * <p>Rows of a table that are no working data network are left out. They are recognised by words
+   * such as these:
+   *
+   * <ul>
+   *   <li>Power: the type or role {@code power}, {@code dcim.powerport} or {@code UPS}; the port
+   *       {@code PSU1} or {@code Outlet 3}; {@code pdu} in a name.
+   *   <li>Console: the type {@code console}, {@code serial} or {@code usb}; the port {@code
+   *       Console} or {@code ttyS0}.
+   *   <li>Management: the type or port {@code mgmt0}, {@code OOB}, {@code IPMI}, {@code iDRAC} or
+   *       {@code iLO}.
+   *   <li>Not in service: the status {@code planned}, {@code decommissioning} or {@code down}.
+   *   <li>No device: {@code null}, {@code spare}, {@code not connected}, and the placeholders
+   *       above.
+   * </ul>
+   *
    * @throws BadGraphException with a one-line message, which includes the line number if a line is
    *     wrong
    * @throws java.io.UncheckedIOException if reading fails

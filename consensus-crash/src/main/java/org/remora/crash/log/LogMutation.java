@@ -8,6 +8,68 @@ import org.remora.memory.ProcessContext;
 /**
  * Known-wrong variants of the log, each with one safety rule broken. They test the checkers: a
  * checker that finds nothing wrong under a mutation is itself broken.
+ *
+ * <p>Accidents of operation can lose data or stop a group, too. Each item names an accident, the
+ * mutation or rule that concerns it, and the test that fails without the rule. Some of them belong
+ * to other algorithms and modules.
+ *
+ * <ul>
+ *   <li>A restarted process proposes again: {@code SKIP_PHASE_1_AGAIN}, {@code
+ *       FORGET_EARLIER_RUNS}, {@code REUSE_PROPOSALS} (exploration).
+ *   <li>The memories refuse the region of a replica with another {@code ring}: {@code RefusalRules}
+ *       ({@code RefusedRegionTest}).
+ *   <li>Memories are added, and only one replica's settings list them: {@code TRUST_OWN_SETTINGS}
+ *       ({@code LogMutationTest}).
+ *   <li>All replicas restart at once, after more entries than the ring holds: {@code REUSE_UNKEPT}
+ *       ({@code LogMutationTest}).
+ *   <li>A majority of the memories loses its contents: {@code FOUND_ALONE} ({@code
+ *       LogMutationTest}).
+ *   <li>A memory is restored from an older copy: {@code TRUST_RESTARTED_MEMORY}, {@code
+ *       HIDE_ROLLBACK} ({@code LogMutationTest}).
+ *   <li>A live memory is removed while another is dead: {@code CHANGE_UNGUARDED} ({@code
+ *       LogMutationTest}).
+ *   <li>Addresses change twice at once, or while a replica is behind: {@code LAST_ADDRESSES_WIN},
+ *       {@code SNAPSHOT_WITHOUT_ADDRESSES} ({@code AddressBookTest}).
+ *   <li>A machine is replaced, moved or removed, and the old one returns; a log is restored on
+ *       other machines: each rule of {@code Roster.Rules} ({@code MachineRulesTest}).
+ *   <li>A replaced machine returns with its old list: {@code RefusalRules.yieldsToLaterGenerations}
+ *       ({@code RemoteMemoryTest}).
+ *   <li>A backup is made from a stopped replica's store: {@code LogRules.deduplicates}, {@code
+ *       LogRules.checksReplay} ({@code StoredStateTest}).
+ *   <li>A memory is added that is down, or not filled yet: {@code JOIN_UNFILLED}, {@code
+ *       COUNT_JOINING_MEMORY} ({@code LogDirectedTest}).
+ *   <li>A leader starts after a resize or a loss, and must fence: {@code FORGET_TERMS}, {@code
+ *       ANNOUNCE_ANY_TERM} ({@code LeadershipTest}).
+ *   <li>A paused replica wakes after its replacement has started: the refusal of earlier runs
+ *       ({@code LogHuntTest}, exploration).
+ *   <li>A restarted process joins a Byzantine decision again: {@code JOIN_AGAIN} ({@code
+ *       RestartTest}).
+ *   <li>{@code apply}, {@code query} or a listener throws: {@code END_WITH_APPLY}, {@code
+ *       END_WITH_QUERY}, {@code END_WITH_LISTENER} ({@code UserCodeTest}).
+ *   <li>A store of another log, or with a changed entry: {@code MIX_LOGS}, {@code FOUND_AGAIN},
+ *       {@code IGNORE_OTHER_HISTORY}, {@code INSTALL_UNCOMPARED} ({@code HistoryTest}).
+ *   <li>A command fails at one replica alone: {@code STAY_IF_ALONE} ({@code LogMutationTest}).
+ *   <li>Results differ between replicas, or in a replay: {@code SERVE_IN_DISPUTE}, {@code
+ *       TRUST_REPLAY}, {@code FOLLOW_BY_ENTRIES} ({@code DisputeTest}).
+ *   <li>A replica returns, and the {@code snapshot()} that it needs throws: {@code
+ *       END_WITHOUT_SNAPSHOT} ({@code UserCodeTest}).
+ *   <li>A replicated map gets texts that look like its printed form: a snapshot that keeps each
+ *       text's length ({@code ReplicatedMapTest}).
+ *   <li>A replica restarts while nobody appends, and must become ready: {@code AWAIT_NOTICE}
+ *       ({@code ReplicaStatusTest}).
+ *   <li>The next memory is restarted as soon as the status allows it: {@code BELIEVE_OLD_ANSWERS}
+ *       ({@code ReplicaStatusTest}).
+ *   <li>{@code --store} names a file that is no journal: {@code JournalRules}, never replace an
+ *       unread file ({@code JournalFaultsTest}).
+ *   <li>The power fails after a journal was created or rewritten: force the directory ({@code
+ *       ForcedWritesTest}).
+ *   <li>A page is not written, the host is killed, and later the power fails: write everything anew
+ *       ({@code JournalFaultsTest}).
+ *   <li>A register is written after a compaction has copied it: add the write to the new file
+ *       ({@code CompactionTest}).
+ *   <li>The host's JVM copies the journal, and another JVM opens it: lock a file beside it ({@code
+ *       JournalOfTwoJvmsTest}).
+ * </ul>
  */
 public enum LogMutation {
   /** A minority decides. */

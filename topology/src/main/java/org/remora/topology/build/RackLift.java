@@ -17,6 +17,9 @@ import org.remora.topology.core.SeedStream;
  * cables between two racks can therefore be bundled. The crash tolerance of these graphs is proved
  * from their eigenvalues. The proof in {@code SeedCertificate} does not apply, because it needs
  * edges that are chosen at random among all nodes.
+ *
+ * <p>Sources: Bilu, Linial, <em>Lifts, discrepancy and nearly optimal spectral gap</em>, 2006;
+ * Valadarsky, Shahaf, Dinitz, Schapira, <em>Xpander</em>, 2016.
  */
 public final class RackLift {
   private RackLift() {}
