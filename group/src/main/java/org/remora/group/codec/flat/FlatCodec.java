@@ -41,12 +41,12 @@ public final class FlatCodec {
   private final @Nullable Item single;
 
   private final @Nullable Constructor<?> constructor;
-  private final List<Part> parts;
+  private final Part[] parts;
 
   private FlatCodec(@Nullable Item single, @Nullable Constructor<?> constructor, List<Part> parts) {
     this.single = single;
     this.constructor = constructor;
-    this.parts = parts;
+    this.parts = parts.toArray(Part[]::new);
   }
 
   /**
@@ -85,7 +85,7 @@ public final class FlatCodec {
     return Stream.of(raw.getDeclaredConstructors())
         .filter(each -> Arrays.equals(each.getParameterTypes(), types))
         .filter(each -> parts.size() == types.length && each.trySetAccessible())
-        .map(each -> new FlatCodec(null, each, List.copyOf(parts)))
+        .map(each -> new FlatCodec(null, each, parts))
         .findFirst()
         .orElse(null);
   }
@@ -128,7 +128,7 @@ public final class FlatCodec {
     if (constructor == null || in.next() != MAP) {
       return OTHER;
     }
-    @Nullable Object[] components = new Object[parts.size()];
+    @Nullable Object[] components = new Object[parts.length];
     for (Part part : parts) {
       components[part.position] = part.absent;
       if (in.skips(part.name)) {
