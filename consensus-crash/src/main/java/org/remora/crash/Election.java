@@ -88,6 +88,15 @@ final class Election {
     }
   }
 
+  /** The newest heartbeat of another process; 0 if there is none. */
+  long word(int other) {
+    return words[other];
+  }
+
+  boolean runs(int process) {
+    return runs[process];
+  }
+
   boolean claims(int process) {
     return claimOf(process) > 0;
   }

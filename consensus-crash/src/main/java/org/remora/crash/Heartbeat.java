@@ -4,8 +4,8 @@ package org.remora.crash;
  * The word that a process writes in each period.
  *
  * <pre>
- * plain     | 0 | yields 1 | 0 | count 61 |
- * extended  | 0 | yields 1 | 1 | unreachable 16 | claim 17 | count 28 |
+ * plain     | 0      | yields 1 | 0 | count 61 |
+ * extended  | idle 1 | yields 1 | 1 | unreachable 16 | claim 17 | count 28 |
  * </pre>
  *
  * <p>Earlier releases take all bits after {@code yields} for the count. They see it move, and take
@@ -14,6 +14,9 @@ package org.remora.crash;
 final class Heartbeat {
   /** The flag of a process that asks not to be the leader. */
   static final long YIELDS = 1L << 62;
+
+  /** The flag of a process that may rest before its next heartbeat ({@link HeartbeatPace}). */
+  static final long IDLE = 1L << 63;
 
   static final int CLAIM_MAX = (1 << 17) - 1;
 
@@ -38,6 +41,10 @@ final class Heartbeat {
 
   static boolean isExtended(long word) {
     return (word & EXTENDED) != 0;
+  }
+
+  static boolean isIdle(long word) {
+    return (word & IDLE) != 0;
   }
 
   static long count(long word) {

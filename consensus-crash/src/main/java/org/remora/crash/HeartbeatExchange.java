@@ -3,6 +3,7 @@ package org.remora.crash;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.remora.memory.Lane;
 import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
@@ -33,6 +34,10 @@ final class HeartbeatExchange {
 
   private final int first;
   private final List<Lane> lanes = new ArrayList<>();
+
+  /** A second lane to each memory, for the reads of an idle process. */
+  private final List<Lane> readers = new ArrayList<>();
+
   private boolean[] lanesBusy = {};
 
   /**
@@ -59,7 +64,9 @@ final class HeartbeatExchange {
   long readAt;
 
   /** Whether some memory has answered in this period. */
-  boolean answered;
+  private boolean answered;
+
+  private long unansweredPeriods;
 
   private long word;
   private long period;
@@ -80,6 +87,7 @@ final class HeartbeatExchange {
     int known = lanes.size();
     for (int memory = known + 1; memory <= process.memories(); memory++) {
       lanes.add(new Lane(process.memory(memory)));
+      readers.add(new Lane(process.memory(memory)));
     }
     lanesBusy = Arrays.copyOf(lanesBusy, lanes.size());
     hasAnswered = Arrays.copyOf(hasAnswered, lanes.size());
@@ -103,6 +111,13 @@ final class HeartbeatExchange {
     lanes.forEach(lane -> exchange(lane, now));
   }
 
+  /** Ends a period. Returns in how many periods in a row no memory has answered. */
+  long endPeriod() {
+    unansweredPeriods = answered ? 0 : unansweredPeriods + 1;
+    answered = false;
+    return unansweredPeriods;
+  }
+
   boolean hasChanged(int other) {
     return changed[other];
   }
@@ -123,6 +138,7 @@ final class HeartbeatExchange {
       return known;
     }
     lanesBusy[known.number() - 1] = false;
+    readers.set(known.number() - 1, Objects.requireNonNull(known.successor()));
     Arrays.fill(counters[2 * known.number() - 1], 0);
     Arrays.fill(counters[2 * known.number()], 0);
     return next;
@@ -134,7 +150,7 @@ final class HeartbeatExchange {
       return;
     }
     lanesBusy[index] = true;
-
+    boolean wasIdle = Heartbeat.isIdle(word);
     Runnable end =
         () -> {
           lanesBusy[index] = false;
@@ -142,6 +158,10 @@ final class HeartbeatExchange {
             answeredAt[index] = sentAt;
           }
           hasAnswered[index] = true;
+          if (Heartbeat.isIdle(word) && !wasIdle) {
+            // This process may be resting, and this memory still promises a heartbeat in a period.
+            exchange(lanes.get(index), sentAt);
+          }
         };
     Runnable all =
         first == process.processes()
@@ -156,25 +176,41 @@ final class HeartbeatExchange {
 
   /** Writes this process's counter to a region, and reads those of the others. */
   private void exchange(Lane lane, Region in, int where, long sentAt, Runnable then) {
-    lane.write(
+    if (!Heartbeat.isIdle(word)) {
+      write(lane, in, () -> read(lane, in, where, sentAt, then));
+      return;
+    }
+    // Both share a packet, and wake the memory's host only once.
+    int[] pending = {2};
+    Runnable ended =
+        () -> {
+          if (--pending[0] == 0) {
+            then.run();
+          }
+        };
+    write(lane, in, ended);
+    read(readers.get(lane.number() - 1), in, where, sentAt, ended);
+  }
+
+  private void write(Lane lane, Region in, Runnable then) {
+    lane.write(in, process.self() - 1, Value.ofWord(word), written -> then.run());
+  }
+
+  private void read(Lane lane, Region in, int where, long sentAt, Runnable then) {
+    lane.readRange(
         in,
-        process.self() - 1,
-        Value.ofWord(word),
-        written ->
-            lane.readRange(
-                in,
-                0,
-                Math.min(in.registers(), process.processes()),
-                (outcome, beats) -> {
-                  if (outcome == Outcome.ACK) {
-                    answered = true;
-                    readAt = Math.max(readAt, sentAt);
-                  }
-                  for (int p = 1; outcome == Outcome.ACK && p <= beats.size(); p++) {
-                    saw(where, p, beats.get(p - 1).word());
-                  }
-                  then.run();
-                }));
+        0,
+        Math.min(in.registers(), process.processes()),
+        (outcome, beats) -> {
+          if (outcome == Outcome.ACK) {
+            answered = true;
+            readAt = Math.max(readAt, sentAt);
+          }
+          for (int p = 1; outcome == Outcome.ACK && p <= beats.size(); p++) {
+            saw(where, p, beats.get(p - 1).word());
+          }
+          then.run();
+        });
   }
 
   /** Takes a heartbeat from one of the sources of {@link #counters}. */

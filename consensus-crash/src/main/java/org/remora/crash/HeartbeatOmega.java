@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Links;
@@ -13,8 +14,6 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A leader detector ({@link Omega}) that uses heartbeat counters in shared memory and a real-time
@@ -79,6 +78,9 @@ import org.slf4j.LoggerFactory;
  * After such a break a process is suspected once its counter has not changed for {@value
  * #STILL_AT_BREAK} periods, whatever its timeout.
  *
+ * <p>In adaptive mode, the replicas of an idle log exchange only two heartbeats a second. A leader
+ * that fails then is suspected up to a second later. {@code HeartbeatPace} has the rules.
+ *
  * <p>The detector can also send the counters in messages. Algorithms need that if they use no
  * memories, or tolerate the loss of all memories.
  *
@@ -91,8 +93,6 @@ import org.slf4j.LoggerFactory;
  * operation is pending there, and no further operations are sent to it.
  */
 public final class HeartbeatOmega implements Omega {
-  private static final Logger LOG = LoggerFactory.getLogger(HeartbeatOmega.class);
-
   /** The id of the heartbeat region, and of the channel for heartbeats. */
   static final int ID = 0;
 
@@ -111,17 +111,13 @@ public final class HeartbeatOmega implements Omega {
    */
   private static final int MOVES_AFTER_BREAK = 2;
 
-  /** Leader changes are counted per minute. */
-  private static final long MINUTE_NANOS = 60_000_000_000L;
-
-  /** The fewest leader changes in a minute that are reported. */
-  private static final int MANY_CHANGES = 6;
-
   private final ProcessContext process;
   private final Settings settings;
 
   private final HeartbeatExchange exchange;
   private final Election election;
+  private final HeartbeatPace pace;
+  private final Unrest unrest;
   private final Links links;
   private final List<Runnable> listeners = new ArrayList<>();
 
@@ -170,17 +166,10 @@ public final class HeartbeatOmega implements Omega {
   private long pausedNanos;
 
   private long beatAt;
-  private long beatDue;
   private long counter;
   private int leader = 1;
   private boolean abdicated;
   private boolean back;
-  private UnrestListener unrest = this::warn;
-  private long minuteFrom;
-  private int changes;
-
-  /** The longest heartbeat period that was recommended so far. */
-  private long advisedNanos;
 
   private HeartbeatOmega(ProcessContext process, Settings settings) {
     this.process = process;
@@ -193,6 +182,7 @@ public final class HeartbeatOmega implements Omega {
     links = process.links(ID, beat -> "beat " + beat.word());
     long longest = settings.periodNanos * settings.fall() * HeartbeatTimeouts.PATIENCE_MAX;
     election = new Election(process, links, isCalm(), longest);
+    pace = new HeartbeatPace(process, links, election, settings.periodNanos, this::beat);
     silenced = new boolean[processes + 1];
     moved = new boolean[processes + 1];
     scores = new int[processes + 1];
@@ -202,6 +192,7 @@ public final class HeartbeatOmega implements Omega {
     restarted = new boolean[processes + 1];
     broken = new int[processes + 1];
     timeouts = new HeartbeatTimeouts(processes, settings.fall(), isCalm(), settings.calmPeriods());
+    unrest = new Unrest(process.self(), settings.periodNanos, settings.fall(), timeouts);
     // All processes count as alive at first, so that process 1 leads from the start.
     for (int p = 1; p <= processes; p++) {
       scores[p] = settings.scoreMax;
@@ -225,16 +216,6 @@ public final class HeartbeatOmega implements Omega {
      *     enough to tolerate the longest silence that led to a false suspicion
      */
     void restless(int changes, long calmerPeriodNanos);
-  }
-
-  private void warn(int often, long calmerPeriodNanos) {
-    long millis = (calmerPeriodNanos + 999_999) / 1_000_000;
-    LOG.warn(
-        "process {}: the leader changed {} times in a minute because a live one was suspected:"
-            + " set heartbeat-micros to at least {} on this machine",
-        process.self(),
-        often,
-        1_000 * millis);
   }
 
   /**
@@ -353,7 +334,7 @@ public final class HeartbeatOmega implements Omega {
     HeartbeatOmega omega = new HeartbeatOmega(process, settings);
     process.execute(
         () -> {
-          omega.links.onReceive((from, beat) -> omega.exchange.saw(0, from, beat.word()));
+          omega.links.onReceive(omega::received);
           omega.links.onBreak(omega::broke);
           omega.beat();
         });
@@ -399,6 +380,7 @@ public final class HeartbeatOmega implements Omega {
   public void abdicate() {
     if (!abdicated) {
       abdicated = true;
+      pace.wakeAll();
       lead();
     }
   }
@@ -407,6 +389,7 @@ public final class HeartbeatOmega implements Omega {
   public void standBack(boolean standsBack) {
     if (back != standsBack) {
       back = standsBack;
+      pace.wakeAll();
       if (back) {
         election.withdraw();
         doubtOneself();
@@ -420,6 +403,7 @@ public final class HeartbeatOmega implements Omega {
     if (!isCalm()) {
       return true;
     }
+    pace.wakeAll();
     long now = process.clock().now() - pausedNanos;
     if (claimant == null && !repeatsClaim) {
       // No leader is replaced within half a timeout, so reads of that age are new enough.
@@ -460,7 +444,25 @@ public final class HeartbeatOmega implements Omega {
   public void bid() {
     if (alive[process.self()]) {
       election.bid();
+      pace.wakeAll();
     }
+  }
+
+  @Override
+  public void allowIdle(Supplier<ProcessSet> members, Runnable woken) {
+    if (isCalm() && !usesMessages()) {
+      pace.allowIdle(members, woken);
+    }
+  }
+
+  @Override
+  public void busy() {
+    pace.wakeAll();
+  }
+
+  @Override
+  public boolean isIdle() {
+    return pace.isGroupIdle();
   }
 
   @Override
@@ -487,7 +489,7 @@ public final class HeartbeatOmega implements Omega {
    * default logs a warning.
    */
   public void onUnrest(UnrestListener listener) {
-    unrest = Objects.requireNonNull(listener);
+    unrest.listener = Objects.requireNonNull(listener);
   }
 
   /**
@@ -517,34 +519,33 @@ public final class HeartbeatOmega implements Omega {
 
   private void beat() {
     long now = process.clock().now();
+    long rested = pace.begin();
     if (counter == 0) {
-      minuteFrom = now;
+      unrest.minuteFrom = now;
       exchange.readAt = now;
       Arrays.fill(movedAt, now);
     } else if (isCalm()) {
-      feelLateness((int) Math.min(STILL_MAX, (now - beatAt) / settings.periodNanos));
+      feelLateness((int) Math.min(STILL_MAX, (now - beatAt - rested) / settings.periodNanos));
     }
     long awake = now - pausedNanos;
     if (usesMessages()) {
       exchange.readAt = awake;
     }
     beatAt = now;
-    judge(awake);
+    timeouts.advance(1 + rested / settings.periodNanos);
+    boolean isSettled = judge(awake);
     election.settleBid(leader == process.self());
     repeatClaim();
-    long word = election.next(++counter, abdicated || back, awake);
+    unrest.tell(now);
+    pace.judge(now, leader == process.self());
+    if (isSettled && pace.rests(now)) {
+      return;
+    }
+    long word = pace.send(election.next(++counter, abdicated || back, awake), now);
     exchange.send(word, awake);
     if (usesMessages()) {
       links.broadcast(Value.ofWord(word));
     }
-    tellUnrest(now);
-    // The next beat is scheduled from when this one was due, not from now: otherwise every delay
-    // would lengthen the period.
-    beatDue += settings.periodNanos;
-    if (beatDue <= now) {
-      beatDue = now + settings.periodNanos;
-    }
-    process.clock().after(beatDue - now, this::beat);
   }
 
   /** This process's timer has fired after {@code late} periods instead of one. */
@@ -554,38 +555,27 @@ public final class HeartbeatOmega implements Omega {
     if (late >= timeouts.of(self)) {
       // The others may have suspected this process. If one has replaced it, a higher claim says so.
       confirmsAfter = beatAt - pausedNanos;
+      pace.wakeAll();
       if (!election.claims(self)) {
         doubtOneself();
       }
     }
-    int counted = late;
-    for (int p = 1; p <= process.processes(); p++) {
-      if (p != self) {
-        timeouts.fit(p, late);
-        int quarter = timeouts.of(p) / 4;
-        counted = Math.min(counted, Math.max(quarter + 1, 3 * quarter - settings.fall()));
-      }
-    }
-    // A memory in this JVM has paused too, and lacks the heartbeats of that time. A part of the
-    // pause counts as silence all the same, so that a process that is always late notices a crash.
-    pausedNanos += (late - counted) * settings.periodNanos;
+    pausedNanos += (late - timeouts.fitOwnPause(self, late)) * settings.periodNanos;
   }
 
-  private void tellUnrest(long now) {
-    if (now - minuteFrom < MINUTE_NANOS) {
-      return;
+  private void received(int from, Value message) {
+    if (message.word() == HeartbeatPace.WAKE) {
+      pace.wake();
+    } else {
+      exchange.saw(0, from, message.word());
     }
-    long calmer = timeouts.takeLongestMistake() * settings.periodNanos / settings.fall();
-    if (changes >= MANY_CHANGES && calmer > Math.max(settings.periodNanos, advisedNanos)) {
-      advisedNanos = calmer;
-      unrest.restless(changes, calmer);
-    }
-    minuteFrom = now;
-    changes = 0;
   }
 
   private void saw(int other, long beat, boolean anew) {
     election.saw(other, beat);
+    if (!Heartbeat.isIdle(beat)) {
+      pace.endRest();
+    }
     restarted[other] |= anew;
     moved[other] = (beat & Heartbeat.YIELDS) == 0;
     if (!moved[other]) {
@@ -599,6 +589,7 @@ public final class HeartbeatOmega implements Omega {
   }
 
   private void broke(int other) {
+    pace.wakeAll();
     // A move that was read before the break, and is not judged yet, proves nothing.
     broken[other] = MOVES_AFTER_BREAK + (moved[other] ? 1 : 0);
     if (!moved[other] && hasCrashed(other)) {
@@ -612,14 +603,16 @@ public final class HeartbeatOmega implements Omega {
     return broken[other] > 0 && still[other] >= STILL_AT_BREAK;
   }
 
-  private void judge(long now) {
+  /** Returns whether a memory has answered, and no running process is late. */
+  private boolean judge(long now) {
     exchange.copyAnswerTimes(judgedTo);
-    timeouts.nextPeriod();
     moved[process.self()] = !back;
     // If no memory answered in this period, do not count it as silence: our own connections may be
     // slow.
-    boolean heard = exchange.answered || usesMessages();
-    exchange.answered = false;
+    long unanswered = exchange.endPeriod();
+    boolean heard = unanswered == 0 || usesMessages();
+    boolean hasNews = unanswered > settings.fall();
+    boolean isSettled = heard;
     for (int p = process.processes(); p >= 1; p--) {
       if (moved[p]) {
         moved(p);
@@ -633,14 +626,22 @@ public final class HeartbeatOmega implements Omega {
         lose(p);
       }
       moved[p] = false;
-      alive[p] = alive[p] ? scores[p] > settings.downAt : scores[p] >= settings.upAt;
+      boolean wasAlive = alive[p];
+      alive[p] = wasAlive ? scores[p] > settings.downAt : scores[p] >= settings.upAt;
+      hasNews |= alive[p] != wasAlive;
       timeouts.easeIfDue(p);
       if (p != process.self()) {
-        election.judged(
-            p, exchange.hasChanged(p) && still[p] < timeouts.of(p) && !hasCrashed(p), now);
+        boolean runs = exchange.hasChanged(p) && still[p] < timeouts.of(p) && !hasCrashed(p);
+        hasNews |= runs != election.runs(p);
+        isSettled &= !runs || still[p] == 0;
+        election.judged(p, runs, now);
       }
     }
+    if (hasNews) {
+      pace.wakeAll();
+    }
     lead();
+    return isSettled;
   }
 
   /**
@@ -648,8 +649,8 @@ public final class HeartbeatOmega implements Omega {
    * would be too low on a busy machine, where they are rare, and a dead leader would stay for long.
    */
   private int stillFor(int other) {
-    long nanos = exchange.readAt - movedAt[other] + settings.periodNanos / 2;
-    return (int) Math.min(STILL_MAX, nanos / settings.periodNanos);
+    long nanos = Math.max(0, exchange.readAt - movedAt[other] - pace.excusedNanos(other));
+    return (int) Math.min(STILL_MAX, (nanos + settings.periodNanos / 2) / settings.periodNanos);
   }
 
   private void moved(int other) {
@@ -661,7 +662,7 @@ public final class HeartbeatOmega implements Omega {
       timeouts.livedThrough(other, still[other]);
       // A suspicion of this process alone has changed nothing, and a crash is no mistake.
       if (silenced[other] && (!election.claims(other) || election.claims(leader))) {
-        changes++;
+        unrest.changes++;
       }
     }
     silenced[other] = false;
@@ -690,6 +691,7 @@ public final class HeartbeatOmega implements Omega {
         election.deposed();
       }
       leader = next;
+      pace.wakeAll();
       listeners.forEach(Runnable::run);
     }
   }

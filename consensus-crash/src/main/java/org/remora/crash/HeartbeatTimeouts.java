@@ -64,8 +64,8 @@ final class HeartbeatTimeouts {
     return given[process];
   }
 
-  void nextPeriod() {
-    periods++;
+  void advance(long elapsedPeriods) {
+    periods += elapsedPeriods;
   }
 
   /** A process has started: it gets the longest timeout. */
@@ -96,6 +96,24 @@ final class HeartbeatTimeouts {
     if (silence > given[other] / 2) {
       give(other, 2 * Math.min(silence, given[other]));
     }
+  }
+
+  /**
+   * This process has paused for {@code late} periods: fits the timeouts of all others. Returns how
+   * many of these periods count as their silence.
+   */
+  int fitOwnPause(int self, int late) {
+    // A memory in this JVM has paused too, and lacks the heartbeats of that time. A part of the
+    // pause counts as silence all the same, so that a process that is always late notices a crash.
+    int counted = late;
+    for (int p = 1; p < given.length; p++) {
+      if (p != self) {
+        fit(p, late);
+        int quarter = given[p] / 4;
+        counted = Math.min(counted, Math.max(quarter + 1, 3 * quarter - least));
+      }
+    }
+    return counted;
   }
 
   /** The counter of a process has moved after {@code silence} still periods. */

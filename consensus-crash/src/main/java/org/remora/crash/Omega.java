@@ -1,5 +1,6 @@
 package org.remora.crash;
 
+import java.util.function.Supplier;
 import org.remora.memory.ProcessSet;
 
 /**
@@ -51,6 +52,23 @@ public interface Omega {
 
   /** Asks once to be named in place of a leader that works. Implementations may ignore it. */
   default void bid() {}
+
+  /**
+   * Lets the detector slow down while no process calls {@link #busy}. It then notices a failure
+   * later. By default it never does.
+   *
+   * @param members the processes that may return after any silence
+   * @param woken runs on the event loop after {@link #isIdle} has become false
+   */
+  default void allowIdle(Supplier<ProcessSet> members, Runnable woken) {}
+
+  /** This process has work, so failures must be noticed fast. Cheap enough for each command. */
+  default void busy() {}
+
+  /** Whether no running process has had work for a while, as far as this one knows. */
+  default boolean isIdle() {
+    return false;
+  }
 
   /** Processes and memories were added to the running group. By default they are never named. */
   default void grow() {}

@@ -17,7 +17,8 @@ public interface Context {
   /**
    * The agreed time, in whole milliseconds. It never goes back, and no minority of wrong or lying
    * clocks moves it ahead. It lags by up to the {@linkplain Service#withClockPeriod clock period},
-   * and stands still while the log does. A {@link Service#machine} outside a group stays at 1970.
+   * or by 2 s after a time without commands, and stands still while the log does. A {@link
+   * Service#machine} outside a group stays at 1970.
    */
   Instant now();
 

@@ -75,7 +75,7 @@ public final class Service<S> {
     final NavigableMap<Integer, BiConsumer<Object, Context>> migrations = new TreeMap<>();
     final List<Consumer<Object>> afterRestore = new ArrayList<>();
     Senders<S> senders = (sender, command, state) -> true;
-    Duration clockPeriod = Duration.ofSeconds(1);
+    @Nullable Duration clockPeriod;
     boolean migratesInContext;
 
     /** The snapshot with which a new group begins; null for the initial state. */
@@ -232,10 +232,12 @@ public final class Service<S> {
   }
 
   /**
-   * This service with another period for the {@linkplain Context#now agreed time}; a second by
-   * default. If the service uses a context, each replica of an idle group appends up to one command
-   * per period. With a long period timers still fire on time, and a replica's {@link
-   * Replicated#submit} refreshes the time first; other senders get the old one.
+   * This service with a fixed period for the {@linkplain Context#now agreed time}. If the service
+   * uses a context, each replica of an idle group appends up to one command per period. With a long
+   * period timers still fire on time, and a replica's {@link Replicated#submit} refreshes the time
+   * first; so do the clients of a crash log. Other senders get the old time.
+   *
+   * <p>By default the period is a second, but an idle group on the crash log appends nothing.
    *
    * @throws IllegalArgumentException unless it is from 10 ms to a day
    */

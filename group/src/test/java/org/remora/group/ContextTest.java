@@ -173,7 +173,8 @@ class ContextTest {
 
   @Test
   void theTicksOfAnIdleGroupCauseNoSnapshot() throws Exception {
-    try (var group = Tills.seeded(TestGroup.of(3, ALARMS), byzantine).productionSizes().start()) {
+    var ticking = ALARMS.withClockPeriod(Duration.ofSeconds(1));
+    try (var group = Tills.seeded(TestGroup.of(3, ticking), byzantine).productionSizes().start()) {
       group.any().submit(new Draw()).get();
       group.simulation().runFor(Duration.ofSeconds(6));
       List<String> files = new ArrayList<>();

@@ -69,8 +69,8 @@ public record Region(
   /**
    * Whether this is one of the failure detector's two regions: words with the id 0 and the name
    * "heartbeats", or with {@link #ID_MAX} and "heartbeats of everybody". A durable memory does not
-   * force their writes to its disk, since an old heartbeat only delays a suspicion. Forcing them
-   * would keep the disks of an idle group busy, and delay appends.
+   * write them to its disk, since a missing heartbeat only delays a suspicion. Writing them would
+   * keep the disks of an idle group busy, and delay appends.
    */
   public boolean holdsHeartbeats() {
     return words

@@ -40,6 +40,9 @@ final class Network implements Waiter {
   /** A timer this near is awaited by polling, because the selector counts in milliseconds. */
   private static final long NEAR_NANOS = 100_000;
 
+  /** A longer wait is rounded up, so that an idle process wakes only once for each timer. */
+  private static final long FAR_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
   /** Something whose deadlines are checked regularly, on the event loop. */
   interface Ticking {
     /** Gets the time of {@link Network#clock}. */
@@ -196,6 +199,8 @@ final class Network implements Waiter {
     spinning.blocks();
     if (nanosMax == Long.MAX_VALUE) {
       sockets.await(0);
+    } else if (nanosMax > FAR_NANOS) {
+      sockets.await(nanosMax / 1_000_000 + 1);
     } else if (nanosMax > NEAR_NANOS) {
       // At least one millisecond: 0 would wait without a limit. The timer may then run late.
       sockets.await(Math.max(1, nanosMax / 1_000_000));

@@ -159,7 +159,7 @@ final class LogCore
     state.keeper().watchDisk(disks::look);
     messenger.onReceive(this::received);
     messenger.onBreak(catchUp::broken);
-    leadership.start();
+    leadership.start(catchUp::wake);
     catchUp.follow();
     catchUp.fetchNeededState();
     leadership.stand();

@@ -251,7 +251,8 @@ public record LogSettings(
    * safety.
    *
    * @param pollNanos how often a follower reads its memory while entries come
-   * @param pollNanosMax how often it does when none have come for a while
+   * @param pollNanosMax how often it does when none have come for a while. While the whole group is
+   *     {@linkplain org.remora.crash.Omega#isIdle idle}, once a second is enough
    * @param noticeNanos how long the leader waits for a further entry to announce a decision before
    *     it sends a message. A replica that waits for the decision is notified at once
    * @param retryNanos the first bound of the random wait before a leader that met a rival tries

@@ -12,7 +12,7 @@ record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats, bool
   private static final int COMMAND_BYTES_MIN = 1_090;
 
   /**
-   * Polls, notices and retries follow a card's round trip of microseconds. The idle poll and the
+   * Polls, notices and retries follow a card's round trip of microseconds. The longest poll and the
    * timeouts stay those of sockets, because they cover disks and pauses of the JVM.
    */
   private static final LogSettings.Timing RDMA_TIMING =

@@ -7,7 +7,13 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
 
-/** Decides when a replica reports its clock. Times are milliseconds. Used on the event loop. */
+/**
+ * Decides when a replica reports its clock. Times are milliseconds. Used on the event loop.
+ *
+ * <p>By default a replica of the crash log is <em>quiet</em> after a time without commands. It then
+ * reports only for a timer, a waiting command or another replica. On the Byzantine log the reports
+ * go on, because its clients' commands do not wait for a recent time.
+ */
 final class ClockReporter {
   /** The period while commands read the time. */
   static final long BUSY_MILLIS = 100;
@@ -22,6 +28,8 @@ final class ClockReporter {
    * If no majority of a crash log answers its reports for so long, one clock sets the first time.
    */
   private static final long ALONE_MILLIS = 30_000;
+
+  private static final long QUIET_MILLIS = 2000;
 
   private static final long NEVER = Long.MIN_VALUE / 2;
 
@@ -39,7 +47,19 @@ final class ClockReporter {
   /** The seed at the last call. Each report changes it. */
   private Value seed = Value.EMPTY;
 
-  ClockReporter(ServiceMachine machine, Platform platform) {
+  private final boolean mayBeQuiet;
+  private boolean isQuiet;
+
+  /** The position at the last call, and when it last changed. */
+  private long position = -1;
+
+  private long activeAt;
+
+  /** The last call at which no command waited for the time. */
+  private long unawaitedAt;
+
+  ClockReporter(ServiceMachine machine, Platform platform, boolean toleratesLies) {
+    mayBeQuiet = !toleratesLies && machine.program.clockPeriod() == null;
     this.machine = machine;
     this.platform = platform;
     random = platform.random();
@@ -54,7 +74,9 @@ final class ClockReporter {
    * Whether the agreed time has stood still for too long. A wrong clock here has no effect on that.
    */
   boolean hasStalled() {
-    return estimate() - machine.frame.time.now >= LAG_MILLIS_MAX;
+    long estimate = estimate();
+    // In a quiet group no other replica keeps the time recent, so a slow clock must not hide a lag.
+    return (isQuiet ? offset + elapsed() : estimate) - machine.frame.time.now >= LAG_MILLIS_MAX;
   }
 
   /** Measures {@link #hasStalled} from now on. */
@@ -79,8 +101,15 @@ final class ClockReporter {
     AgreedTime agreed = machine.frame.time;
     long clock = clock();
     long elapsed = elapsed();
+    unawaitedAt = isAwaited ? unawaitedAt : elapsed;
+    // The wait has an end, because the time cannot advance after most clocks were set back.
+    if (position != machine.frame.position || elapsed - unawaitedAt >= WANTED_MILLIS) {
+      position = machine.frame.position;
+      activeAt = elapsed;
+    }
+    isQuiet = mayBeQuiet && elapsed - activeAt >= QUIET_MILLIS;
     long period =
-        machine.program.usesTime() ? machine.program.clockPeriod().toMillis() : Long.MAX_VALUE;
+        machine.program.usesTime() && !isQuiet ? machine.program.clockMillis() : Long.MAX_VALUE;
     // A program without a context answers reports too, because upgraded members need a majority.
     if (machine.hasReadTime || isAwaited || !agreed.seed.equals(seed)) {
       period = Math.min(period, machine.hasReadTime ? BUSY_MILLIS : WANTED_MILLIS);
@@ -93,7 +122,9 @@ final class ClockReporter {
     boolean fires =
         due <= agreed.now
             || (due <= clock && (reported < due || elapsed - reportedAt >= WANTED_MILLIS));
-    if (!fires && Math.min(clock - agreed.now, elapsed - reportedAt) < period) {
+    // The other replicas answer this report, even if the clock here is too slow to help.
+    boolean asks = isQuiet && isAwaited && elapsed - reportedAt >= WANTED_MILLIS;
+    if (!fires && !asks && Math.min(clock - agreed.now, elapsed - reportedAt) < period) {
       return null;
     }
     reported = clock;

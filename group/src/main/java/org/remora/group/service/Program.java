@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.remora.group.Context;
 import org.remora.group.Service;
 import org.remora.group.codec.Schema;
@@ -19,6 +20,7 @@ import org.remora.memory.Value;
  * @param migrations by the version that each leads to
  * @param afterRestore the hooks that rebuild transient fields
  * @param usesTime whether the members must report their clocks
+ * @param clockPeriod null unless the service sets one
  */
 public record Program(
     Schema schema,
@@ -27,9 +29,14 @@ public record Program(
     List<Consumer<Object>> afterRestore,
     boolean usesTime,
     boolean hasRefusals,
-    Duration clockPeriod) {
+    @Nullable Duration clockPeriod) {
   int version() {
     return migrations.isEmpty() ? 1 : migrations.lastKey();
+  }
+
+  /** The time between two reports of a replica's clock while no command reads the time. */
+  long clockMillis() {
+    return clockPeriod == null ? 1000 : clockPeriod.toMillis();
   }
 
   /** Whether the service works as written only after the group has agreed on it. */

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A member's own part in its service. It sends the member's votes and the reports of its clock, and
  * holds typed requests until the group can take them. It sends nothing while an idle group runs
- * this program, unless that uses the time. The public methods are thread-safe; the others run on
- * the event loop.
+ * this program, unless {@link ClockReporter} keeps the time going. The public methods are
+ * thread-safe; the others run on the event loop.
  */
 public final class ServiceKeeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Service.class);
@@ -111,7 +111,7 @@ public final class ServiceKeeper implements AutoCloseable {
     this.node = node;
     this.log = log;
     this.memberFailure = memberFailure;
-    clock = new ClockReporter(machine, Platform.current());
+    clock = new ClockReporter(machine, Platform.current(), log.toleratesLies());
     mustRestore = restored != null;
     voter =
         log.origin().kind() == Origin.Kind.CLIENT
@@ -198,7 +198,7 @@ public final class ServiceKeeper implements AutoCloseable {
     int heldMax = waitNanosMax > 0 ? WAITING_MAX : COMMANDS_MAX;
     return ready.pass(
         heldMax,
-        () -> timely.pass(heldMax, () -> ifKnown(command, known -> append(known, waitNanosMax))));
+        () -> whenTimely(heldMax, () -> ifKnown(command, known -> append(known, waitNanosMax))));
   }
 
   private CompletableFuture<Value> append(Value command, long waitNanosMax) {
@@ -262,7 +262,16 @@ public final class ServiceKeeper implements AutoCloseable {
 
   /** Sends a client's commands when this member would send its own. */
   public CompletableFuture<Value> whenReady(Supplier<CompletableFuture<Value>> send) {
-    return ready.pass(WAITING_MAX, () -> timely.pass(WAITING_MAX, send));
+    return ready.pass(WAITING_MAX, () -> whenTimely(WAITING_MAX, send));
+  }
+
+  private CompletableFuture<Value> whenTimely(
+      int heldMax, Supplier<CompletableFuture<Value>> send) {
+    CompletableFuture<Value> answer = timely.pass(heldMax, send);
+    if (!timely.isOpen()) {
+      node.execute(this::checkSoon); // The report that the command waits for need not await a tick.
+    }
+    return answer;
   }
 
   /**
@@ -311,7 +320,7 @@ public final class ServiceKeeper implements AutoCloseable {
     check();
     long millis =
         machine.program.usesTime()
-            ? Math.min(ClockReporter.BUSY_MILLIS, machine.program.clockPeriod().toMillis())
+            ? Math.min(ClockReporter.BUSY_MILLIS, machine.program.clockMillis())
             : PERIOD_MILLIS;
     node.clock().after(TimeUnit.MILLISECONDS.toNanos(millis), this::tick);
   }

@@ -140,6 +140,9 @@ public final class HostMemory {
           written.put(region, new BitSet());
         }
         case Journal.WRITE -> {
+          if (heartbeats.contains(region)) {
+            return; // Earlier releases recorded them. This one could be of any age.
+          }
           take(growth(region, register, value));
           table.restore(region, register, value);
           wrote(counted(region), register);
@@ -564,10 +567,9 @@ public final class HostMemory {
 
   private void keep(Journal kept, int region, int register, Value value) {
     if (heartbeats.contains(region)) {
-      kept.putUnforced(Journal.WRITE, region, register, value);
-    } else {
-      kept.put(Journal.WRITE, region, register, value);
+      return; // They are of no use after a restart, and an idle group must not write to its disks.
     }
+    kept.put(Journal.WRITE, region, register, value);
     if (value.length() > SMALL_BYTES) {
       newestRegion = region;
       newestRegister = register;

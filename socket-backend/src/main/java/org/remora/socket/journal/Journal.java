@@ -358,12 +358,6 @@ public final class Journal {
 
   /** Puts a record into the room that was reserved for it. */
   public synchronized void put(int type, int region, int register, Value value) {
-    putUnforced(type, region, register, value);
-    due = current().position();
-  }
-
-  /** As {@link #put}, for a record that a failure of the system may lose. Nobody waits for it. */
-  public synchronized void putUnforced(int type, int region, int register, Value value) {
     watch.writes.begin();
     if (rules.addsToCompaction()) {
       compactor.add(type, region, register, value);
@@ -376,6 +370,7 @@ public final class Journal {
       fail("writing to " + file + " failed", e);
     }
     watch.writes.end();
+    due = current().position();
   }
 
   /**

@@ -75,6 +75,16 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
     follower.stop();
   }
 
+  /** The group is no longer idle, so entries may come without a notice. */
+  public void wake() {
+    follower.wake();
+  }
+
+  @Override
+  public boolean isIdle() {
+    return leadership.isIdle();
+  }
+
   /** Whether a memory is being polled for entries. */
   public boolean isPolling() {
     return follower.isPolling();

@@ -19,8 +19,9 @@ import org.remora.memory.Value;
 /**
  * Learns decided entries while this replica does not lead. It polls one memory, called its home,
  * starting at the first index that it has not learned. It polls often while new entries arrive, and
- * less often while the log is idle. The follower switches to another memory if its home is silent,
- * or lacks entries that a leader has reported as decided.
+ * less often while none do. While the whole group is idle it polls only once a second: the leader
+ * then wakes it with its first decision. The follower switches to another memory if its home is
+ * silent, or lacks entries that a leader has reported as decided.
  *
  * <p>Reading one memory is enough. Leaders report up to which index the log is decided. The
  * follower accepts an entry if such a report covers its index, and the entry's proposal number is
@@ -59,9 +60,15 @@ final class Follower {
 
     /** Looks for the leader if none is known. To be called regularly. */
     void seekLeader();
+
+    /** Whether no replica has had work for a while. The end of that calls {@link #wake}. */
+    boolean isIdle();
   }
 
   private static final int FEW = 4;
+
+  /** The time between two polls while the group is idle. */
+  private static final long IDLE_NANOS = 1_000_000_000;
 
   /** The longest timeout, in {@code silenceNanos}. */
   private static final int SILENCES_MAX = 128;
@@ -157,6 +164,15 @@ final class Follower {
     }
   }
 
+  /** Returns to frequent polls. */
+  void wake() {
+    if (timer != null) {
+      timer.cancel();
+      interval = timing.pollNanos();
+      timer = core.after(interval, this::tick);
+    }
+  }
+
   /** Reads now, because an entry was said to be decided. */
   void hurry() {
     if (timer != null) {
@@ -198,7 +214,8 @@ final class Follower {
     learned = 0;
     preferLocalMemory();
     read();
-    timer = core.after(interval, this::tick);
+    boolean rests = owner.isIdle() && commits.highest() <= core.decided();
+    timer = core.after(rests ? Math.max(interval, IDLE_NANOS) : interval, this::tick);
     interval = Math.min(2 * interval, timing.pollNanosMax());
   }
 

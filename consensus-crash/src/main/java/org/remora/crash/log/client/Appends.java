@@ -94,6 +94,7 @@ public final class Appends {
     LocalSession session = new LocalSession(settings, number, 0);
     byNumber.put(number, session);
     pushOpening(session);
+    owner.busy();
     owner.resendLater();
     return session;
   }
@@ -208,6 +209,7 @@ public final class Appends {
       if (session.id != 0) {
         push(session, added);
       }
+      owner.busy();
       owner.resendLater();
     }
   }
@@ -315,6 +317,7 @@ public final class Appends {
               + " command");
     } else {
       push(local, added);
+      owner.busy();
       owner.resendLater();
     }
   }

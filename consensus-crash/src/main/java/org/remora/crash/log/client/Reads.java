@@ -138,6 +138,9 @@ public final class Reads {
       owner.overloaded(answer, core.settings().queueCommands() + " reads are unanswered");
       return;
     }
+    if (read.needsState) { // Checks of health must not keep an idle group awake.
+      owner.busy();
+    }
     long id = ++last;
     reads.put(id, read);
     push(id);

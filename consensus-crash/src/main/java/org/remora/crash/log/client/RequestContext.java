@@ -13,6 +13,9 @@ public interface RequestContext {
   /** Fails a request, and returns true, if this replica is closed or closing. */
   boolean refuses(CompletableFuture<?> future);
 
+  /** A caller has work for the log, so the group is not idle. */
+  default void busy() {}
+
   /** Fails a request for which there is no room. */
   void overloaded(CompletableFuture<?> result, String why);
 

@@ -132,6 +132,11 @@ public final class Requests implements Appends.Owner, Reads.Owner {
   }
 
   @Override
+  public void busy() {
+    leadership.busy();
+  }
+
+  @Override
   public void overloaded(CompletableFuture<?> result, String why) {
     refusals++;
     long now = core.process().clock().now();
@@ -220,6 +225,7 @@ public final class Requests implements Appends.Owner, Reads.Owner {
               core.decided() > before
                   ? core.settings().timing().resendNanos()
                   : Math.min(2 * resendNanos, 16 * core.settings().timing().resendNanos());
+          busy();
           resend();
           resendLater();
         });

@@ -137,9 +137,20 @@ public final class Leadership
     progress.judge();
   }
 
-  /** Acts on Ω's changes from now on. */
-  public void start() {
+  /** Acts on Ω's changes from now on. {@code woken} runs when the group is no longer idle. */
+  public void start(Runnable woken) {
     omega.onChange(this::leaderNamed);
+    omega.allowIdle(() -> core.configuration().replicas(), woken);
+  }
+
+  /** As {@link Omega#busy}. */
+  public void busy() {
+    omega.busy();
+  }
+
+  /** As {@link Omega#isIdle}. */
+  public boolean isIdle() {
+    return omega.isIdle();
   }
 
   /** Makes room for the machines that were added. The entry that adds them ends the term. */
@@ -250,6 +261,7 @@ public final class Leadership
 
   /** The entry that {@link #found} has examined is decided, or a snapshot covers it. */
   public void learned() {
+    omega.busy();
     invited = false;
   }
 

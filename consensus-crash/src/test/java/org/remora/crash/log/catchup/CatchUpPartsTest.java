@@ -59,6 +59,11 @@ class CatchUpPartsTest {
     public void seekLeader() {}
 
     @Override
+    public boolean isIdle() {
+      return false;
+    }
+
+    @Override
     public boolean hasSource() {
       return false;
     }

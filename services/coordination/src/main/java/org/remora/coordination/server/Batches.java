@@ -83,6 +83,10 @@ final class Batches {
   private long appended;
   private @Nullable Runnable lost;
   private @Nullable Runnable room;
+  private Runnable begun = () -> {};
+
+  /** When the last batch ended. */
+  private long endedAt;
 
   /**
    * Creates an empty queue.
@@ -110,6 +114,14 @@ final class Batches {
     } else {
       clock.read(server, batch.reading(), unconfirmedNanos() / 1_000_000);
     }
+    begun.run();
+  }
+
+  /**
+   * Sets the listener for {@link #begins}. It must not append, because an entry is being applied.
+   */
+  void onBegin(Runnable listener) {
+    begun = listener;
   }
 
   /** This server's clock, in milliseconds since 1970. */
@@ -163,6 +175,16 @@ final class Batches {
    */
   long silentNanos() {
     return underWay ? process.clock().now() - since : 0;
+  }
+
+  /** Counts the silence of the batch in flight from an earlier time. */
+  void silentSince(long time) {
+    since = underWay ? Math.min(since, time) : since;
+  }
+
+  /** The time since the last batch ended, in nanoseconds; 0 while one is in flight. */
+  long restedNanos() {
+    return underWay ? 0 : process.clock().now() - endedAt;
   }
 
   /** The time since this server sent the last command that it has seen applied, in nanoseconds. */
@@ -279,6 +301,7 @@ final class Batches {
       wait.expect((int) writes + waiting.size(), now + Math.min(now - since, GATHER_NANOS_MAX));
     }
     appended++;
+    endedAt = process.clock().now();
     underWay = false;
     sent = List.of();
     if (isLost) {

@@ -77,6 +77,20 @@ final class GroupClock {
   }
 
   /**
+   * The servers report no clocks while the service has no sessions. Clocks may be set meanwhile, so
+   * the comparison begins anew, as after a start.
+   *
+   * @param age the time since this server sent its last applied batch
+   */
+  void forgetIfOld(long age) {
+    if (age > FAR) {
+      others.clear();
+      isKnown = false;
+      isCurrent = false;
+    }
+  }
+
+  /**
    * Whether this server has compared its clock since its start. Writes and sweeps wait for that.
    */
   boolean isKnown() {

@@ -28,6 +28,11 @@ import org.slf4j.LoggerFactory;
  * leader counts each silence from zero. The command that expires a session ({@link Command.Expire})
  * has no effect if a server has reported that client again in the meantime.
  *
+ * <p>A service without sessions is <em>quiet</em>: its servers append nothing, so their disks rest.
+ * A check of the log's health then shows that a server is cut off. A quiet server answers another
+ * server's batch with an empty one, because that server needs the other clocks ({@link
+ * GroupClock}).
+ *
  * <p>Among liars the leader has no special role. Each server expires its own sessions, and sweeps.
  * It appends a batch in every round, which is its sign of life and carries its clock. A replica
  * counts the silence of other servers in the same way as that of clients, and votes ({@link
@@ -53,6 +58,9 @@ final class SessionTracker {
 
   /** In a successor, each server has this many more rounds to fetch the state and appear. */
   private static final int FOLLOW_ROUNDS = 15 * ROUNDS_PER_TICK;
+
+  /** A server becomes quiet after so many rounds. They are enough to compare all clocks twice. */
+  private static final int ROUNDS_UNTIL_QUIET = 2 * ROUNDS_PER_TICK;
 
   /** How many containers and TTL nodes are checked at once, since that holds up the log. */
   private static final int SWEPT_AT_ONCE = 10_000;
@@ -95,6 +103,15 @@ final class SessionTracker {
   private long sampledAt;
   private long appliedEarlier;
 
+  /** The rounds since this server last had a reason to append, up to the limit. */
+  private int idleRounds;
+
+  /** Whether the log has passed the check of its health in the last round. */
+  private boolean isHealthy;
+
+  /** When this server last looked for expired nodes without knowing the other clocks. */
+  private long lookedAt;
+
   private int leader;
   private long ledSince;
   private boolean leads;
@@ -125,6 +142,7 @@ final class SessionTracker {
           batchEnded();
           clients.proceedWithWrites();
         });
+    batches.onBegin(this::batchBegins);
     sweptAt = process.clock().now();
     answeredAt = sweptAt;
     roundAt = sweptAt;
@@ -160,6 +178,43 @@ final class SessionTracker {
 
   private long longestRound() {
     return roundNanos + roundNanos / 2;
+  }
+
+  private boolean isQuiet() {
+    return idleRounds == ROUNDS_UNTIL_QUIET;
+  }
+
+  private void batchBegins() {
+    // An answer gets no answer, because the batch that it answers has just ended.
+    if (isQuiet() && clients.batches().restedNanos() >= roundNanos) {
+      process.execute(
+          () -> {
+            if (clients.batches().isIdle()) {
+              clients.batches().addHeard(List.of());
+              clients.batches().flush();
+            }
+          });
+    }
+    if (!clients.state().sessions().isEmpty()) {
+      idleRounds = 0;
+    }
+  }
+
+  /** Counts a round in which this server needs no batches, or ends its quiet time. */
+  private void countIdleRound() {
+    boolean isIdle =
+        !amongLiars && process.processes() > 1 && isHealthy && clients.state().sessions().isEmpty();
+    if (isQuiet() && !isHealthy) {
+      // The failed check counts as a batch that has had no answer since the last round.
+      clients.batches().addHeard(List.of());
+      clients.batches().flush();
+      clients.batches().silentSince(roundAt);
+    }
+    idleRounds = isIdle ? Math.min(idleRounds + 1, ROUNDS_UNTIL_QUIET) : 0;
+    isHealthy = false;
+    if (isQuiet() && clients.batches().isIdle()) {
+      clients.batches().clock().forgetIfOld(clients.batches().unconfirmedNanos() / 1_000_000);
+    }
   }
 
   /** Accepts clients again as soon as the log answers, without waiting for the next round. */
@@ -200,6 +255,7 @@ final class SessionTracker {
     }
     long now = process.clock().now();
     boolean hasPaused = now - roundAt > longestRound();
+    countIdleRound();
     watched = watchedSilence();
     roundAt = now;
     boolean serves = serves();
@@ -215,7 +271,8 @@ final class SessionTracker {
       awaitsDeletions = false; // their batch may be lost
       List<Long> heard = clients.heard();
       // An idle server of a group appends an empty report, to notice when it is cut off.
-      if (!heard.isEmpty() || (process.processes() > 1 && clients.batches().isIdle())) {
+      if (!heard.isEmpty()
+          || (process.processes() > 1 && !isQuiet() && clients.batches().isIdle())) {
         clients.batches().addHeard(heard);
       }
       clients.reconfiguration().round(leads);
@@ -254,6 +311,7 @@ final class SessionTracker {
       appliedEarlier = sampled;
       sampled = status.applied();
     }
+    isHealthy = status.health().serves();
     boolean led = leads;
     leader = status.leader();
     leads = leader == replica.process();
@@ -355,8 +413,22 @@ final class SessionTracker {
         clients.batches().add(new Command.Heard(List.of()), answer -> awaitsDeletions = false);
         clients.batches().flush();
       }
+    } else if (isQuiet() && now - Math.max(sweptAt, lookedAt) >= period) {
+      lookedAt = now;
+      // Each server looks, because the leader's clock may be slow. The leader sweeps as soon as it
+      // knows the other clocks again.
+      if (hasExpiredNode()) {
+        idleRounds = 0;
+      }
     }
     process.clock().after(Math.min(period, roundNanos), this::sweepIfDue);
+  }
+
+  private boolean hasExpiredNode() {
+    ReplicatedState state = clients.state();
+    long time = clients.batches().millis();
+    return state.expirable().stream()
+        .anyMatch(path -> Transaction.isOver(Tree.find(state.root(), path), time));
   }
 
   private void sweep() {
