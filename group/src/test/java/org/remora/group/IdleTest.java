@@ -5,14 +5,18 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.crash.log.Configuration;
+import org.remora.crash.log.Reconfigurable;
 import org.remora.group.ContextTest.Alarms;
 import org.remora.group.ContextTest.Arm;
 import org.remora.group.ContextTest.Draw;
@@ -88,6 +92,38 @@ class IdleTest {
       assertThat(drawn.get().now()).isBetween(now.minusMillis(50), now);
       group.simulation().runFor(ofSeconds(17));
       assertThat(Site.get(group.any().read(new Rung()))).containsExactly("late");
+    }
+  }
+
+  @Test
+  void aMigrationThatHasWaitedGetsARecentTime() throws Exception {
+    var alarms = Service.of(Alarms::new, Draw.class, Rung.class);
+    var second = alarms.version(2, (state, context) -> state.rung.add(context.now().toString()));
+    try (var group = TestGroup.of(3, alarms).seed(Seeds.SEED).productionSizes().start()) {
+      Site.get(group.any().submit(new Draw()));
+      group.upgrade(1, second).awaitReady(ofSeconds(60));
+      group.upgrade(2, second).awaitReady(ofSeconds(60));
+      group.kill(3);
+      group.simulation().runFor(ofSeconds(30));
+      Site.get(group.member(1).upgradeWithout(3));
+      Instant now = group.simulation().machine(1).wallClock();
+      assertThat(Instant.parse(Site.get(group.member(1).read(new Rung())).get(0)))
+          .isBetween(now.minusSeconds(2), now);
+    }
+  }
+
+  @Test
+  void aReplicaThatIsNoMemberGetsARecentTimeForItsCommand() throws Exception {
+    var alarms = Service.of(Alarms::new, Draw.class);
+    try (var group = TestGroup.of(3, alarms).seed(Seeds.SEED).productionSizes().start()) {
+      Site.get(group.any().submit(new Draw()));
+      var leaving = new Configuration.Change(Configuration.Change.Kind.REMOVE_REPLICA, 3);
+      Site.get(group.member(1).log().feature(Reconfigurable.class).orElseThrow().change(leaving));
+      group.simulation().runFor(ofSeconds(30));
+      var drawn = group.member(3).submit(new Draw());
+      assertThat(time(group, drawn)).isLessThan(ofMillis(500));
+      Instant now = group.simulation().machine(1).wallClock();
+      assertThat(drawn.get().now()).isBetween(now.minusSeconds(1), now);
     }
   }
 

@@ -107,7 +107,8 @@ final class ClockReporter {
       position = machine.frame.position;
       activeAt = elapsed;
     }
-    isQuiet = mayBeQuiet && elapsed - activeAt >= QUIET_MILLIS;
+    // A pending migration may run at any vote, and needs a recent time.
+    isQuiet = mayBeQuiet && machine.agreed.isOwn() && elapsed - activeAt >= QUIET_MILLIS;
     long period =
         machine.program.usesTime() && !isQuiet ? machine.program.clockMillis() : Long.MAX_VALUE;
     // A program without a context answers reports too, because upgraded members need a majority.

@@ -397,6 +397,8 @@ public final class ServiceKeeper implements AutoCloseable {
     } else if (voter != null && members.contains(log.process()) && mayGoOn(voter)) {
       send(voter);
       compareLater();
+    } else if (voter != null && !isStopped && !log.toleratesLies() && timely.holdsAny()) {
+      reportClock(); // This replica is no member, but the members of a quiet group answer it.
     }
     report();
     if (isStopped) {
@@ -460,7 +462,7 @@ public final class ServiceKeeper implements AutoCloseable {
     var unused = log.close();
   }
 
-  private void send(Voter own) {
+  private void reportClock() {
     long waitNanos = TimeUnit.MILLISECONDS.toNanos(PERIOD_MILLIS);
     AgreedTime.Report report =
         isReporting || !machine.frame.begun
@@ -472,11 +474,15 @@ public final class ServiceKeeper implements AutoCloseable {
           log.append(report.put(Control.of(Control.CLOCK, log.process())).toValue(), waitNanos),
           any -> isReporting = false);
     }
+  }
+
+  private void send(Voter own) {
+    reportClock();
     Value vote = isVoting ? null : own.next(members, hasTime && machine.failedSwitch.isEmpty());
     if (vote != null) {
       isVoting = true;
       after(
-          log.append(vote, waitNanos),
+          log.append(vote, TimeUnit.MILLISECONDS.toNanos(PERIOD_MILLIS)),
           any -> {
             isVoting = false;
             activeAt = node.clock().now();

@@ -135,9 +135,9 @@ final class RecordWriter {
   private long unforced;
 
   /** The file before the open one, while it has unforced records, and the last of them. */
-  private @Nullable FileChannel previous;
+  private record Previous(FileChannel channel, @Nullable Path file, long last) {}
 
-  private long previousLast;
+  private @Nullable Previous previous;
 
   /** The file of the {@link ForcedNote}, once this run has forced it. */
   private @Nullable FileChannel forcedNote;
@@ -439,7 +439,7 @@ final class RecordWriter {
     if (forces && channel != null) {
       force(channel);
     }
-    if (isDeleted()) {
+    if (isDeleted(file, begunAt)) {
       drop();
     } else {
       wrote(number);
@@ -449,11 +449,13 @@ final class RecordWriter {
 
   /** Later records are useless without those of the previous file, or a snapshot of them. */
   private void closePrevious() throws IOException {
-    FileChannel open = previous;
+    Previous before = previous;
     previous = null;
-    if (open != null) {
-      try (open) {
-        if (!isCovered(previousLast)) {
+    if (before != null) {
+      try (FileChannel open = before.channel) {
+        if (isDeleted(before.file, before.last)) {
+          drop();
+        } else if (!isCovered(before.last)) {
           force(open);
         }
       }
@@ -505,11 +507,11 @@ final class RecordWriter {
   }
 
   /**
-   * Whether somebody else has deleted the open file. The system still writes to it, but the next
+   * Whether somebody else has deleted an open file that is needed. The system still writes to it, but the next
    * run would not find it.
    */
-  private boolean isDeleted() {
-    return (file == null || !Files.exists(file)) && !isCovered(begunAt);
+  private boolean isDeleted(@Nullable Path path, long record) {
+    return (path == null || !Files.exists(path)) && !isCovered(record);
   }
 
   private synchronized void wrote(long number) {
@@ -556,8 +558,7 @@ final class RecordWriter {
     if (last != null && unforced != 0) {
       closePrevious();
       last.truncate(reached);
-      previous = last;
-      previousLast = unforced;
+      previous = new Previous(last, file, unforced);
       channel = null;
     }
     closeChannel();
@@ -615,7 +616,7 @@ final class RecordWriter {
     closeChannel();
     try {
       if (previous != null) {
-        previous.close();
+        previous.channel.close();
       }
       if (forcedNote != null) {
         forcedNote.close();

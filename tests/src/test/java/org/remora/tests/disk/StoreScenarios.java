@@ -112,9 +112,22 @@ final class StoreScenarios {
     }
     assertThat(forced).isEmpty();
     loadUntilSnapshot();
+    if (trial.random().nextBoolean()) { // Deleted records must not count as kept either.
+      for (Path file : files(trial.disk, "records-*").keySet()) {
+        Files.delete(file);
+      }
+      trial.disk.sync();
+    }
     archive.snapshot(last, Stream.<Value>generate(StoreScenarios::cancel).iterator());
     append(1);
-    awaitKept();
+    trial.until(
+        () -> {
+          trial.afterCuts(this::verify);
+          if (archive.wantsSnapshot()) {
+            snapshot(last);
+          }
+          return archive.kept() == last;
+        });
     trial.heal();
     trial.afterCuts(this::verify);
   }
