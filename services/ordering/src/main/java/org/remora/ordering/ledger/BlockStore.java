@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.UninterruptibleFile;
+import org.remora.ordering.ledger.RecordFile.Body;
 import org.remora.ordering.ledger.RecordFile.Entry;
 
 /**
@@ -202,28 +203,27 @@ final class BlockStore implements Closeable {
 
   /** Appends a block. The metadata is kept as it came, and is never shown unchecked. */
   void add(Block block, boolean isConfig) throws IOException {
+    Block data = Block.newBuilder().setData(block.getData()).build();
     append(
-        new Entry(
-            isConfig ? RecordFile.CONFIG : RecordFile.BLOCK,
-            block.getHeader().getNumber(),
-            block.toBuilder().clearData().build().toByteString(),
-            Block.newBuilder().setData(block.getData()).build().toByteString()));
+        isConfig ? RecordFile.CONFIG : RecordFile.BLOCK,
+        block.getHeader().getNumber(),
+        block.toBuilder().clearData().build(),
+        new Body(data.getSerializedSize(), data::writeTo));
   }
 
   /** Appends the metadata with which a block is shown. All lower blocks have had theirs. */
   void addSignatures(long number, BlockMetadata metadata, long lastConfig) throws IOException {
     append(
-        new Entry(
-            RecordFile.SIGNATURES,
-            number,
-            Block.newBuilder().setMetadata(metadata).build().toByteString(),
-            ByteString.copyFrom(ByteBuffer.allocate(8).putLong(lastConfig).flip())));
+        RecordFile.SIGNATURES,
+        number,
+        Block.newBuilder().setMetadata(metadata).build(),
+        new Body(8, to -> to.writeRawBytes(ByteBuffer.allocate(8).putLong(lastConfig).array())));
   }
 
-  private void append(Entry entry) throws IOException {
-    byte[] bytes = records.encode(entry, end);
+  private void append(byte kind, long number, Block head, Body body) throws IOException {
+    byte[] bytes = records.encode(kind, number, head, body, end);
     out.write(bytes, end);
-    long slot = slot(entry.kind(), entry.number());
+    long slot = slot(kind, number);
     unforced.add(slot);
     note(slot, end);
     end += bytes.length;

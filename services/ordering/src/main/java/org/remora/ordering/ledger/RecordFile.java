@@ -3,6 +3,7 @@ package org.remora.ordering.ledger;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.Closeable;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
+import org.hyperledger.fabric.protos.common.Block;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.files.UninterruptibleFile;
 
@@ -51,6 +53,14 @@ final class RecordFile implements Closeable {
 
   /** A record. The body is empty if it was not asked for. */
   record Entry(byte kind, long number, ByteString head, ByteString body) {}
+
+  /** A body that is encoded straight into its record, which saves a copy of each block. */
+  record Body(int bytes, Encoder encoder) {}
+
+  /** Writes the bytes of a {@link Body}. */
+  interface Encoder {
+    void writeTo(CodedOutputStream out) throws IOException;
+  }
 
   private record Frame(byte kind, long number, int head, int body, int headSum, int bodySum) {
     long bytes() {
@@ -108,15 +118,18 @@ final class RecordFile implements Closeable {
   }
 
   /** The bytes of a record that is to stand at this offset. */
-  byte[] encode(Entry entry, long offset) {
-    ByteBuffer out = ByteBuffer.allocate(FRAME_BYTES + entry.head.size() + entry.body.size());
-    entry.head.copyTo(out.position(FRAME_BYTES));
-    entry.body.copyTo(out);
-    byte[] bytes = out.array();
-    out.rewind().put(entry.kind).putLong(entry.number);
-    out.putInt(entry.head.size()).putInt(entry.body.size());
-    out.putInt(checksum(bytes, FRAME_BYTES, entry.head.size()));
-    out.putInt(checksum(bytes, FRAME_BYTES + entry.head.size(), entry.body.size()));
+  byte[] encode(byte kind, long number, Block head, Body body, long offset) throws IOException {
+    int headBytes = head.getSerializedSize();
+    byte[] bytes = new byte[FRAME_BYTES + headBytes + body.bytes];
+    CodedOutputStream rest =
+        CodedOutputStream.newInstance(bytes, FRAME_BYTES, headBytes + body.bytes);
+    head.writeTo(rest);
+    body.encoder.writeTo(rest);
+    rest.checkNoSpaceLeft();
+    ByteBuffer out = ByteBuffer.wrap(bytes).put(kind).putLong(number);
+    out.putInt(headBytes).putInt(body.bytes);
+    out.putInt(checksum(bytes, FRAME_BYTES, headBytes));
+    out.putInt(checksum(bytes, FRAME_BYTES + headBytes, body.bytes));
     out.putInt(frameChecksum(bytes, 0, offset));
     return bytes;
   }
