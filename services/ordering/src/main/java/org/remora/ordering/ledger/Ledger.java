@@ -333,6 +333,7 @@ public final class Ledger {
 
   private void work() {
     while (takeNews()) {
+      ledgers.noteWork();
       try {
         if (end == null) {
           step();

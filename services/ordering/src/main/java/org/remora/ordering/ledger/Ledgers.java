@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -49,6 +50,10 @@ public final class Ledgers implements Closeable {
   public static final String LOCK_FILE = "ledgers.lock";
 
   static final long TICK_MILLIS = 100;
+
+  /** The further wait between two ticks while no ledger works. Others may fill the disk. */
+  private static final long REST_MILLIS = 900;
+
   static final String STOPPED = "the orderer has stopped";
   static final String CHANNEL_DIRECTORY = "\\d{1,18}_[a-z0-9.-]+_[0-9a-f]{8}";
 
@@ -77,6 +82,9 @@ public final class Ledgers implements Closeable {
             thread.setDaemon(true);
             return thread;
           });
+
+  /** Has a permit if a ledger has worked since the last tick. */
+  private final Semaphore worked = new Semaphore(0);
 
   private final LockFile lock;
   private final long reserveBytes;
@@ -300,7 +308,7 @@ public final class Ledgers implements Closeable {
 
   private void tick() {
     try {
-      for (boolean wasNearlyFull = false; ; Thread.sleep(TICK_MILLIS)) {
+      for (boolean wasNearlyFull = false; ; awaitTick()) {
         usableBytes = measure();
         if (isNearlyFull() && !wasNearlyFull) {
           LOG.warn("{}. Envelopes are refused until there is room", fullDisk());
@@ -314,6 +322,18 @@ public final class Ledgers implements Closeable {
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private void awaitTick() throws InterruptedException {
+    Thread.sleep(TICK_MILLIS);
+    if (worked.tryAcquire(REST_MILLIS, TimeUnit.MILLISECONDS)) {
+      worked.drainPermits();
+    }
+  }
+
+  /** Keeps the ticks frequent. A writer calls it, because it fills the disk or waits for a tick. */
+  void noteWork() {
+    worked.release();
   }
 
   private synchronized void deleteAfter(CompletableFuture<?> closed, Predicate<String> isRemoved) {
