@@ -507,8 +507,8 @@ final class RecordWriter {
   }
 
   /**
-   * Whether somebody else has deleted an open file that is needed. The system still writes to it, but the next
-   * run would not find it.
+   * Whether somebody else has deleted an open file that is needed. The system still writes to it,
+   * but the next run would not find it.
    */
   private boolean isDeleted(@Nullable Path path, long record) {
     return (path == null || !Files.exists(path)) && !isCovered(record);
