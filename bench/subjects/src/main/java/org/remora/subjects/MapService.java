@@ -4,7 +4,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.remora.bench.Digest;
 import org.remora.group.Command;
 import org.remora.group.Query;
@@ -37,10 +36,10 @@ final class MapService {
     }
   }
 
-  record Get(String key) implements Query<State, @Nullable String> {
+  record Get(String key) implements Query<State, String> {
     @Override
-    public @Nullable String answer(State state) {
-      return state.entries.get(key);
+    public String answer(State state) {
+      return state.entries.getOrDefault(key, "");
     }
   }
 

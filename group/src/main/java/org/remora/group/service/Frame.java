@@ -8,7 +8,7 @@ import org.remora.memory.ValueWriter;
 /**
  * What a service replicates beside the application's state. A snapshot of format 2 is the CBOR
  * array {@code [2, [bytes of the frame, snapshot of format 1]]}. Until the frame is in use,
- * snapshots have format 1, so members of commit 45a2114b can take part.
+ * snapshots have format 1, so members of release 0.3 can take part.
  */
 final class Frame {
   private static final Value HEADER = Value.of(new byte[] {(byte) 0x82, 2, (byte) 0x82, 0x5a});

@@ -92,7 +92,7 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
 
   /** A machine in the initial state. */
   public ServiceMachine(Program program) {
-    // A program of commit 45a2114b may have a harmless cache, so it only gets a warning.
+    // A program of release 0.3 may have a harmless cache, so it only gets a warning.
     if (program.needsAgreement() && program.lostField().isPresent()) {
       throw new IllegalArgumentException(program.lostField().orElseThrow());
     }

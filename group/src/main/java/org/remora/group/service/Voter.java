@@ -13,7 +13,7 @@ import org.remora.memory.Value;
  * event loop of a replica that has caught up.
  */
 final class Voter {
-  /** No log uses this channel. A member of commit 45a2114b does not answer on it. */
+  /** No log uses this channel. A member of release 0.3 does not answer on it. */
   private static final int CHANNEL = 77;
 
   private static final Value HELLO = Value.of("hello");
@@ -141,7 +141,7 @@ final class Voter {
     return part == null ? null : Control.of(Control.PART, log.process()).putValue(part).toValue();
   }
 
-  /** A log with commands may have members of commit 45a2114b, which cannot apply BEGIN. */
+  /** A log with commands may have members of release 0.3, which cannot apply BEGIN. */
   private @Nullable Value begin(ProcessSet members) {
     ProcessSet silent = missing(members);
     if (!machine.isUsed || machine.frame.hasShape() || silent.isEmpty()) {

@@ -310,7 +310,7 @@ public final class ChannelConfig {
     return List.copyOf(tlsRoots);
   }
 
-  /** Whether it has a certificate or revocation list that commit 45a2114b cannot read. */
+  /** Whether it has a certificate or revocation list that release 0.3 cannot read. */
   public boolean hasRareForms() {
     return msps.hasRareForms();
   }

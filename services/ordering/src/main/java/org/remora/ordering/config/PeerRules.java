@@ -26,8 +26,8 @@ import org.remora.ordering.msp.Wire;
  * Refuses new envelopes and configurations that would crash peers, or cut them off from the
  * orderers. Every verdict is a function of its input alone.
  *
- * <p>Commit 45a2114b lacks these rules. So they never judge a snapshot or a ledger, and an update
- * may keep a fault that the channel already has. Otherwise such a channel could not be repaired in
+ * <p>Release 0.3 lacks these rules. So they never judge a snapshot or a ledger, and an update may
+ * keep a fault that the channel already has. Otherwise such a channel could not be repaired in
  * steps.
  */
 public final class PeerRules {

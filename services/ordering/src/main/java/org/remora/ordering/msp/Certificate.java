@@ -72,7 +72,7 @@ final class Certificate {
   final boolean hasUncheckedHost;
 
   /**
-   * Whether it has a form that commit 45a2114b refuses: a BMPString or NumericString in a name, an
+   * Whether it has a form that release 0.3 refuses: a BMPString or NumericString in a name, an
    * empty issuer, a key on P-224, or a URI that is not plain.
    */
   final boolean isRare;

@@ -153,7 +153,7 @@ final class Msp {
   /** The identity with this certificate, which must have a chain to a root. */
   Identity identity(ByteString pem) throws MspException {
     Certificate certificate = Certificate.parse(pem);
-    // Commit 45a2114b refuses its envelopes, and a replay must do the same. It knows no rare MSP.
+    // Release 0.3 refuses its envelopes, and a replay must do the same. It knows no rare MSP.
     if (certificate.isRare && !isRare) {
       throw new MspException(
           "the certificate "

@@ -66,7 +66,7 @@ public final class Msps {
     return identity;
   }
 
-  /** Whether an MSP has a certificate or revocation list that commit 45a2114b cannot read. */
+  /** Whether an MSP has a certificate or revocation list that release 0.3 cannot read. */
   public boolean hasRareForms() {
     return byId.values().stream().anyMatch(msp -> msp.isRare);
   }
