@@ -253,7 +253,7 @@ class ClusterCommandTest {
   @Integration
   @Test
   void theFirstCommandsOfTheManualRun(@TempDir Path empty) throws Exception {
-    String block = Files.readString(Path.of("../docs/SPARSE-CLUSTER.md")).split("```")[1];
+    String block = Files.readString(Path.of("../docs/SPARSE-CLUSTER.md")).split("```", -1)[1];
     ExecutorService background = Executors.newSingleThreadExecutor();
     StringBuilder printed = new StringBuilder();
     try {
