@@ -8,8 +8,9 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -90,32 +91,45 @@ class MachineRulesTest {
         "removed memories that count");
   }
 
-  /** The request at the leader comes first. */
+  /**
+   * Both requests must pass their checks before either is decided. That takes luck, so the time
+   * between them varies, until the mutation has lost the majority.
+   */
   @ParameterizedTest
   @ValueSource(ints = {1, 4})
   void aRemovalAndAReplacementAtOnceLeaveAMajority(int leader) throws Exception {
-    check(
-        5,
-        fleet -> {
-          fleet.get(Site.replica(fleet.members.get(leader)).takeLead());
-          fleet.machine(5).isolate(true);
-          fleet.write(3);
-          var removal = fleet.at(1).remove(2);
-          var replacement = fleet.at(4).replace(3, fleet.next());
-          fleet.site.cluster.runFor(Duration.ofSeconds(10));
-          fleet.write(3);
-          assertThat(
-                  Stream.of(removal, replacement)
-                      .filter(change -> change.isDone() && !change.isCompletedExceptionally()))
-              .hasSize(1);
-        },
+    Rules mutation =
         new Rules() {
           @Override
           public boolean takesOneMachineAway() {
             return false;
           }
-        },
-        "waiting for writes");
+        };
+    Throwable violation = null;
+    for (int attempt = 0; violation == null && attempt < 60; attempt++) {
+      long seed = Seeds.SEED + attempt;
+      Duration between = Duration.ofNanos(1_500_000 - attempt % 6 * 250_000L);
+      race(new Fleet(seed, 5), leader, between);
+      violation = catchThrowable(() -> race(new Fleet(seed, 5, mutation), leader, between));
+    }
+    assertThat(violation).hasMessageContaining("waiting for writes");
+  }
+
+  /** The follower's request comes first, because it has the longer way. */
+  private static void race(Fleet fleet, int leader, Duration between) throws Exception {
+    fleet.get(Site.replica(fleet.members.get(leader)).takeLead());
+    fleet.machine(5).isolate(true);
+    fleet.write(3);
+    List<CompletableFuture<Boolean>> changes = new ArrayList<>();
+    for (int at : List.of(5 - leader, leader)) {
+      changes.add(at == 1 ? fleet.at(1).remove(2) : fleet.at(4).replace(3, fleet.next()));
+      fleet.site.cluster.runFor(between);
+    }
+    fleet.site.cluster.runFor(Duration.ofSeconds(10));
+    fleet.write(3);
+    assertThat(changes)
+        .filteredOn(each -> each.isDone() && !each.isCompletedExceptionally())
+        .hasSize(1);
   }
 
   @Test
