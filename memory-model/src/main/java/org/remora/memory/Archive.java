@@ -90,10 +90,10 @@ public interface Archive extends AutoCloseable {
   boolean wantsSnapshot();
 
   /**
-   * Says whether a snapshot pauses the state machine, so that the archive asks for none that it
-   * could do without. Only speed depends on it; by default the call is ignored.
+   * Says whether the archive may leave records unforced for a few seconds, and ask for a snapshot
+   * in their place. At first it may not. By default the call is ignored.
    */
-  default void snapshotsPause(boolean pauses) {}
+  default void allowDeferral(boolean allowed) {}
 
   /** Whether a snapshot is due if a Byzantine log has a newer stable state; by default not. */
   default boolean wantsCheckpoint() {

@@ -59,6 +59,11 @@ public class ForwardingMemory implements Memory {
   }
 
   @Override
+  public boolean forcesEachWrite() {
+    return memory.forcesEachWrite();
+  }
+
+  @Override
   public boolean isLocal() {
     return memory.isLocal();
   }

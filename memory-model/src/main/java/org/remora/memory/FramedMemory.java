@@ -100,6 +100,11 @@ public final class FramedMemory implements Memory {
   }
 
   @Override
+  public boolean forcesEachWrite() {
+    return memory.forcesEachWrite();
+  }
+
+  @Override
   public boolean isLocal() {
     return memory.isLocal();
   }

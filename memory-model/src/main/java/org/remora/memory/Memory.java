@@ -73,6 +73,14 @@ public interface Memory {
   }
 
   /**
+   * Whether the memory's host has reported that each change is on its disk before it counts as
+   * done. False while there is no connection, and for hosts of releases that do not report it.
+   */
+  default boolean forcesEachWrite() {
+    return false;
+  }
+
+  /**
    * Whether {@link #readRangeFrom} needs no network now. A hint for a choice among memories; false
    * by default.
    */

@@ -91,8 +91,8 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
   }
 
   @Override
-  public boolean isDurable() {
-    return handshake.isDurable();
+  public Persistence persistence() {
+    return handshake.persistence();
   }
 
   @Override

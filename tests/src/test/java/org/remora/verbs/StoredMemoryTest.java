@@ -220,6 +220,20 @@ public class StoredMemoryTest {
   }
 
   @Test
+  void aHostSaysWhetherItForcesEachWrite() throws Exception {
+    start(settings -> settings);
+    assertThat(forcesEachWrite()).isTrue();
+    stop();
+    start(MemoryHost.Settings::answersFromRam);
+    assertThat(forcesEachWrite()).isFalse();
+  }
+
+  private boolean forcesEachWrite() throws Exception {
+    write(1, OPEN, 1, BLUE);
+    return this.<Boolean>at(1, (memory, done) -> done.accept(memory.forcesEachWrite())).get();
+  }
+
+  @Test
   void fromRamAnOrderlyStopKeepsEverythingAndACrashNothing() throws Exception {
     start(MemoryHost.Settings::answersFromRam);
     long incarnation = host.incarnation();

@@ -91,6 +91,11 @@ final class HostJournal {
         : fromRam ? HostMessages.STORES_AT_STOP : HostMessages.STORES_EACH;
   }
 
+  /** Whether a change is safe from a power failure once a process has had it stored. */
+  boolean forcesEachWrite() {
+    return store != null && !fromRam && store.forcesEachWrite();
+  }
+
   /** A change of the store. */
   @FunctionalInterface
   interface Change {

@@ -11,6 +11,7 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
 import org.remora.memory.remote.RegionCodec;
+import org.remora.memory.remote.RemoteConnection.Persistence;
 import org.remora.verbs.access.LocalRegions;
 import org.remora.verbs.access.OperationBuffers;
 
@@ -29,7 +30,8 @@ import org.remora.verbs.access.OperationBuffers;
  *   OPEN    queue pair, sequence,         OPENED  queue pair, sequence, echoed sequence,
  *           whether it knows STORE                the host card's limit on reads in flight,
  *                                                 whether the host supports KEYS and WISH,
- *                                                 its storage and start, the token of LocalRegions
+ *                                                 its storage and start, the token of LocalRegions,
+ *                                                 whether it forces each write
  *   ASK     ticket, region                TELL    ticket, geometry
  *   KEYS    ticket, region, epoch         TELL
  *   WISH    ticket, region, epoch         CHANGED
@@ -139,17 +141,27 @@ final class HostMessages {
    * @param start identifies this start of the host; 0 from an earlier release
    * @param shown null unless the host is in this JVM, and lets the process poll without the card
    */
-  record Storage(byte kind, long start, @Nullable LocalRegions shown) {
-    static final Storage NONE = new Storage(STORES_NOTHING, 0, null);
+  record Storage(byte kind, long start, @Nullable LocalRegions shown, boolean forces) {
+    static final Storage NONE = new Storage(STORES_NOTHING, 0, null, false);
 
     boolean isEach() {
       return kind == STORES_EACH;
+    }
+
+    Persistence persistence() {
+      return kind == STORES_NOTHING
+          ? Persistence.NONE
+          : forces ? Persistence.FORCED : Persistence.DURABLE;
     }
   }
 
   static Storage takeStorage(ByteBuffer in) {
     return in.hasRemaining()
-        ? new Storage(in.get(), in.getLong(), LocalRegions.find(in.getLong()))
+        ? new Storage(
+            in.get(),
+            in.getLong(),
+            LocalRegions.find(in.getLong()),
+            in.hasRemaining() && in.get() != 0)
         : Storage.NONE;
   }
 

@@ -212,7 +212,8 @@ final class HostPeer implements AutoCloseable {
     out.clear();
     out.put(HostMessages.OPENED).putInt(pair.number()).putInt(own).putInt(sequence);
     out.putInt(card.readsMax()).put((byte) 1).put(journal.storage()).putLong(journal.start);
-    send(out.putLong(shown == null ? 0 : shown.token()).flip());
+    out.putLong(shown == null ? 0 : shown.token());
+    send(out.put((byte) (journal.forcesEachWrite() ? 1 : 0)).flip());
   }
 
   /** Lets the process poll without the card, if it is in this JVM. */

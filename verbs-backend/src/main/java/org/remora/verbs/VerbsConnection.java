@@ -154,8 +154,8 @@ final class VerbsConnection implements RemoteConnection {
   }
 
   @Override
-  public boolean isDurable() {
-    return isOpen() && storage.kind() != HostMessages.STORES_NOTHING;
+  public Persistence persistence() {
+    return isOpen() ? storage.persistence() : Persistence.NONE;
   }
 
   @Override

@@ -350,7 +350,7 @@ public final class Starts {
         file.replicas().size() == 1
             ? FileArchive.openOnlyCopy(store, file.forcesStores())
             : FileArchive.open(store, file.forcesStores());
-    if (file.byzantine() == null && file.stores().forcesEachWrite()) {
+    if (file.byzantine() == null) {
       archive.preferSnapshots(8L << 20); // Fewer bytes cost less than a snapshot's four forces.
     }
     return archive;

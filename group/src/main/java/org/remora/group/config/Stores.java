@@ -189,14 +189,4 @@ final class Stores {
                 (memory.has("store") || directory != null)
                     && (!memory.has("fsync") || !memory.value("fsync", t -> t).equals("none")));
   }
-
-  /** Whether every memory has each write on its disk before it answers. */
-  boolean forcesEachWrite() {
-    return !answersFromRam
-        && memoryEntries.stream()
-            .allMatch(
-                memory ->
-                    (memory.has("store") || directory != null)
-                        && (!memory.has("fsync") || memory.value("fsync", t -> t).equals("each")));
-  }
 }

@@ -325,8 +325,9 @@ public final class FileArchive implements Archive {
   /**
    * Lets records stay unforced for a few seconds while they arrive fast and the state is small. The
    * archive then asks for a snapshot in their place, so they never reach the disk. {@link #kept}
-   * still counts only what is on the disk. Use it if the log's memories force every write, because
-   * they then have the later records. Call it before a replica gets this archive.
+   * still counts only what is on the disk. A replica {@linkplain #allowDeferral allows} this while
+   * all memories force each write, because they then have the later records. Call it before a
+   * replica gets this archive.
    *
    * @param bytesMin the fewest bytes of records that such a snapshot replaces
    */
@@ -335,8 +336,8 @@ public final class FileArchive implements Archive {
   }
 
   @Override
-  public void snapshotsPause(boolean pauses) {
-    records.snapshotsPause(pauses);
+  public void allowDeferral(boolean allowed) {
+    records.allowDeferral(allowed);
   }
 
   /** Asks for one snapshot, whatever the size of the records. Call it on the event loop. */

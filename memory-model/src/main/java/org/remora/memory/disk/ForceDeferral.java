@@ -25,8 +25,8 @@ final class ForceDeferral {
   /** The size of the last snapshot; 0 if there is none. */
   long snapshotBytes;
 
-  /** Whether a snapshot would pause the state machine. */
-  boolean pauses;
+  /** See {@link FileArchive#allowDeferral}. */
+  boolean isAllowed;
 
   private boolean isActive;
   private boolean isBusy;
@@ -72,13 +72,13 @@ final class ForceDeferral {
     isBusy =
         bytesMin > 0
             && snapshotBytes > 0
-            && !pauses
             && batchBytes >= worth() / BATCHES
             && batchBytes / Math.max(1, batchRecords) * 2 * quarter >= worth();
     since = isActive ? since : now;
     // After a burst a snapshot still costs less. Forcing its records would hold up the memories.
     isActive =
-        (isBusy || (isActive && (bytes >= worth() || awaitsSnapshot)))
+        isAllowed
+            && (isBusy || (isActive && (bytes >= worth() || awaitsSnapshot)))
             && unkept < 3 * quarter
             && now - since < 3 * SNAPSHOT_NANOS;
     if (!isActive) {

@@ -78,6 +78,11 @@ public interface MemoryStore extends AutoCloseable {
    */
   void force() throws IOException;
 
+  /** Whether {@link #force} protects against a power failure too; by default not. */
+  default boolean forcesEachWrite() {
+    return false;
+  }
+
   /** Checks the store, and tries to repair it after a failure. To be called regularly. */
   void inspect();
 

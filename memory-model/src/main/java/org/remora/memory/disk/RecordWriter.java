@@ -238,8 +238,8 @@ final class RecordWriter {
     deferral.bytesMin = forces ? bytesMin : 0;
   }
 
-  synchronized void snapshotsPause(boolean value) {
-    deferral.pauses = value;
+  synchronized void allowDeferral(boolean allowed) {
+    deferral.isAllowed = allowed;
   }
 
   synchronized void setSnapshotBytes(long bytes) {

@@ -12,9 +12,24 @@ public interface RemoteConnection {
   /** Whether the host has admitted this run of the process, and the connection still stands. */
   boolean isOpen();
 
+  /** What a host keeps of its contents. */
+  enum Persistence {
+    /** Nothing, or it does not say. */
+    NONE,
+    /** They survive a restart, but a power failure may lose changes. */
+    DURABLE,
+    /** Each change is on the disk before it counts as done. */
+    FORCED
+  }
+
+  /** What the host has reported. */
+  default Persistence persistence() {
+    return Persistence.NONE;
+  }
+
   /** Whether the host has reported that it keeps its contents across restarts. */
   default boolean isDurable() {
-    return false;
+    return persistence() != Persistence.NONE;
   }
 
   /** See {@link org.remora.memory.Memory#isLocal}. */

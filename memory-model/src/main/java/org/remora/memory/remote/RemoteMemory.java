@@ -158,6 +158,12 @@ public final class RemoteMemory implements Memory {
   }
 
   @Override
+  public boolean forcesEachWrite() {
+    RemoteConnection now = connection;
+    return now != null && now.persistence() == RemoteConnection.Persistence.FORCED;
+  }
+
+  @Override
   public boolean isLocal() {
     return connection != null && connection.isLocal();
   }

@@ -83,7 +83,7 @@ final class HostConnection extends Frames implements Worker.Steps {
         new ServerHandshake(this, Identity.memory(host.number), Handshake.MEMORY, incarnation);
     handshake.checkLog(host::log);
     if (host.memory.journal != null) {
-      handshake.announceDurability();
+      handshake.announceDurability(host.memory.journal.isEach());
     }
   }
 

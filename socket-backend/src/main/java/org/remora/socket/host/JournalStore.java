@@ -50,6 +50,11 @@ public final class JournalStore implements MemoryStore {
   }
 
   @Override
+  public boolean forcesEachWrite() {
+    return journal.isEach();
+  }
+
+  @Override
   public long renew() {
     return journal.renew();
   }

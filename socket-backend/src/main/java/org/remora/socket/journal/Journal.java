@@ -281,7 +281,8 @@ public final class Journal {
     return journal;
   }
 
-  private boolean isEach() {
+  /** Whether each record is forced to the disk before an answer reports it. */
+  public boolean isEach() {
     return policy == Durability.Policy.EACH;
   }
 

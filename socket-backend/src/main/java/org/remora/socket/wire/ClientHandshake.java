@@ -8,6 +8,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.RemoteConnection.Persistence;
 import org.remora.socket.Identity;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.Security;
@@ -28,7 +29,7 @@ public final class ClientHandshake {
   private long incarnation;
   private boolean knowsFences;
   private boolean omitsOldValues;
-  private boolean durable;
+  private Persistence persistence = Persistence.NONE;
   private @Nullable LogIdentity identity;
   private LongSupplier clock = () -> 0;
 
@@ -89,9 +90,9 @@ public final class ClientHandshake {
     return omitsOldValues;
   }
 
-  /** Whether the server is a memory host that keeps its contents across restarts. */
-  public boolean isDurable() {
-    return durable;
+  /** What the server keeps of its contents, if it is a memory host. */
+  public Persistence persistence() {
+    return persistence;
   }
 
   /** Whether the server has proven its identity. */
@@ -158,7 +159,7 @@ public final class ClientHandshake {
     incarnation = challenge.incarnation();
     knowsFences = challenge.knowsFences();
     omitsOldValues = challenge.omitsOldValues();
-    durable = challenge.isDurable();
+    persistence = challenge.persistence();
     challenged = true;
     if (own != null) {
       met(own, theirs); // the process may adopt the server's log here

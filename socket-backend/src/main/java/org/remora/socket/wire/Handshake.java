@@ -8,6 +8,7 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.RemoteConnection.Persistence;
 import org.remora.socket.Identity;
 import org.remora.socket.Security;
 import org.remora.socket.TlsSecurity;
@@ -63,6 +64,9 @@ public final class Handshake {
 
   /** The next bytes, if the host is durable. Earlier releases take them for random ones. */
   private static final int DURABLE_MAGIC = 0x4b455054; // KEPT
+
+  /** The next bytes, if the host forces each write before it answers. */
+  private static final int FORCED_MAGIC = 0x45414348; // EACH
 
   /** The bytes after the epoch in the nonce of a client that checks logs. */
   private static final Value LOG_MAGIC = Value.of("LOG1");
@@ -198,12 +202,15 @@ public final class Handshake {
       return reader.takeLong() == FENCE_MAGIC && reader.takeInt() == OMITS_MAGIC;
     }
 
-    /** Whether the server keeps its contents across restarts. */
-    boolean isDurable() {
+    /** What the server keeps of its contents. */
+    Persistence persistence() {
       ValueReader reader = new ValueReader(nonce);
-      return reader.takeLong() == FENCE_MAGIC
-          && reader.takeInt() == OMITS_MAGIC
-          && reader.takeInt() == DURABLE_MAGIC;
+      if (reader.takeLong() != FENCE_MAGIC
+          || reader.takeInt() != OMITS_MAGIC
+          || reader.takeInt() != DURABLE_MAGIC) {
+        return Persistence.NONE;
+      }
+      return reader.takeInt() == FORCED_MAGIC ? Persistence.FORCED : Persistence.DURABLE;
     }
 
     /** The body of the frame. */
@@ -240,10 +247,16 @@ public final class Handshake {
     return new ValueWriter().putBytes(bytes).putLong(log).toValue();
   }
 
-  /** The nonce of a memory host. It names the host's features; at least 16 bytes are random. */
-  static Value nonceOfHost(boolean durable) {
+  /** The nonce of a memory host. It names the host's features; at least 12 bytes are random. */
+  static Value nonceOfHost(Persistence persistence) {
     ValueWriter features = new ValueWriter().putLong(FENCE_MAGIC).putInt(OMITS_MAGIC);
-    return Authentication.nonce((durable ? features.putInt(DURABLE_MAGIC) : features).toValue());
+    if (persistence != Persistence.NONE) {
+      features.putInt(DURABLE_MAGIC);
+    }
+    if (persistence == Persistence.FORCED) {
+      features.putInt(FORCED_MAGIC);
+    }
+    return Authentication.nonce(features.toValue());
   }
 
   /** The wrong key or certificate of a member that proves nothing, as text for logs. */

@@ -10,6 +10,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.RemoteConnection.Persistence;
 import org.remora.socket.Identity;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.Security;
@@ -37,7 +38,7 @@ public final class ServerHandshake {
   private final Identity self;
   private final int service;
   private final long incarnation;
-  private boolean durable;
+  private Persistence persistence = Persistence.NONE;
   private boolean admitsGuests;
   private boolean demandsClient;
   private boolean isGuest;
@@ -71,8 +72,8 @@ public final class ServerHandshake {
   }
 
   /** Tells the client that this server is a memory host that keeps its contents on disk. */
-  public void announceDurability() {
-    durable = true;
+  public void announceDurability(boolean forcesEachWrite) {
+    persistence = forcesEachWrite ? Persistence.FORCED : Persistence.DURABLE;
   }
 
   /**
@@ -187,7 +188,8 @@ public final class ServerHandshake {
     }
     Long named = log != null && said.checksLog() ? log.getAsLong() : null;
     covered = named == null ? bytes : Handshake.withLog(bytes, named);
-    nonce = service == Handshake.MEMORY ? Handshake.nonceOfHost(durable) : Authentication.nonce();
+    nonce =
+        service == Handshake.MEMORY ? Handshake.nonceOfHost(persistence) : Authentication.nonce();
     Value own = Value.EMPTY;
     if (security instanceof PreSharedKeys) {
       // The clients' secret opens the service for guests alone, so a client cannot act as a member.

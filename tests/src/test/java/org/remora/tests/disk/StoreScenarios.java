@@ -152,6 +152,7 @@ final class StoreScenarios {
     archive = FileArchive.open(disk.path(STORE), forces);
     if (prefersSnapshots) {
       archive.preferSnapshots(1000);
+      archive.allowDeferral(true);
       archive.gatherAtMost(QUARTER);
     }
     last = archive.recover(new Compared());

@@ -6,8 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.LogRules;
+import org.remora.crash.log.context.Memories;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
+import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,6 +83,7 @@ public final class StateKeeper {
   private String hang = "";
 
   private boolean yields;
+  private boolean allowsDeferral;
 
   /** The last entry of the newest snapshot in the archive; 0 for none. */
   private long snapshotAt;
@@ -138,7 +141,6 @@ public final class StateKeeper {
               }
             });
     recovers = false;
-    archive.snapshotsPause(owner.pausedBytes() != 0);
     archive.markIncomplete(!archive.isWhole());
     isFirstRun = last == 0 && !isDamaged();
     replacedUpTo = resolution == null ? 0 : last;
@@ -257,9 +259,25 @@ public final class StateKeeper {
       restored(index);
       return;
     }
+    boolean mayDefer = hasStore() && owner.pausedBytes() == 0 && memoriesForce();
+    if (mayDefer != allowsDeferral) {
+      allowsDeferral = mayDefer;
+      archive.allowDeferral(mayDefer);
+    }
     archive.append(index, record);
     snapshotIfDue();
     lookLater();
+  }
+
+  /**
+   * Whether the memories keep their entries through a power failure. Only their hosts know: an
+   * operator may have started one with other settings than this replica has.
+   */
+  private boolean memoriesForce() {
+    ProcessContext process = core.process();
+    return core.configuration().memories().stream()
+        .allMatch(
+            m -> m <= process.memories() && Memories.newest(process.memory(m)).forcesEachWrite());
   }
 
   /** Takes a snapshot that is due, unless that would block the event loop. */
@@ -327,7 +345,6 @@ public final class StateKeeper {
     try {
       // The frame is encoded here, because only this thread may read the sessions.
       Iterator<Value> parts = new Parts(owner.frame(), owner.capture());
-      archive.snapshotsPause(owner.pausedBytes() != 0);
       archive.snapshot(index, owner.pausedBytes() == 0 ? parts : cancelling(parts));
       lacksSnapshot = false;
       snapshotRequested = false;
