@@ -336,14 +336,27 @@ public final class RegionTable {
    * @throws IllegalArgumentException if there is no such register
    */
   public Value peek(int region, int register) {
+    State state = stateOf(region, register);
+    synchronized (state) {
+      return state.registers.get(register);
+    }
+  }
+
+  /** The length of what {@link #peek} returns. A later write can still reuse its storage. */
+  public int length(int region, int register) {
+    State state = stateOf(region, register);
+    synchronized (state) {
+      return state.registers.length(register);
+    }
+  }
+
+  private State stateOf(int region, int register) {
     State state = find(region, register, 1);
     if (state == null) {
       throw new IllegalArgumentException(
           "this memory has no register " + register + " of region " + region);
     }
-    synchronized (state) {
-      return state.registers.get(register);
-    }
+    return state;
   }
 
   /**

@@ -61,6 +61,10 @@ final class Registers {
     return peek(register);
   }
 
+  int length(int register) {
+    return peek(register).length();
+  }
+
   /**
    * Fills an array with the contents from a register on. They are valid until {@link #giveBack}.
    */

@@ -79,8 +79,8 @@ final class JournalFilesTest {
     byte[] whole = Files.readAllBytes(journal);
     assertLeftAlone(Arrays.copyOf(whole, 40), "is damaged at byte 40");
     byte[] later = whole.clone();
-    ByteBuffer.wrap(later).putInt(8, 5);
-    assertLeftAlone(later, "is a journal of format 5; this release reads formats 1 to 4");
+    ByteBuffer.wrap(later).putInt(8, 6);
+    assertLeftAlone(later, "is a journal of format 6; this release reads formats 1 to 5");
     Path others = directory.resolve("others");
     MemoryHost.of(5, Endpoint.tcp("127.0.0.1", 0), KEYS)
         .durable(new Durability(others, Durability.Policy.NONE))

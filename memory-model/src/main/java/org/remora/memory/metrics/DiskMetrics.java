@@ -1,6 +1,7 @@
 package org.remora.memory.metrics;
 
 import java.nio.file.Path;
+import java.util.concurrent.atomic.LongAdder;
 import org.remora.memory.platform.Platform;
 
 /**
@@ -15,6 +16,7 @@ public final class DiskMetrics {
   private final Histogram forces = new Histogram();
   private final Histogram snapshots = new Histogram();
   private volatile long forcingSince = IDLE;
+  private final LongAdder compactions = new LongAdder();
   private volatile long snapshotBytes;
 
   /** Empty measurements of a file or directory. */
@@ -52,6 +54,16 @@ public final class DiskMetrics {
   /** The times that complete snapshots took to write. A journal has none. */
   public Histogram snapshots() {
     return snapshots;
+  }
+
+  /** Records that a journal has dropped its outdated records. */
+  public void countCompaction() {
+    compactions.increment();
+  }
+
+  /** How often a journal has dropped its outdated records, in place or by a new file. */
+  public long compactions() {
+    return compactions.sum();
   }
 
   /** The size of the newest snapshot's file; 0 if there is none. */

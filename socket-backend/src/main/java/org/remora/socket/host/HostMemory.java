@@ -98,7 +98,7 @@ public final class HostMemory {
   /** The ids of the regions that {@linkplain Region#holdsHeartbeats hold heartbeats}. */
   private final Set<Integer> heartbeats = ConcurrentHashMap.newKeySet();
 
-  /** Those that a new journal file still lacks. Guarded by the journal's lock. */
+  /** Those that a new journal file or a checkpoint still lacks. Guarded by the journal's lock. */
   private final TreeMap<Integer, BitSet> uncopied = new TreeMap<>();
 
   /** The place of the last write that was not small. Guarded by the journal's lock. */
@@ -137,7 +137,7 @@ public final class HostMemory {
       switch (type) {
         case Journal.DEFINE, Journal.DEFINE_FENCED -> {
           defineInMemory(Wire.decodeRegion(value));
-          written.put(region, new BitSet());
+          written.putIfAbsent(region, new BitSet()); // Each checkpoint repeats the definition.
         }
         case Journal.WRITE -> {
           if (heartbeats.contains(region)) {
@@ -249,12 +249,21 @@ public final class HostMemory {
 
     @Override
     public long bytes() {
+      return bytesOf(written, Long.MAX_VALUE);
+    }
+
+    @Override
+    public long bytes(long most) {
+      return bytesOf(uncopied, most);
+    }
+
+    private long bytesOf(Map<Integer, BitSet> registers, long most) {
       long sum = 0;
-      for (Map.Entry<Integer, BitSet> region : written.entrySet()) {
-        sum +=
-            region.getValue().stream()
-                .mapToLong(at -> JournalFile.recordBytes(table.peek(region.getKey(), at)))
-                .sum();
+      for (Map.Entry<Integer, BitSet> region : registers.entrySet()) {
+        BitSet set = region.getValue();
+        for (int at = set.nextSetBit(0); at >= 0 && sum <= most; at = set.nextSetBit(at + 1)) {
+          sum += JournalFile.RECORD_BYTES + table.length(region.getKey(), at);
+        }
       }
       return sum;
     }
@@ -488,8 +497,7 @@ public final class HostMemory {
     synchronized (kept) {
       kept.reserve(value.length());
       // A write that changes nothing needs no record: a leader confirms each read by one. Its
-      // answer
-      // still waits until the earlier record of this value is forced, as every answer does.
+      // answer still waits until the earlier record of this value is forced, as every answer does.
       boolean changes = !holds(region, register, value);
       synchronized (kept.showing) {
         Outcome outcome = writeInMemory(process, epoch, region, register, source, from, length);

@@ -69,6 +69,10 @@ final class Compactor {
     return Platform.current().random().nextDouble(2.0 / 3, 1);
   }
 
+  boolean isRunning() {
+    return running != null;
+  }
+
   void beginIfDue() {
     if (running != null || journal.bytes() <= compactAt) {
       return;
@@ -143,7 +147,7 @@ final class Compactor {
         LargeFiles.giveWay(began);
         return 0;
       }
-      Journal.Former former = install(next);
+      Replacement.Former former = install(next);
       if (former != null) {
         former.release();
       }
@@ -157,7 +161,7 @@ final class Compactor {
     return Worker.END;
   }
 
-  private Journal.@Nullable Former install(Replacement next) {
+  private Replacement.@Nullable Former install(Replacement next) {
     synchronized (journal) {
       if (running != next) {
         return null;
@@ -165,7 +169,9 @@ final class Compactor {
       running = null;
       journal.notifyAll();
       try {
-        return journal.install(next);
+        Replacement.Former former = journal.install(next);
+        journal.metrics.countCompaction();
+        return former;
       } catch (IOException e) {
         failed(e);
         return null;

@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * written. Forcing the page again succeeds, but proves nothing. The whole journal is therefore
  * rewritten from the contents in RAM after an error, and also after an unclean stop of the host,
  * which may have hidden an error. A file that has only grown large is replaced in the background,
- * while the memory goes on answering.
+ * while the memory goes on answering. If each write is forced, a {@link Recycler} mostly avoids
+ * that.
  *
  * <p>The file records the boot id, which changes each time the operating system starts. If the boot
  * id has changed and not all records were forced, the file may lack acknowledged writes. The host
@@ -102,6 +103,13 @@ public final class Journal {
   public interface Rest {
     /** Appends one more register with its present value; false if none is left. */
     boolean writeNext(JournalFile copy) throws IOException;
+
+    /**
+     * The bytes that are left; any larger number if they are more than {@code most}, or unknown.
+     */
+    default long bytes(long most) {
+      return Long.MAX_VALUE;
+    }
   }
 
   /** The measurements of this journal. */
@@ -115,6 +123,7 @@ public final class Journal {
   private final Snapshot snapshot;
   private final JournalRules rules;
   private @Nullable JournalFile current;
+  private @Nullable Recycler recycler;
   private final Compactor compactor;
   private final JournalWatch watch;
 
@@ -236,7 +245,7 @@ public final class Journal {
       JournalRules rules)
       throws IOException {
     Path file = lock.file;
-    JournalReader reader = new JournalReader(channel, file, number);
+    JournalReader reader = new JournalReader(channel, file, number, rules);
     boolean lost = reader.isOutdated();
     Journal journal =
         new Journal(
@@ -255,14 +264,14 @@ public final class Journal {
           DamagedJournals.keepOutdated(file));
     } else {
       long end = reader.replay(contents);
-      if (reader.isClean() || !rules.writesAnew()) {
+      if (!reader.isRecycled() && (reader.isClean() || !rules.writesAnew())) {
         JournalFile continued = null;
         try {
           continued =
               new JournalFile(channel, file, key, reader.format(), reader.incarnation(), end);
           continued.grow(0);
           continued.mark(false, journal.isEach());
-          journal.current = continued;
+          journal.use(continued);
         } catch (IOException e) {
           channel.truncate(end); // drops the room that was added
           if (continued != null) {
@@ -284,6 +293,11 @@ public final class Journal {
   /** Whether each record is forced to the disk before an answer reports it. */
   public boolean isEach() {
     return policy == Durability.Policy.EACH;
+  }
+
+  private void use(JournalFile next) {
+    current = next;
+    recycler = isEach() ? new Recycler(next, snapshot, rules) : null;
   }
 
   private JournalFile current() {
@@ -335,6 +349,14 @@ public final class Journal {
 
   private void grow(int bytes) throws FullException {
     compactor.beginIfDue();
+    try {
+      if (recycler != null && !compactor.isRunning() && recycler.step(forced)) {
+        metrics.countCompaction();
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      fail("writing to " + file + " failed", e);
+      throw new FullException("the memory's journal could not be written");
+    }
     boolean forcesRoom;
     try {
       forcesRoom = current().grow(bytes);
@@ -525,7 +547,7 @@ public final class Journal {
       synchronized (this) {
         compactor.abandon();
         try {
-          if (failure != null) {
+          if (failure != null || current().isRecycled()) {
             replace();
           }
           current().end(isEach());
@@ -567,6 +589,9 @@ public final class Journal {
   }
 
   synchronized Replacement beginReplacement() throws IOException {
+    if (recycler != null) {
+      recycler.abandon(); // The snapshot serves one copy at a time.
+    }
     return Replacement.begin(file, number, incarnation, isEach(), snapshot);
   }
 
@@ -575,16 +600,16 @@ public final class Journal {
     return snapshot.bytes();
   }
 
-  /** The size of the records in the file, with its header. */
+  /** About the size of the file. */
   synchronized long bytes() {
-    return current().position();
+    return current().bytes();
   }
 
   /**
    * Completes a new file, which then replaces the old one in one step, on the disk too. After a
    * failure the new file is closed.
    */
-  synchronized Former install(Replacement next) throws IOException {
+  synchronized Replacement.Former install(Replacement next) throws IOException {
     boolean moved = false;
     // The directory is opened before the file is moved, because a failure can still be undone then.
     try (DirectorySync directory = openDirectory()) {
@@ -599,7 +624,7 @@ public final class Journal {
         next.file.appendForceMark();
       }
       next.file.forceNew();
-      Former former = new Former(current, isInPlace() && LargeFiles.hasOneName(file));
+      var former = new Replacement.Former(current, isInPlace() && LargeFiles.hasOneName(file));
       Files.move(
           next.path, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       moved = true;
@@ -608,7 +633,7 @@ public final class Journal {
         // The new file survives a power failure only when its directory has been forced.
         directory.force();
       }
-      current = next.file;
+      use(next.file);
       forced = next.file.position();
       due = forced;
       compactor.replaced();
@@ -623,25 +648,6 @@ public final class Journal {
       throw JournalLock.explained("cannot write", file, e);
     } finally {
       watch.writes.end();
-    }
-  }
-
-  /**
-   * A file that was replaced; null if the journal is new.
-   *
-   * @param isGone whether it has no name any more
-   */
-  record Former(@Nullable JournalFile file, boolean isGone) {
-    void release() {
-      try {
-        if (file != null && isGone) {
-          file.discard();
-        } else if (file != null) {
-          file.close();
-        }
-      } catch (IOException e) {
-        LOG.debug("closing a replaced journal failed", e); // the system frees it all the same
-      }
     }
   }
 

@@ -11,6 +11,7 @@ import java.util.zip.CRC32C;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.files.BootId;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.OperatingSystem;
 
@@ -28,7 +29,7 @@ import org.remora.memory.files.OperatingSystem;
  *   44       4     1 if each write is forced to the disk before it is acknowledged
  *   48       8     end offset: the position after the last complete record
  *   56       4     CRC32C of the number and the incarnation; 0 in files of earlier releases
- *   60       4     unused
+ *   60       4     in format 5, the base of the {@link SectorMap} divided by 4,096; otherwise 0
  *   64             records, then zeros
  *
  *   a record, with sizes in bytes:
@@ -57,6 +58,10 @@ import org.remora.memory.files.OperatingSystem;
  * <p>Format 4 adds three types of record for memories behind RDMA cards: {@link Journal#ERASE},
  * {@link Journal#INCOMPLETE} and {@link Journal#COMPLETE}.
  *
+ * <p>Format 5 overwrites outdated records ({@link Recycler}). A position is then no offset in the
+ * file ({@link SectorMap}), and a region may be defined more than once. Only a running host or a
+ * crash leaves this format: a host replaces such a file when it stops, and when it starts.
+ *
  * <p>A journal that forces each write also has <em>force marks</em>. A mark says up to which
  * position the file was on the disk before the mark was written. It shares its write with the next
  * record. It is a RUN record of process −1 and register 1, with that position (8) and the
@@ -76,7 +81,8 @@ public final class JournalFile {
   private static final int FORMAT_OF_RUNS = 2;
   private static final int FORMAT_OF_FENCES = 3;
   private static final int FORMAT_OF_CARDS = 4;
-  static final int FORMAT_MAX = 4;
+  static final int FORMAT_OF_RECYCLING = 5;
+  static final int FORMAT_MAX = 5;
   static final int NUMBER_AT = 12;
   static final int INCARNATION_AT = 16;
   static final int BOOT_AT = 24;
@@ -84,8 +90,12 @@ public final class JournalFile {
   static final int FORCED_AT = 44;
   static final int END_AT = 48;
   static final int SEAL_AT = 56;
+  static final int BASE_AT = 60;
   static final int PREFIX_BYTES = 8;
-  static final int RECORD_BYTES = PREFIX_BYTES + 9;
+
+  /** The size of a record without its value. */
+  public static final int RECORD_BYTES = PREFIX_BYTES + 9;
+
   static final int MARK_PROCESS = -1;
   static final int MARK_REGISTER = 1;
   static final int MARK_BYTES = RECORD_BYTES + 2 * Long.BYTES;
@@ -101,6 +111,15 @@ public final class JournalFile {
    */
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(8 << 10);
 
+  /** The file could not be filled with zeros. Its records are intact. */
+  static final class NoRoomException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    NoRoomException(IOException cause) {
+      super(IoErrors.cause(cause, "no such file"), cause);
+    }
+  }
+
   private final FileChannel channel;
 
   /** The same file. A write returns when its bytes are on the disk. */
@@ -114,6 +133,11 @@ public final class JournalFile {
   /** Used by one forcing thread at a time. */
   private final ByteBuffer reread = ByteBuffer.allocateDirect(BUFFER_BYTES);
 
+  /** The records with their stamps; empty in a linear file. */
+  private ByteBuffer pages = ByteBuffer.allocate(0);
+
+  private volatile SectorMap map = SectorMap.LINEAR;
+
   private final long incarnation;
   private final Value bootId;
   private int format;
@@ -124,8 +148,11 @@ public final class JournalFile {
   /** The position of the next record. */
   private volatile long position;
 
-  /** Up to where the file has been filled, with records or zeros. */
+  /** The position up to which records can be written without a larger file. */
   private long room;
+
+  /** The offset up to which the file has been filled, with records or zeros. */
+  private long filled;
 
   /** The position of the last record that has changed the format in the header; −1 for none. */
   private volatile long reformattedAt = -1;
@@ -144,6 +171,7 @@ public final class JournalFile {
     // Anything after the last complete record is cut off, because free room must read as zeros.
     channel.truncate(end);
     room = end;
+    filled = end;
     noteEnd(end);
     synchronous = FileChannel.open(path, StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
   }
@@ -173,8 +201,17 @@ public final class JournalFile {
     return position;
   }
 
-  /** The size of the record that holds a value. */
-  public static int recordBytes(Value value) {
+  /** The size of the file, without the free room at its end if it is linear. */
+  long bytes() {
+    return map.isLinear() ? position : filled;
+  }
+
+  /** Whether the file has format 5. */
+  boolean isRecycled() {
+    return !map.isLinear();
+  }
+
+  private static int recordBytes(Value value) {
     return RECORD_BYTES + value.length();
   }
 
@@ -191,11 +228,50 @@ public final class JournalFile {
    *     writing the zeros
    */
   boolean grow(int bytes) throws IOException {
-    long end = position + Math.max(ROOM_BYTES, (long) MARK_BYTES + RECORD_BYTES + bytes);
-    while (room < end) {
-      room += channel.write(ZEROS.slice(0, (int) Math.min(ZEROS.capacity(), end - room)), room);
+    long end =
+        map.pageEnd(position + Math.max(ROOM_BYTES, (long) MARK_BYTES + RECORD_BYTES + bytes));
+    long before = filled;
+    fill(map.fileBytes(end));
+    room = Math.max(room, end);
+    return forces.getAndSet(0) > LARGE_FORCES_MAX && filled > before;
+  }
+
+  private void fill(long size) throws NoRoomException {
+    try {
+      while (filled < size) {
+        int count = (int) Math.min(ZEROS.capacity(), size - filled);
+        filled += channel.write(ZEROS.slice(0, count), filled);
+        room = map.isLinear() ? filled : room;
+      }
+    } catch (IOException e) {
+      throw new NoRoomException(e);
     }
-    return forces.getAndSet(0) > LARGE_FORCES_MAX;
+  }
+
+  /** Changes to format 5, unless the file has it. */
+  void allowRecycling() throws IOException {
+    if (isRecycled()) {
+      return;
+    }
+    SectorMap first = SectorMap.at(room + Math.floorMod(-room, SectorMap.PAGE_BYTES));
+    fill(first.base + SectorMap.PAGE_BYTES);
+    room = first.base;
+    pages = ByteBuffer.allocateDirect(BUFFER_BYTES);
+    // First the map, then the header that names it, and only then records that need it.
+    forceWrite(first.encode(), first.base);
+    ByteBuffer header = read(channel, 0, HEADER_BYTES).putInt(FORMAT_AT, FORMAT_OF_RECYCLING);
+    header.putInt(BASE_AT, Math.toIntExact(first.base / SectorMap.PAGE_BYTES));
+    forceWrite(header, 0);
+    format = FORMAT_OF_RECYCLING;
+    map = first;
+  }
+
+  /** Makes recovery start at a position, and frees the earlier pages. */
+  void startAt(long start, long forced) throws IOException {
+    SectorMap next = map.withStart(start, forced, room);
+    // On the disk before a freed page is overwritten: the old map still needs it.
+    forceWrite(next.encode(), next.base);
+    map = next;
   }
 
   /** The first format that has records of this type. */
@@ -210,6 +286,9 @@ public final class JournalFile {
 
   /** Adds a record. Only if room was made for it is a full disk no cause of failure. */
   public void append(int type, int region, int register, Value value) throws IOException {
+    if (isRecycled() && !fits(value.length())) {
+      grow(value.length());
+    }
     int bytes = MARK_BYTES + recordBytes(value);
     ByteBuffer records = bytes <= BUFFER_BYTES ? encoded.clear() : ByteBuffer.allocate(bytes);
     encodeForceMark(records);
@@ -257,8 +336,11 @@ public final class JournalFile {
 
   private void add(ByteBuffer records) throws IOException {
     long end = position + records.remaining();
-    write(channel, records, position);
-    room = Math.max(room, end);
+    map.write(channel, records, position, pages);
+    if (end > room) { // A replacement gets its records without room.
+      room = end;
+      filled = end;
+    }
     noteEnd(end);
   }
 
@@ -273,17 +355,24 @@ public final class JournalFile {
    */
   void force(long from, long to) throws IOException {
     forces.incrementAndGet();
-    if (to - from > BUFFER_BYTES || reformattedAt >= from || OperatingSystem.isMac()) {
+    SectorMap now = map;
+    long offset = now.offset(from);
+    long bytes = to > now.runEnd(from) ? Long.MAX_VALUE : now.offset(to - 1) + 1 - offset;
+    if (bytes > BUFFER_BYTES || reformattedAt >= from || OperatingSystem.isMac()) {
       force();
       return;
     }
-    reread.clear().limit((int) (to - from));
+    reread.clear().limit((int) bytes);
     while (reread.hasRemaining()) {
-      if (channel.read(reread, from + reread.position()) < 0) {
+      if (channel.read(reread, offset + reread.position()) < 0) {
         throw new EOFException("the file was cut off");
       }
     }
-    write(synchronous, reread.flip(), from);
+    forceWrite(reread.flip(), offset);
+  }
+
+  private void forceWrite(ByteBuffer bytes, long offset) throws IOException {
+    write(synchronous, bytes, offset);
   }
 
   /** Forces everything to the disk. */
@@ -296,7 +385,7 @@ public final class JournalFile {
     channel.force(true);
   }
 
-  /** Forces everything, and marks the file as complete. */
+  /** Forces everything, and marks a linear file as complete. */
   void end(boolean forced) throws IOException {
     channel.truncate(position);
     channel.force(true);
@@ -333,7 +422,17 @@ public final class JournalFile {
     channel.force(true);
   }
 
-  private static void write(FileChannel to, ByteBuffer bytes, long at) throws IOException {
+  /** Reads bytes at an offset. Those after the end of the file are zeros. */
+  static ByteBuffer read(FileChannel from, long at, int bytes) throws IOException {
+    ByteBuffer target = ByteBuffer.allocate(bytes);
+    int count = 0;
+    while (target.hasRemaining() && count >= 0) {
+      count = from.read(target, at + target.position());
+    }
+    return target.clear();
+  }
+
+  static void write(FileChannel to, ByteBuffer bytes, long at) throws IOException {
     while (bytes.hasRemaining()) {
       to.write(bytes, at + bytes.position());
     }

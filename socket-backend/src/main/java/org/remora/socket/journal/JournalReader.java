@@ -29,9 +29,6 @@ import org.remora.memory.files.BootId;
  * </ul>
  */
 public final class JournalReader {
-  /** The smallest unit that a disk writes. */
-  private static final int SECTOR_BYTES = 512;
-
   private static final int SEARCH_BYTES = 64 << 10;
 
   /** The polynomial of CRC32C, with its bits reversed. */
@@ -39,7 +36,12 @@ public final class JournalReader {
 
   private final FileChannel channel;
   private final Path file;
+  private final JournalRules rules;
+  private final SectorMap map;
+
+  /** The end of the positions that the file has. */
   private final long size;
+
   private final ByteBuffer header;
   private final int number;
 
@@ -51,18 +53,23 @@ public final class JournalReader {
    *     or is {@linkplain DamagedJournalException damaged}; the message says which
    */
   public JournalReader(FileChannel channel, Path file, int memory) throws IOException {
+    this(channel, file, memory, JournalRules.KEPT);
+  }
+
+  JournalReader(FileChannel channel, Path file, int memory, JournalRules rules) throws IOException {
     this.channel = channel;
     this.file = file;
-    size = channel.size();
-    header = read(0, HEADER_BYTES);
+    this.rules = rules;
+    long bytes = channel.size();
+    header = JournalFile.read(channel, 0, HEADER_BYTES);
     number = header.getInt(JournalFile.NUMBER_AT);
     int seal = header.getInt(JournalFile.SEAL_AT);
     boolean isSealed = seal == JournalFile.seal(number, incarnation());
     boolean hasMagic = header.getLong(0) == JournalFile.MAGIC;
-    if (!hasMagic && (size < HEADER_BYTES || !isSealed)) {
+    if (!hasMagic && (bytes < HEADER_BYTES || !isSealed)) {
       throw new IOException(
           file
-              + (size == 0 ? " is empty, so it is not a journal" : " is not a journal")
+              + (bytes == 0 ? " is empty, so it is not a journal" : " is not a journal")
               + "; the file is left unchanged");
     }
     if (format() > JournalFile.FORMAT_MAX) {
@@ -75,13 +82,15 @@ public final class JournalReader {
               + " to "
               + JournalFile.FORMAT_MAX);
     }
-    if (size < HEADER_BYTES) {
-      throw new DamagedJournalException(file, size);
+    if (bytes < HEADER_BYTES) {
+      throw new DamagedJournalException(file, bytes);
     }
+    long base = Integer.toUnsignedLong(header.getInt(JournalFile.BASE_AT)) * SectorMap.PAGE_BYTES;
     int flags = header.getInt(JournalFile.CLEAN_AT) | header.getInt(JournalFile.FORCED_AT);
     if (!hasMagic
         || format() < JournalFile.FORMAT_MIN
         || (seal != 0 && !isSealed)
+        || isRecycled() != (base != 0)
         || (flags & ~1) != 0) {
       throw new DamagedJournalException(file, 0);
     }
@@ -89,6 +98,15 @@ public final class JournalReader {
       throw new IOException(
           file + " is not a journal of memory " + memory + ", but of memory " + number);
     }
+    SectorMap found =
+        isRecycled()
+            ? SectorMap.decode(base, JournalFile.read(channel, base, SectorMap.SECTOR_BYTES))
+            : SectorMap.LINEAR;
+    if (found == null) {
+      throw new DamagedJournalException(file, base);
+    }
+    map = found;
+    size = map.positions(bytes);
   }
 
   /** Whether a file begins like a journal, but for one flipped bit at most. */
@@ -101,6 +119,10 @@ public final class JournalReader {
   /** The version of the file's format. */
   public int format() {
     return header.getInt(JournalFile.FORMAT_AT);
+  }
+
+  boolean isRecycled() {
+    return format() == JournalFile.FORMAT_OF_RECYCLING;
   }
 
   /** The number of the memory. */
@@ -135,7 +157,7 @@ public final class JournalReader {
    * @throws DamagedJournalException after the last good record, if acknowledged ones are missing
    */
   public long replay(Journal.Contents contents) throws IOException {
-    long at = HEADER_BYTES;
+    long at = map.start;
     for (ByteBuffer record = record(at); record != null; record = record(at)) {
       int length = record.capacity();
       if (!isMark(record)) {
@@ -144,8 +166,8 @@ public final class JournalReader {
       }
       at += PREFIX_BYTES + length;
     }
-    if (wentDown() ? !isOutdated() && !mayBeTorn(at) : at < notedEnd()) {
-      throw new DamagedJournalException(file, at);
+    if (at < map.forcedEnd || (wentDown() ? !isOutdated() && !mayBeTorn(at) : at < notedEnd())) {
+      throw new DamagedJournalException(file, map.offset(at));
     }
     return at;
   }
@@ -229,8 +251,7 @@ public final class JournalReader {
 
   /** Whether the sector of a position has more than zeros from the beginning of a record on. */
   private boolean isWritten(long record, long position) throws IOException {
-    long sector = position - position % SECTOR_BYTES;
-    return !isZero(Math.max(record, sector), sector + SECTOR_BYTES);
+    return !isZero(Math.max(record, map.sectorStart(position)), map.sectorEnd(position));
   }
 
   /** Whether a part of the record at a position looks as if it had never reached the disk. */
@@ -253,7 +274,7 @@ public final class JournalReader {
     long end = isPossible ? next : at + PREFIX_BYTES;
     long from = at;
     while (from < end) {
-      long to = (from / SECTOR_BYTES + 1) * SECTOR_BYTES;
+      long to = map.sectorEnd(from);
       // The first bytes of most lengths are zeros anyway.
       if (isZero(from, to) && !(isLengthRight && to - at < Integer.BYTES)) {
         return true;
@@ -268,13 +289,7 @@ public final class JournalReader {
     return read(from, bytes).equals(ByteBuffer.allocate(bytes));
   }
 
-  /** Reads bytes. Those after the end of the file are zeros. */
   private ByteBuffer read(long at, int bytes) throws IOException {
-    ByteBuffer target = ByteBuffer.allocate(bytes);
-    int count = 0;
-    while (target.hasRemaining() && count >= 0) {
-      count = channel.read(target, at + target.position());
-    }
-    return target.clear();
+    return map.read(channel, at, bytes, rules);
   }
 }

@@ -41,4 +41,28 @@ class JournalRules {
   boolean addsToCompaction() {
     return true;
   }
+
+  /**
+   * Whether a checkpoint copies the registers that were not written since it began. Their records
+   * lie in the pages that it frees.
+   */
+  boolean completesCheckpoint() {
+    return true;
+  }
+
+  /**
+   * Whether recovery starts at a checkpoint only once its records are on the disk. A power failure
+   * could otherwise take the copies, and with them values that were acknowledged long ago.
+   */
+  boolean forcesCheckpoint() {
+    return true;
+  }
+
+  /**
+   * Whether sectors from an earlier use of a page read as zeros. Otherwise a torn tail looks like
+   * damage.
+   */
+  boolean hidesOldSectors() {
+    return true;
+  }
 }

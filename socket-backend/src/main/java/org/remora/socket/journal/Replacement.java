@@ -7,7 +7,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.EnumSet;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.files.DurableFiles;
+import org.remora.socket.MemoryHost;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The file that will replace a {@link Journal}'s, while the contents are copied into it. The memory
@@ -18,7 +22,27 @@ import org.remora.memory.files.DurableFiles;
  * <p>Callers must hold the journal's lock, except to force the file.
  */
 final class Replacement {
+  private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
   private static final long STEP_BYTES = 256 << 10;
+
+  /**
+   * A file that was replaced; null if the journal is new.
+   *
+   * @param isGone whether it has no name any more
+   */
+  record Former(@Nullable JournalFile file, boolean isGone) {
+    void release() {
+      try {
+        if (file != null && isGone) {
+          file.discard();
+        } else if (file != null) {
+          file.close();
+        }
+      } catch (IOException e) {
+        LOG.debug("closing a replaced journal failed", e); // the system frees it all the same
+      }
+    }
+  }
 
   final Path path;
   final JournalFile file;

@@ -76,7 +76,10 @@ final class JournalScenarios {
   }
 
   private void write(Value value) throws IOException {
-    int register = trial.random().nextInt(REGISTERS);
+    write(trial.random().nextInt(REGISTERS), value);
+  }
+
+  private void write(int register, Value value) throws IOException {
     List<Value> next = new ArrayList<>(contents(store));
     next.set(register, value);
     states.add(next);
@@ -180,9 +183,55 @@ final class JournalScenarios {
     assertThat(forces).hasSize(1);
   }
 
+  /**
+   * A busy journal begins to reuse its file. Register 0 is not written again, so each checkpoint
+   * must copy it. Power is cut when the map changes, and half of the runs get other faults too.
+   */
+  void recycling() throws Exception {
+    open(trial.disk);
+    write(0, trial.value(2000));
+    boolean hasFaults = trial.random().nextBoolean();
+    if (hasFaults) {
+      trial.injectFaults(250, true, disk -> {});
+    }
+    for (int i = 0; i < 100; i++) {
+      try {
+        long checkpoints = store.diskMetrics().orElseThrow().compactions();
+        byte[] bytes = new byte[250_000 - trial.random().nextInt(50_000)];
+        trial.random().nextBytes(bytes);
+        write(1 + trial.random().nextInt(REGISTERS - 1), Value.of(bytes));
+        if (i >= 16 && (i < 28 || store.diskMetrics().orElseThrow().compactions() > checkpoints)) {
+          trial.afterCuts(this::verify);
+        }
+        answer();
+        store.inspect();
+      } catch (IOException refused) {
+        trial.disk.capacity(Long.MAX_VALUE);
+        store.inspect();
+      }
+      if (trial.isDown()) {
+        trial.retry(this::open);
+      }
+    }
+    trial.heal();
+    store.inspect();
+    answer();
+    assertThat(hasFaults || store.diskMetrics().orElseThrow().compactions() > 2).isTrue();
+    // The first start copies what it has read, so the second shows what that copy lacks.
+    for (int start = 0; start < 2; start++) {
+      trial.crash(trial.random().nextBoolean());
+      trial.retry(this::open);
+    }
+  }
+
   /** A compaction forces its file in steps, and a power cut at any of them loses nothing. */
   void compaction() throws Exception {
     open(trial.disk);
+    // With so much that never changes, the journal cannot reuse its file.
+    store.define(Region.of(1, "still", 24, LARGE, Permission.open(1), LegalChange.NEVER));
+    for (int i = 0; i < 24; i++) {
+      store.setValue(1, i, Value.of(new byte[LARGE]));
+    }
     Path copy = trial.disk.path("/journal.new");
     for (int i = 0; !Files.exists(copy); i++) {
       write(Value.of(new byte[LARGE - i]));
