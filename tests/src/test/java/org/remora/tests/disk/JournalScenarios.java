@@ -3,6 +3,8 @@ package org.remora.tests.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -221,6 +223,26 @@ final class JournalScenarios {
     for (int start = 0; start < 2; start++) {
       trial.crash(trial.random().nextBoolean());
       trial.retry(this::open);
+    }
+  }
+
+  /** Small records cross from the linear part of the file into the part that is reused. */
+  void formatChange() throws Exception {
+    open(trial.disk);
+    for (int i = 0; i < 13; i++) {
+      write(Value.of(new byte[LARGE - i]));
+    }
+    int writesLeft = 30;
+    try (FileChannel file = FileChannel.open(trial.disk.path("/journal"))) {
+      for (ByteBuffer header = ByteBuffer.allocate(12); writesLeft > 0; answer()) {
+        byte[] bytes = new byte[200];
+        trial.random().nextBytes(bytes);
+        write(Value.of(bytes));
+        if (file.read(header.clear(), 0) > 0 && header.getInt(8) == 5) {
+          trial.afterCuts(this::verify);
+          writesLeft--;
+        }
+      }
     }
   }
 
