@@ -27,7 +27,9 @@ import org.remora.memory.LegalChange;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
+import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
+import org.remora.socket.host.HostMemory;
 import org.remora.socket.journal.Journal;
 import org.remora.socket.journal.JournalFile;
 import org.remora.socket.wire.Wire;
@@ -304,6 +306,26 @@ final class DurabilityTest {
       assertThat(host.memory.table.peek(3, 0)).isEqualTo(Value.of(content));
     }
     Files.setPosixFilePermissions(closed, PosixFilePermissions.fromString("rwx------"));
+  }
+
+  /** A new file defines the regions in the order of their ids. */
+  @Test
+  void aSparseRegionStaysSparse() throws Exception {
+    Durability durability = new Durability(directory.resolve("journal"), Durability.Policy.EACH);
+    Value value = Value.of(new byte[1000]);
+    for (int start = 0; start < 2; start++) {
+      HostMemory memory = new HostMemory(2, 100_000, 1 << 20);
+      memory.recover(durability, 1);
+      for (int id = 2; id > 0; id--) {
+        memory.define(Region.of(id, "r", 60, 1000, Permission.open(1), LegalChange.NEVER));
+      }
+      assertThat(memory.table.peek(2, 59)).isEqualTo(start == 0 ? Value.BOTTOM : value);
+      for (int register = 0; register < 60; register++) {
+        memory.write(1, RegionTable.UNTAGGED, 2, register, value.asBuffer(), 0, value.length());
+      }
+      Objects.requireNonNull(memory.journal).replace();
+      memory.close();
+    }
   }
 
   /** The journal does not grow with history. */

@@ -53,6 +53,12 @@ public final class HostMemory {
 
   private static final long PAGE_BYTES = 144;
 
+  /**
+   * The register in the record that defines a sparse region. Recovery may meet the regions in
+   * another order, and must not reserve for this one the space that another has filled.
+   */
+  private static final int SPARSE = 1;
+
   /** The most bytes of a promise or a counter, as opposed to an entry of a log. */
   private static final int SMALL_BYTES = 32;
 
@@ -136,7 +142,7 @@ public final class HostMemory {
     try {
       switch (type) {
         case Journal.DEFINE, Journal.DEFINE_FENCED -> {
-          defineInMemory(Wire.decodeRegion(value));
+          defineInMemory(Wire.decodeRegion(value), register == SPARSE);
           written.putIfAbsent(region, new BitSet()); // Each checkpoint repeats the definition.
         }
         case Journal.WRITE -> {
@@ -311,7 +317,7 @@ public final class HostMemory {
       int id = region.getKey();
       Value descriptor = Objects.requireNonNull(descriptors.get(id));
       LegalChange policy = Wire.decodeRegion(descriptor).legalChange();
-      copy.append(definition(policy), id, 0, descriptor);
+      copy.append(definition(policy), id, sparseMark(id), descriptor);
       if (policy instanceof LegalChange.Fenced fence) {
         for (int process = 1; process <= fence.processes(); process++) {
           copy.append(Journal.WISH, id, process, Value.ofWord(table.wished(process, id)));
@@ -319,6 +325,10 @@ public final class HostMemory {
       }
       copy.append(Journal.PERMISSION, id, 0, Wire.encode(table.permission(id)));
     }
+  }
+
+  private int sparseMark(int region) {
+    return counted(region) == null ? 0 : SPARSE;
   }
 
   /** The type of the record that defines a region with this policy. */
@@ -390,7 +400,7 @@ public final class HostMemory {
   public boolean define(Region region) throws FullException {
     Journal kept = journal;
     if (kept == null) {
-      return defineInMemory(region);
+      return defineInMemory(region, false);
     }
     synchronized (kept) {
       if (region.registers() > DURABLE_REGISTERS_MAX) {
@@ -406,10 +416,11 @@ public final class HostMemory {
       }
       kept.reserve(descriptor.length());
       synchronized (kept.showing) {
-        if (!defineInMemory(region)) {
+        if (!defineInMemory(region, false)) {
           return false;
         }
-        kept.put(definition(region.legalChange()), region.id(), 0, descriptor);
+        kept.put(
+            definition(region.legalChange()), region.id(), sparseMark(region.id()), descriptor);
       }
       written.put(region.id(), new BitSet());
       return true;
@@ -420,7 +431,7 @@ public final class HostMemory {
     return Objects.equals(descriptor, descriptors.get(id));
   }
 
-  private synchronized boolean defineInMemory(Region region) {
+  private synchronized boolean defineInMemory(Region region, boolean wasSparse) {
     Value descriptor = Wire.encode(region);
     Value known = descriptors.get(region.id());
     if (known != null) {
@@ -456,7 +467,7 @@ public final class HostMemory {
               + " Group.decisions, which needs no region for a decision");
     }
     long whole = region.registers() * (region.registerBytes() + REGISTER_BYTES);
-    boolean reserved = whole <= bytesMax - bytes;
+    boolean reserved = !wasSparse && whole <= bytesMax - bytes;
     // The size of the table for a region in which only the last register was written.
     long now = reserved ? whole : region.registers() / 4L;
     if (now > bytesMax - bytes || (!reserved && region.words())) {

@@ -2,7 +2,6 @@ package org.remora.socket.journal;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -76,6 +75,9 @@ public final class Journal {
   public static final int COMPLETE = 18;
 
   private static final long INTERVAL_MILLIS = 10;
+
+  /** Copying more would delay the host's stop too long. */
+  private static final long REWRITTEN_BYTES_MAX = 256 << 20;
 
   /** Receives the records that recovery finds. */
   public interface Contents {
@@ -264,16 +266,18 @@ public final class Journal {
           DamagedJournals.keepOutdated(file));
     } else {
       long end = reader.replay(contents);
-      if (!reader.isRecycled() && (reader.isClean() || !rules.writesAnew())) {
+      if (reader.isClean() || !rules.writesAnew()) {
         JournalFile continued = null;
+        long size = reader.map.isLinear() ? end : channel.size();
         try {
           continued =
-              new JournalFile(channel, file, key, reader.format(), reader.incarnation(), end);
+              new JournalFile(
+                  channel, file, key, reader.format(), reader.incarnation(), reader.map, end);
           continued.grow(0);
           continued.mark(false, journal.isEach());
           journal.use(continued);
         } catch (IOException e) {
-          channel.truncate(end); // drops the room that was added
+          channel.truncate(size); // drops the room that was added
           if (continued != null) {
             continued.close();
           }
@@ -297,7 +301,8 @@ public final class Journal {
 
   private void use(JournalFile next) {
     current = next;
-    recycler = isEach() ? new Recycler(next, snapshot, rules) : null;
+    // On macOS a synchronous write stays in the drive's cache, so a new map could be overtaken.
+    recycler = isEach() && !OperatingSystem.isMac() ? new Recycler(next, snapshot, rules) : null;
   }
 
   private JournalFile current() {
@@ -547,7 +552,8 @@ public final class Journal {
       synchronized (this) {
         compactor.abandon();
         try {
-          if (failure != null || current().isRecycled()) {
+          leaveRecycling();
+          if (failure != null) {
             replace();
           }
           current().end(isEach());
@@ -561,6 +567,17 @@ public final class Journal {
           LOG.debug("closing {} failed", file, e); // the descriptors are closed all the same
         }
       }
+    }
+  }
+
+  /** Earlier releases cannot read format 5, and an operator may have to go back to one. */
+  private void leaveRecycling() {
+    try {
+      if (current().isRecycled() && snapshot.bytes() <= REWRITTEN_BYTES_MAX) {
+        replace();
+      }
+    } catch (IOException e) {
+      LOG.warn("{} keeps format 5, which earlier releases refuse: {}", file, e.getMessage());
     }
   }
 
@@ -612,7 +629,7 @@ public final class Journal {
   synchronized Replacement.Former install(Replacement next) throws IOException {
     boolean moved = false;
     // The directory is opened before the file is moved, because a failure can still be undone then.
-    try (DirectorySync directory = openDirectory()) {
+    try (DirectorySync directory = next.openDirectory(isEach())) {
       for (boolean more = true; more; ) {
         watch.writes.begin();
         more = next.copySome();
@@ -648,20 +665,6 @@ public final class Journal {
       throw JournalLock.explained("cannot write", file, e);
     } finally {
       watch.writes.end();
-    }
-  }
-
-  /**
-   * The file's directory, to be forced. Null if access is denied and the policy does not need it.
-   */
-  private @Nullable DirectorySync openDirectory() throws IOException {
-    try {
-      return new DirectorySync(Objects.requireNonNull(file.getParent()));
-    } catch (AccessDeniedException e) {
-      if (isEach()) {
-        throw e;
-      }
-      return null;
     }
   }
 

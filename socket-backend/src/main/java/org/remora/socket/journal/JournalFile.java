@@ -59,8 +59,7 @@ import org.remora.memory.files.OperatingSystem;
  * {@link Journal#INCOMPLETE} and {@link Journal#COMPLETE}.
  *
  * <p>Format 5 overwrites outdated records ({@link Recycler}). A position is then no offset in the
- * file ({@link SectorMap}), and a region may be defined more than once. Only a running host or a
- * crash leaves this format: a host replaces such a file when it stops, and when it starts.
+ * file ({@link SectorMap}), and a region may be defined more than once.
  *
  * <p>A journal that forces each write also has <em>force marks</em>. A mark says up to which
  * position the file was on the disk before the mark was written. It shares its write with the next
@@ -133,10 +132,10 @@ public final class JournalFile {
   /** Used by one forcing thread at a time. */
   private final ByteBuffer reread = ByteBuffer.allocateDirect(BUFFER_BYTES);
 
-  /** The records with their stamps; empty in a linear file. */
-  private ByteBuffer pages = ByteBuffer.allocate(0);
+  /** The records with their stamps. */
+  private final ByteBuffer pages = ByteBuffer.allocateDirect(BUFFER_BYTES / 2);
 
-  private volatile SectorMap map = SectorMap.LINEAR;
+  private volatile SectorMap map;
 
   private final long incarnation;
   private final Value bootId;
@@ -161,17 +160,25 @@ public final class JournalFile {
   private final AtomicInteger forces = new AtomicInteger();
 
   /** Continues a file that has a header, after its last complete record. */
-  JournalFile(FileChannel channel, Path path, Object key, int format, long incarnation, long end)
+  JournalFile(
+      FileChannel channel,
+      Path path,
+      Object key,
+      int format,
+      long incarnation,
+      SectorMap map,
+      long end)
       throws IOException {
     this.incarnation = incarnation;
     this.channel = channel;
     this.key = key;
     bootId = BootId.current(path);
     this.format = format;
+    this.map = map;
     // Anything after the last complete record is cut off, because free room must read as zeros.
-    channel.truncate(end);
+    cutOff(end);
     room = end;
-    filled = end;
+    filled = channel.size();
     noteEnd(end);
     synchronous = FileChannel.open(path, StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
   }
@@ -185,7 +192,8 @@ public final class JournalFile {
     BootId.current(path).putInto(made);
     made.putInt(0).putInt(forced ? 1 : 0).putInt(SEAL_AT, seal(number, incarnation));
     write(channel, made.clear(), 0);
-    return new JournalFile(channel, path, key, FORMAT_MIN, incarnation, HEADER_BYTES);
+    return new JournalFile(
+        channel, path, key, FORMAT_MIN, incarnation, SectorMap.LINEAR, HEADER_BYTES);
   }
 
   /** The checksum of the fields of the header that never change. */
@@ -256,7 +264,6 @@ public final class JournalFile {
     SectorMap first = SectorMap.at(room + Math.floorMod(-room, SectorMap.PAGE_BYTES));
     fill(first.base + SectorMap.PAGE_BYTES);
     room = first.base;
-    pages = ByteBuffer.allocateDirect(BUFFER_BYTES);
     // First the map, then the header that names it, and only then records that need it.
     forceWrite(first.encode(), first.base);
     ByteBuffer header = read(channel, 0, HEADER_BYTES).putInt(FORMAT_AT, FORMAT_OF_RECYCLING);
@@ -385,9 +392,16 @@ public final class JournalFile {
     channel.force(true);
   }
 
-  /** Forces everything, and marks a linear file as complete. */
+  /** A file of format 5 is continued only after a clean stop, so it has nothing to cut off. */
+  private void cutOff(long end) throws IOException {
+    if (map.isLinear()) {
+      channel.truncate(end);
+    }
+  }
+
+  /** Forces everything, and marks the file as complete. */
   void end(boolean forced) throws IOException {
-    channel.truncate(position);
+    cutOff(position);
     channel.force(true);
     mark(true, forced);
   }

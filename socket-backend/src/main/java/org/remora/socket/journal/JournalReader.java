@@ -37,7 +37,7 @@ public final class JournalReader {
   private final FileChannel channel;
   private final Path file;
   private final JournalRules rules;
-  private final SectorMap map;
+  final SectorMap map;
 
   /** The end of the positions that the file has. */
   private final long size;
@@ -121,7 +121,7 @@ public final class JournalReader {
     return header.getInt(JournalFile.FORMAT_AT);
   }
 
-  boolean isRecycled() {
+  private boolean isRecycled() {
     return format() == JournalFile.FORMAT_OF_RECYCLING;
   }
 

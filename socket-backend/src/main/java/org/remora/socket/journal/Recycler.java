@@ -30,6 +30,9 @@ final class Recycler {
   /** A checkpoint must free so many times the bytes that it copies. */
   private static final int GAIN = 8;
 
+  /** The same for step 1. Its records are small, and the memory waits for all of them. */
+  private static final int HEAD_GAIN = 128;
+
   private static final long STEP_BYTES = 256 << 10;
 
   private enum Phase {
@@ -47,9 +50,6 @@ final class Recycler {
 
   private Phase phase = Phase.WAITING;
   private long checkpoint;
-
-  /** The bytes of step 1. */
-  private long headBytes;
 
   /** The position at which the present phase goes on. */
   private long resumesAt;
@@ -102,14 +102,13 @@ final class Recycler {
     checkpoint = file.position();
     snapshot.writeTo(file);
     rest = snapshot.rest();
-    headBytes = file.position() - checkpoint;
     phase = Phase.WAITING;
-    resumesAt = checkpoint + DISTANCE_BYTES;
+    resumesAt = checkpoint + Math.max(DISTANCE_BYTES, HEAD_GAIN * (file.position() - checkpoint));
   }
 
   private void look(Journal.Rest left) {
     long distance = file.position() - checkpoint;
-    long affordable = distance / GAIN - headBytes;
+    long affordable = distance / GAIN;
     long bytes = left.bytes(affordable);
     if (bytes <= affordable) {
       phase = Phase.COPYING;

@@ -2,12 +2,14 @@ package org.remora.socket.journal;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.EnumSet;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.DurableFiles;
 import org.remora.socket.MemoryHost;
 import org.slf4j.Logger;
@@ -101,6 +103,18 @@ final class Replacement {
   /** The bytes that {@link #copySome} has written so far. */
   long copied() {
     return copied;
+  }
+
+  /** The file's directory, to be forced. Null if access is denied and it is not required. */
+  @Nullable DirectorySync openDirectory(boolean isRequired) throws IOException {
+    try {
+      return new DirectorySync(Objects.requireNonNull(path.getParent()));
+    } catch (AccessDeniedException e) {
+      if (isRequired) {
+        throw e;
+      }
+      return null;
+    }
   }
 
   /** Closes and deletes the file. */

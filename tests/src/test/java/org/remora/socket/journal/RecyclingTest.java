@@ -49,7 +49,9 @@ final class RecyclingTest {
       this.trial = trial;
       this.rules = rules;
       var durability = new Durability(trial.disk.path(FILE), Durability.Policy.EACH);
-      journal = Journal.open(durability, 1, (type, region, at, value) -> {}, this, rules);
+      journal =
+          Journal.open(durability, 1, (t, r, at, value) -> registers.put(at, value), this, rules);
+      writes = registers.size();
     }
 
     void write() throws FullException {
@@ -179,6 +181,31 @@ final class RecyclingTest {
           assertThat(header(trial.disk).getInt(JournalFile.FORMAT_AT)).isEqualTo(2);
           assertThat(header(trial.disk).getInt(JournalFile.CLEAN_AT)).isOne();
           trial.afterCuts(memory::verify);
+        });
+  }
+
+  @Test
+  void aHostThatStopsOnAFullDiskContinuesItsFile() {
+    Trial.run(
+        Seeds.SEED,
+        trial -> {
+          Memory first = new Memory(trial, JournalRules.KEPT);
+          first.runUntil(3);
+          trial.disk.capacity(trial.disk.usedBytes());
+          first.journal.close();
+          assertThat(header(trial.disk).getInt(JournalFile.FORMAT_AT)).isEqualTo(5);
+          trial.disk.powerCut();
+          trial.disk.capacity(trial.disk.usedBytes() + (1 << 20) + SectorMap.PAGE_BYTES);
+          Memory second = new Memory(trial, JournalRules.KEPT);
+          assertThat(second.registers.equals(first.registers)).isTrue();
+          trial.heal();
+          for (int i = 0; i < 3; i++) {
+            second.write();
+            second.answer();
+            trial.afterCuts(second::verify);
+          }
+          second.runUntil(3);
+          trial.afterCuts(second::verify);
         });
   }
 
