@@ -93,6 +93,11 @@ abstract class Role {
     return moved;
   }
 
+  /** Whether a member without a failure should {@link #follow} now. */
+  boolean mayHaveMoved(@Nullable Member member) throws InterruptedException {
+    return follower != null && follower.seesEnd(member == null ? null : member.log());
+  }
+
   boolean poll(@Nullable Member member) throws IOException, InterruptedException {
     return follower != null && follower.poll();
   }
@@ -258,6 +263,11 @@ abstract class Role {
     /** Connects only when it first has to ask, which keeps the start short. */
     @Override
     void begin(LongPredicate pause) {}
+
+    @Override
+    boolean mayHaveMoved(@Nullable Member member) {
+      return true;
+    }
 
     @Override
     boolean poll(@Nullable Member member) throws IOException, InterruptedException {

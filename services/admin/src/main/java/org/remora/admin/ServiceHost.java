@@ -346,7 +346,7 @@ public final class ServiceHost implements AutoCloseable {
         Optional<String> why = failure();
         // A replica that has missed a replacement fails at the successor's memories, so ask first.
         if (why.isPresent() || System.nanoTime() - askedAt >= FOLLOW_NANOS) {
-          hasMoved = role.follow(member);
+          hasMoved = (why.isPresent() || role.mayHaveMoved(member)) && role.follow(member);
           if (hasMoved) {
             return false;
           }

@@ -66,6 +66,7 @@ public final class Follower {
   private volatile GroupFile group;
   private ByzantineGroup keys;
   private String label;
+  private int lastAsked;
   private long fetchNanos = ANSWER_MAX.toNanos();
 
   private Follower(Group group, boolean isMember) {
@@ -132,6 +133,29 @@ public final class Follower {
   private record Found(Value note, GroupFile next) {}
 
   /**
+   * Whether a poll would find the end of the log. This asks only the member's own log and one
+   * replica, so an idle group can afford it regularly. The replicas take turns until one has the
+   * note, so no liar can hide it.
+   *
+   * @param own the log of a running replica; null for a memory
+   */
+  public boolean seesEnd(@Nullable Log own) throws InterruptedException {
+    if (own != null && endOf(own.feature(FinalParts.class).orElseThrow()) != null) {
+      return true;
+    }
+    int next = lastAsked % group.replicas().size() + 1;
+    if (proven(await(get(group, next, label, ""))) != null) {
+      return true;
+    }
+    lastAsked = next;
+    return false;
+  }
+
+  private @Nullable Found endOf(FinalParts local) throws InterruptedException {
+    return proven(await(SignedNote.from(local)));
+  }
+
+  /**
    * Asks the replicas once, for a memory or a client. Takes a few seconds at most for each
    * replacement.
    *
@@ -161,7 +185,7 @@ public final class Follower {
   public boolean poll(int replica, @Nullable Log own, BooleanSupplier stop)
       throws IOException, InterruptedException {
     FinalParts local = own == null ? null : own.feature(FinalParts.class).orElseThrow();
-    Found ownEnd = local == null ? null : proven(await(SignedNote.from(local)));
+    Found ownEnd = local == null ? null : endOf(local);
     Found found = ownEnd == null ? find() : ownEnd;
     if (found == null) {
       return false;
