@@ -292,7 +292,7 @@ final class SectorMap {
 
   private static int checksum(ByteBuffer sector) {
     CRC32C crc = new CRC32C();
-    crc.update(sector.array(), Integer.BYTES, SECTOR_BYTES - Integer.BYTES);
+    crc.update(sector.slice(Integer.BYTES, SECTOR_BYTES - Integer.BYTES));
     return (int) crc.getValue();
   }
 }
