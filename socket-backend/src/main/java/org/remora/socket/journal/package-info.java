@@ -1,7 +1,7 @@
 /**
  * The file in which a memory host keeps its contents across restarts. Start with {@code Journal}.
- * {@code JournalFile} and {@code SectorMap} have the format, {@code JournalLock} keeps a second host out, and {@code
- * JournalRules} has the safety rules with their reasons.
+ * {@code JournalFile} and {@code SectorMap} have the format, {@code JournalLock} keeps a second
+ * host out, and {@code JournalRules} has the safety rules with their reasons.
  */
 @NullMarked
 package org.remora.socket.journal;
