@@ -77,7 +77,7 @@ final class DiskFaultsTest {
         new Case(
             "interval journal", 3, trial -> new JournalScenarios(trial, Policy.INTERVAL).life()),
         new Case("forced journal", 6, trial -> new JournalScenarios(trial, Policy.EACH).life()),
-        new Case("format 5", 2, trial -> new JournalScenarios(trial, Policy.EACH).formatChange()),
+        new Case("format 5", 3, trial -> new JournalScenarios(trial, Policy.EACH).formatChange()),
         new Case("recycling", 4, trial -> new JournalScenarios(trial, Policy.EACH).recycling()),
         new Case("compaction", 1, trial -> new JournalScenarios(trial, Policy.EACH).compaction()));
   }

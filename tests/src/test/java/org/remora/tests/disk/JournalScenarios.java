@@ -230,17 +230,22 @@ final class JournalScenarios {
   void formatChange() throws Exception {
     open(trial.disk);
     for (int i = 0; i < 13; i++) {
-      write(Value.of(new byte[LARGE - i]));
+      write(Value.of(new byte[LARGE - trial.random().nextInt(2000)]));
     }
     int writesLeft = 30;
     try (FileChannel file = FileChannel.open(trial.disk.path("/journal"))) {
-      for (ByteBuffer header = ByteBuffer.allocate(12); writesLeft > 0; answer()) {
-        byte[] bytes = new byte[200];
+      ByteBuffer header = ByteBuffer.allocate(12);
+      for (int i = 0; writesLeft > 0; i++) {
+        byte[] bytes = new byte[150 + trial.random().nextInt(100)];
         trial.random().nextBytes(bytes);
         write(Value.of(bytes));
         if (file.read(header.clear(), 0) > 0 && header.getInt(8) == 5) {
           trial.afterCuts(this::verify);
           writesLeft--;
+        }
+        // After many small forces the new room would be forced, and the header with it.
+        if (writesLeft < 30 || i % 200 == 0) {
+          answer();
         }
       }
     }
