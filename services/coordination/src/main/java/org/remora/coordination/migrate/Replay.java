@@ -79,6 +79,11 @@ public final class Replay {
     sessions.putAll(open);
   }
 
+  /** Sets the digest of a snapshot. It counts if the log changes nothing after the snapshot. */
+  void noteDigest(int version, long digest) {
+    noted = version == DIGEST_VERSION ? digest : null;
+  }
+
   /** The last transaction. */
   public long zxid() {
     return zxid;

@@ -101,7 +101,7 @@ final class SnapshotReader implements AutoCloseable {
         replay.add(path, node());
       }
       checkSeal();
-      return Math.max(zxid, takeShown());
+      return Math.max(zxid, takeShown(replay));
     } catch (EOFException | MalformedValueException e) {
       throw new IOException(file + " is damaged or incomplete", e);
     }
@@ -183,17 +183,20 @@ final class SnapshotReader implements AutoCloseable {
 
   /**
    * The last transaction that the snapshot may contain, which servers since release 3.6 record
-   * after the tree; 0 if there is none.
+   * after the tree; 0 if there is none. Passes on the digest that stands beside it.
    */
-  private long takeShown() throws IOException {
+  private long takeShown(Replay replay) throws IOException {
     // Each record has its own seal, and may be missing.
     byte[] rest = in.readNBytes(DIGEST_BYTES + Long.BYTES + 2 * SEAL_BYTES + 1);
     ValueReader notes = new ValueReader(Value.of(rest));
     long shown = 0;
     if (rest.length >= DIGEST_BYTES + SEAL_BYTES) {
       shown = notes.takeLong();
-      notes.takeInt();
-      notes.takeLong();
+      int version = notes.takeInt();
+      long digest = notes.takeLong();
+      if (shown != 0) {
+        replay.noteDigest(version, digest);
+      }
       notes.takeLong();
       notes.takeValue();
     }

@@ -174,7 +174,7 @@ class ImportTest {
     try (holder;
         Remora server = Remora.serve("--config %s", config);
         Client other = new Client(port)) {
-      assertThat(server.said()).contains("imported 5 nodes and 1 sessions");
+      assertThat(server.said()).contains("imported 5 nodes and 1 sessions", "match the digest");
       holder.awaitConnection();
       long owner = other.zk.exists("/lock", false).getEphemeralOwner();
       assertThat(owner).isEqualTo(holder.zk.getSessionId());
