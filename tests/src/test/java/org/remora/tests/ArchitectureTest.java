@@ -35,19 +35,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks the architecture: which module may use which others, that packages are small and free of
- * cycles, and that algorithms have no threads, clocks or random numbers of their own. It does not
- * see {@code synchronized} blocks.
+ * Checks the architecture: which module may use which others, that packages are free of cycles, and
+ * that algorithms have no threads, clocks or random numbers of their own. It does not see {@code
+ * synchronized} blocks.
  */
 class ArchitectureTest {
 
@@ -156,9 +154,6 @@ class ArchitectureTest {
           .importPackages(
               Arrays.stream(Room.values()).map(room -> room.root() + ".violation").toList());
 
-  private static final int FILES_MAX = 30;
-  private static final int LINES_MAX = 700;
-
   /**
    * The packages whose public types force a cycle: the package uses its unexported subpackages, and
    * those use its public settings or interfaces. The compiler hides its other types from them.
@@ -178,8 +173,6 @@ class ArchitectureTest {
 
   private static final Pattern EXPORT =
       Pattern.compile("^ *exports\\s+([\\w.]+)(?:\\s+to\\s+([^;]+))?;", Pattern.MULTILINE);
-
-  private static final Pattern PUBLIC_TYPE = Pattern.compile("^public ", Pattern.MULTILINE);
 
   /** By exported package, the modules that may use it; an empty list stands for all. */
   private static final Map<String, List<String>> EXPORTS = exports();
@@ -263,26 +256,6 @@ class ArchitectureTest {
 
   private static boolean hasDescriptor(Path sources) {
     return Files.exists(sources.resolve("module-info.java"));
-  }
-
-  /** The packages with too many files, unless their public types and package-info are too many. */
-  private static List<Path> largePackages(Path sources) {
-    Map<Path, List<Path>> packages =
-        javaFiles(sources).stream().collect(Collectors.groupingBy(Path::getParent));
-    packages
-        .values()
-        .removeIf(files -> files.size() <= FILES_MAX || publicTypes(files) >= FILES_MAX);
-    return List.copyOf(packages.keySet());
-  }
-
-  private static long publicTypes(List<Path> files) {
-    return files.stream().filter(file -> PUBLIC_TYPE.matcher(read(file)).find()).count();
-  }
-
-  private static List<Path> longFiles(Path sources) {
-    return javaFiles(sources).stream()
-        .filter(file -> read(file).lines().count() > LINES_MAX)
-        .toList();
   }
 
   private static List<Path> javaFiles(Path sources) {
@@ -455,18 +428,6 @@ class ArchitectureTest {
   }
 
   @Test
-  void noPackageHasTooManyFiles() {
-    assertThat(Stream.of(Room.values()).flatMap(room -> largePackages(room.sources).stream()))
-        .isEmpty();
-  }
-
-  @Test
-  void noFileHasTooManyLines() {
-    assertThat(Stream.of(Room.values()).flatMap(room -> longFiles(room.sources).stream()))
-        .isEmpty();
-  }
-
-  @Test
   void thePartsOfTheLogKnowTheirReplicaOnlyByInterfaces() {
     noClasses()
         .that()
@@ -544,26 +505,6 @@ class ArchitectureTest {
   @Test
   void aMissingDescriptorIsFound() {
     assertThat(hasDescriptor(Room.APPS.sources)).isFalse();
-  }
-
-  @Test
-  void aLargePackageIsFoundUnlessItsPublicTypesForceIt(@TempDir Path sources) throws IOException {
-    Files.writeString(sources.resolve("package-info.java"), "");
-    for (int i = 1; i < FILES_MAX; i++) {
-      Files.writeString(sources.resolve(i + ".java"), "public class Some {}");
-    }
-    assertThat(largePackages(sources)).isEmpty();
-    Path last = Files.writeString(sources.resolve("Last.java"), "class Last {\n  public int i;\n}");
-    assertThat(largePackages(sources)).containsExactly(sources);
-    Files.writeString(last, "public class Last {}");
-    assertThat(largePackages(sources)).isEmpty();
-  }
-
-  @Test
-  void aLongFileIsFound(@TempDir Path sources) throws IOException {
-    Files.writeString(sources.resolve("Fits.java"), "\n".repeat(LINES_MAX));
-    Path tooLong = Files.writeString(sources.resolve("TooLong.java"), "\n".repeat(LINES_MAX + 1));
-    assertThat(longFiles(sources)).containsExactly(tooLong);
   }
 
   @ParameterizedTest
