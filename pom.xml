@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>org.remora</groupId>
   <artifactId>remora</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Remora</name>
   <description>Remote memory agreement: consensus that uses the permissions of RDMA memories</description>
@@ -39,6 +39,11 @@
   </modules>
 
   <properties>
+    <!-- The number of this release. The examples and the manual repeat it, and VersionTest compares them. -->
+    <remora.release>0.5.0-SNAPSHOT</remora.release>
+    <!-- The version of the artifacts. -Drevision=0.1.0-SNAPSHOT builds them under that of releases 0.1 to 0.4. -->
+    <revision>${remora.release}</revision>
+
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A fixed time in every jar entry: the same sources give the same jar. -->
@@ -372,6 +377,25 @@
           <version>3.6.4</version>
         </plugin>
         <plugin>
+          <!-- Writes the version into the POMs that are installed. Maven would leave ${revision} in them. -->
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>flatten-maven-plugin</artifactId>
+          <version>1.8.0</version>
+          <configuration>
+            <flattenMode>resolveCiFriendliesOnly</flattenMode>
+            <updatePomFile>true</updatePomFile>
+            <outputDirectory>${project.build.directory}</outputDirectory>
+          </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>flatten</goal>
+              </goals>
+              <phase>verify</phase>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
           <groupId>org.cyclonedx</groupId>
           <artifactId>cyclonedx-maven-plugin</artifactId>
           <version>2.9.3</version>
@@ -562,6 +586,10 @@
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
       </plugin>
     </plugins>
   </build>

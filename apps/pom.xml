@@ -4,7 +4,7 @@
   <parent>
     <groupId>org.remora</groupId>
     <artifactId>remora</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>remora-apps</artifactId>
   <name>Remora command</name>

@@ -4,9 +4,19 @@
   <parent>
     <groupId>org.remora</groupId>
     <artifactId>remora</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>remora-memory-model</artifactId>
   <name>Remora memory model</name>
   <description>The abstract machine: processes, memories, regions, permissions, links, clock, coin and signer</description>
+
+  <build>
+    <resources>
+      <resource>
+        <!-- The number of the release. -->
+        <directory>src/main/resources</directory>
+        <filtering>true</filtering>
+      </resource>
+    </resources>
+  </build>
 </project>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>org.remora</groupId>
     <artifactId>remora-bench-peers</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>remora-bench-jgroups-raft</artifactId>
   <name>Remora benchmark: JGroups-raft</name>

@@ -25,6 +25,13 @@ module org.remora.memory {
       org.remora.socket,
       org.remora.store,
       org.remora.verbs;
+  exports org.remora.memory.release to
+      org.remora.admin,
+      org.remora.apps,
+      org.remora.byzantine,
+      org.remora.crash,
+      org.remora.group,
+      org.remora.ordering;
   exports org.remora.memory.remote to
       org.remora.admin,
       org.remora.apps,

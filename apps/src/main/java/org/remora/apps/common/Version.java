@@ -1,15 +1,13 @@
 package org.remora.apps.common;
 
+import org.remora.memory.release.Release;
 import picocli.CommandLine.IVersionProvider;
 
-/**
- * Supplies the text of {@code --version}: the version that the build wrote into the JAR's manifest.
- */
+/** Supplies the text of {@code --version}. */
 public final class Version implements IVersionProvider {
 
   @Override
   public String[] getVersion() {
-    String version = Version.class.getPackage().getImplementationVersion();
-    return new String[] {"remora " + (version == null ? "(not packaged)" : version)};
+    return new String[] {"remora " + Release.CURRENT.version()};
   }
 }

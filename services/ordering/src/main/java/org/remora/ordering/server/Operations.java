@@ -9,7 +9,6 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
@@ -21,6 +20,7 @@ import org.remora.admin.Route;
 import org.remora.admin.text.JsonText;
 import org.remora.admin.text.PrometheusText;
 import org.remora.memory.Value;
+import org.remora.memory.release.Release;
 import org.remora.ordering.OrdererSettings;
 import org.remora.ordering.ledger.Ledgers;
 import org.remora.ordering.server.Channels.Info;
@@ -37,10 +37,7 @@ import org.remora.ordering.server.Channels.Info;
  * </pre>
  */
 public final class Operations {
-  private static final String VERSION =
-      "remora-"
-          + Objects.requireNonNullElse(
-              Operations.class.getPackage().getImplementationVersion(), "development");
+  private static final String VERSION = "remora-" + Release.CURRENT.version();
 
   private final Channels channels;
   private final Ledgers ledgers;
