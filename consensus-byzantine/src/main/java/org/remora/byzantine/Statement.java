@@ -75,7 +75,9 @@ public record Statement(Kind kind, int instance, int subject, long round, Value 
     /** No longer signed. It stood for the root of a tree of requests of {@code subject}. */
     REQUESTS(11),
     /** Log: the signer wishes for epoch {@code round}. */
-    WISH(20);
+    WISH(20),
+    /** Log: all replicas have told the signer that they support the feature {@code content}. */
+    FEATURE(21);
 
     private final int code;
 

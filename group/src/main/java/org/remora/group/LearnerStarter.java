@@ -8,7 +8,9 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
 import org.remora.group.member.Resources;
 import org.remora.log.Log;
+import org.remora.memory.release.Release;
 import org.remora.socket.SocketGuest;
+import org.slf4j.LoggerFactory;
 
 /** Starts a learner of a Byzantine group. Made by {@link Group#learner}. Not thread-safe. */
 public final class LearnerStarter {
@@ -65,6 +67,8 @@ public final class LearnerStarter {
    */
   public Member start(StateMachine machine) throws IOException {
     Objects.requireNonNull(machine);
+    LoggerFactory.getLogger(Member.class)
+        .info("learner {} runs Remora {}", client, Release.CURRENT.version());
     SocketGuest guest = Starts.guest(group, byzantine.ofLearner(client), callerRuns);
     Resources held = new Resources(group.replicas().size() + client);
     held.add(guest);

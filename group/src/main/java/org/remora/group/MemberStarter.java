@@ -35,6 +35,7 @@ import org.remora.group.member.RosterKeeper;
 import org.remora.group.service.ServiceMachine;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
+import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.Archive;
 import org.remora.memory.Host;
 import org.remora.memory.LogIdentity;
@@ -42,6 +43,7 @@ import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
+import org.remora.memory.release.Release;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.SocketGuest;
@@ -265,6 +267,7 @@ public final class MemberStarter {
    */
   public Member start(StateMachine machine) throws IOException {
     Objects.requireNonNull(machine);
+    LOG.info("replica {} runs Remora {}", self, Release.CURRENT.version());
     ServiceMachine restored = readBackup(machine);
     if (machine instanceof ServiceMachine typed) {
       typed.join();
@@ -283,6 +286,10 @@ public final class MemberStarter {
               ? startCrash(machine, restored, held)
               : startByzantine(byzantine, machine, restored, held);
       LimitKeeper.start(member, heapBytes);
+      member
+          .log()
+          .feature(ReleaseExchange.class)
+          .ifPresent(each -> member.node().execute(each::start));
       started = true;
       return member;
     } finally {

@@ -219,12 +219,13 @@ class ArchitectureTest {
             .filter(other -> !other.sources.equals(room.sources) && hasDescriptor(other.sources))
             .map(Room::packages)
             .toList();
+    String module = (room == Room.LOG ? Room.CRASH : room).root();
     DescribedPredicate<JavaClass> hidden =
         DescribedPredicate.describe(
             "are not exported to " + room.root(),
             type -> {
               List<String> to = EXPORTS.get(type.getPackageName());
-              return to == null || !(to.isEmpty() || to.contains(room.root()));
+              return to == null || !(to.isEmpty() || to.contains(module));
             });
     return noClasses()
         .that()

@@ -148,6 +148,7 @@ public final class Hosting {
                   object.writeStringField("listen", listen);
                 })
             : "memory " + number + " listens at " + listen + "; this machine has no replica";
+    MemoryCommand.logRelease(number);
     try {
       ServiceHost host = ServiceHost.start(group, number, newest -> newest.startMemory(number));
       return run(spec, host, () -> Optional.of(line), false);

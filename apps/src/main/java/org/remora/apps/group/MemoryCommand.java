@@ -33,9 +33,11 @@ import org.remora.group.config.YamlMap;
 import org.remora.memory.Host;
 import org.remora.memory.Names;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.release.Release;
 import org.remora.socket.Durability;
 import org.remora.socket.MemoryHost;
 import org.remora.verbs.channel.PeerAuthentication;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -270,6 +272,11 @@ public final class MemoryCommand implements Callable<Integer> {
     }
   }
 
+  static void logRelease(int memory) {
+    LoggerFactory.getLogger(MemoryCommand.class)
+        .info("memory {} runs Remora {}", memory, Release.CURRENT.version());
+  }
+
   private Host keep(Host memory) {
     newest = HostedMemory.of(memory);
     return memory;
@@ -293,6 +300,7 @@ public final class MemoryCommand implements Callable<Integer> {
       var settings =
           Rdma.settings(memory, count, count, given, authentication(given, count + memory));
       try {
+        logRelease(memory);
         return Rdma.start(settings, given, HostDefined.regions(given));
       } catch (IllegalArgumentException e) {
         throw new BadInputException("--define: " + e.getMessage());
@@ -308,6 +316,7 @@ public final class MemoryCommand implements Callable<Integer> {
     MemoryHost.Settings settings = MemoryHost.of(given.number(), given.listen(), given.security());
     given.complete(settings.regions(HostDefined.regions(given)));
     try {
+      logRelease(given.number());
       return settings.start();
     } catch (IllegalArgumentException e) {
       throw new BadInputException("--define: " + e.getMessage());
@@ -334,6 +343,7 @@ public final class MemoryCommand implements Callable<Integer> {
         Group.readAsWritten(path, given.has("transport") ? Names.of(given.transport()) : null);
     file.number("--number", memory, file.memories().size());
     HostDefined.regions(given); // refuses the options that need --define
+    logRelease(memory);
     return ServiceHost.start(
         file,
         memory,

@@ -29,6 +29,7 @@ import org.remora.log.LogStatus;
 import org.remora.log.SignedRequests;
 import org.remora.log.internal.Arguments;
 import org.remora.log.internal.Meters;
+import org.remora.log.internal.ReleaseExchange;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Calls;
 import org.remora.memory.Clock;
@@ -129,6 +130,9 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
   public <T> Optional<T> feature(Class<T> kind) {
     if (kind == Meters.Feature.class) {
       return Optional.of(kind.cast(new Meters.Feature(meters, () -> calls.ask(this::lag))));
+    }
+    if (kind == ReleaseExchange.class) {
+      return Optional.of(kind.cast(core.releases));
     }
     return kind == SignedRequests.class
         ? Optional.of(kind.cast(signedRequests))

@@ -105,7 +105,12 @@ public final class ReplicatedApplication {
     proofs = new Proofs(config, process.self(), process.signer(), identity, ByzantineLogRules.KEPT);
     executor =
         new RequestExecutor(
-            config, ByzantineLogRules.KEPT, process.signer(), machine, new Results(failed));
+            config,
+            ByzantineLogRules.KEPT,
+            process.signer(),
+            proofs.signatures(),
+            machine,
+            new Results(failed));
     counts = new int[log.clients() + 1];
     history = identity;
   }

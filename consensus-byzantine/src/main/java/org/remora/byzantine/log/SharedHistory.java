@@ -136,7 +136,12 @@ public final class SharedHistory {
     Set<Link> shared = sharedAfter(base);
     RequestExecutor executor =
         new RequestExecutor(
-            log.config(), ByzantineLogRules.KEPT, signer, machine, new Unanswered());
+            log.config(),
+            ByzantineLogRules.KEPT,
+            signer,
+            proofs.signatures(),
+            machine,
+            new Unanswered());
     executor.checks.amongLiars();
     if (base.index() > 0) {
       executor.restore(stateOf(first));

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.byzantine.Signatures;
 import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;
@@ -20,6 +21,7 @@ import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.StateMachine;
+import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Seeds;
@@ -69,8 +71,9 @@ class KeptResultsTest {
             throw new AssertionError(thrown);
           }
         };
-    return new RequestExecutor(
-        CONFIG, rules, SimWorld.of(1, 0).build().process(1).signer(), machine, listener);
+    Signer signer = SimWorld.of(1, 0).build().process(1).signer();
+    Signatures signatures = new Signatures(1, signer, 1, Value.EMPTY);
+    return new RequestExecutor(CONFIG, rules, signer, signatures, machine, listener);
   }
 
   private static void apply(

@@ -23,6 +23,7 @@ import org.remora.crash.log.format.Layout;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Marker;
 import org.remora.crash.log.leader.DiskComparison;
+import org.remora.crash.log.leader.FeatureProposer;
 import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.leader.QuorumMonitor;
@@ -35,6 +36,7 @@ import org.remora.crash.log.state.LogRegion;
 import org.remora.crash.log.state.ReplicatedState;
 import org.remora.crash.log.state.Sessions;
 import org.remora.log.LeadershipListener.Reason;
+import org.remora.log.internal.ReleaseExchange;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Clock;
@@ -92,6 +94,7 @@ final class LogCore
   final StatusProbe statusProbe;
   final LossSurvey lossSurvey;
   final HealthCheck health;
+  final ReleaseExchange releases;
   private final DiskComparison disks;
 
   /** Null if the settings are not compared with those of the memories. */
@@ -141,6 +144,12 @@ final class LogCore
     disks = new DiskComparison(this, leadership, state.keeper());
     health = new HealthCheck(this, requests, leadership, state, () -> status().summary());
     lossSurvey = new LossSurvey(this, requests, memories, recovery);
+    releases =
+        new ReleaseExchange(
+            process,
+            settings.number(),
+            rules.release(),
+            new FeatureProposer(this, state, leadership));
   }
 
   // ---- Start.
@@ -165,6 +174,7 @@ final class LogCore
     leadership.stand();
     recovery.begin(state.keeper().isWhole());
     leadership.advance();
+    releases.startIfNeeded();
   }
 
   /** Leaves the call of {@link #start} to an {@link Admission}. May be called on any thread. */
@@ -400,6 +410,7 @@ final class LogCore
     }
     memories.look();
     recovery.membersChanged();
+    releases.replicasChanged();
     if (!leadership.hasTerm()) {
       catchUp.follow();
     }

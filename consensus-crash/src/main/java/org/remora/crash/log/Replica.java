@@ -20,6 +20,7 @@ import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.log.internal.Arguments;
 import org.remora.log.internal.Meters;
+import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.Calls;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.LoopFuture;
@@ -75,6 +76,9 @@ public final class Replica
 
   @Override
   public <T> Optional<T> feature(Class<T> kind) {
+    if (kind == ReleaseExchange.class) {
+      return Optional.of(kind.cast(core.releases));
+    }
     return kind == Meters.Feature.class
         ? Optional.of(kind.cast(new Meters.Feature(meters, this::lag)))
         : Log.super.feature(kind);

@@ -195,7 +195,7 @@ public final class AdminClient {
 
   private Optional<String> status(int replica, Asked asked)
       throws AdminException, InterruptedException {
-    Optional<String> status = asked.await();
+    Optional<String> status = asked.await().map(EarlierReleases::withRelease);
     if (!mayLie || status.isEmpty()) {
       return status;
     }

@@ -24,7 +24,9 @@ import org.remora.group.StateLimit;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
+import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.Value;
+import org.remora.memory.release.Release;
 
 /**
  * The admin port of one member, for any service on either log. Thread-safe.
@@ -165,12 +167,20 @@ public final class AdminServer implements AutoCloseable {
           });
     }
 
-    private Map<String, Object> withSize(Map<String, Object> ofService) {
+    private Map<String, Object> withCommonFields(Map<String, Object> ofService) {
       Map<String, Object> all = new LinkedHashMap<>(ofService);
       if (stateLimit != null) {
         all.put("stateBytes", stateLimit.size());
         stateLimit.bytes().ifPresent(bytes -> all.put("stateLimitBytes", bytes));
       }
+      // A service may have had fields of these names before the host had them.
+      all.putIfAbsent("release", Release.CURRENT.version());
+      log.feature(ReleaseExchange.class)
+          .ifPresent(
+              exchange -> {
+                all.putIfAbsent("replicaReleases", exchange.versions());
+                all.putIfAbsent("featuresSince", exchange.features().since());
+              });
       return all;
     }
 
@@ -308,12 +318,15 @@ public final class AdminServer implements AutoCloseable {
       return question == null
           ? log.summary()
               .thenApply(
-                  now -> StatusJson.of(now, Health.of(now, waitsFor.get()), withSize(Map.of())))
+                  now ->
+                      StatusJson.of(
+                          now, Health.of(now, waitsFor.get()), withCommonFields(Map.of())))
           : log.summary()
               .thenCombine(
                   log.readStale(question),
                   (now, answer) ->
-                      StatusJson.of(now, health(now, answer), withSize(fields.apply(answer))));
+                      StatusJson.of(
+                          now, health(now, answer), withCommonFields(fields.apply(answer))));
     }
 
     private CompletableFuture<String> faultStatus(FaultStatus faults) {
@@ -323,12 +336,14 @@ public final class AdminServer implements AutoCloseable {
               .thenApply(
                   now ->
                       StatusJson.of(
-                          now, Health.of(now.summary(), waitsFor.get()), withSize(Map.of())))
+                          now,
+                          Health.of(now.summary(), waitsFor.get()),
+                          withCommonFields(Map.of())))
           : faults.report(
               question,
               (now, answer) ->
                   StatusJson.of(
-                      now, health(now.summary(), answer), withSize(fields.apply(answer))));
+                      now, health(now.summary(), answer), withCommonFields(fields.apply(answer))));
     }
 
     /** The status and the service's fields are of one moment, so that replicas can be compared. */
@@ -342,13 +357,19 @@ public final class AdminServer implements AutoCloseable {
                       now ->
                           all ->
                               StatusJson.of(
-                                  now, stored, Health.of(all, waitsFor.get()), withSize(Map.of())))
+                                  now,
+                                  stored,
+                                  Health.of(all, waitsFor.get()),
+                                  withCommonFields(Map.of())))
               : detailed.status(
                   asked,
                   (now, answer) ->
                       all ->
                           StatusJson.of(
-                              now, stored, health(all, answer), withSize(fields.apply(answer))));
+                              now,
+                              stored,
+                              health(all, answer),
+                              withCommonFields(fields.apply(answer))));
       return json.thenCompose(with -> log.summary().thenApply(with));
     }
   }

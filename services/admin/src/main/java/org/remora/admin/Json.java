@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.remora.admin.text.JsonText;
 
-/** Parses the flat JSON objects that the admin port sends to its clients. */
+/** Parses the JSON objects that the admin port sends to its clients. */
 final class Json {
   private Json() {}
 
@@ -27,23 +27,38 @@ final class Json {
     return numbers;
   }
 
-  /** Parses the fields of a status that are numbers, lists of numbers, texts or booleans. */
+  /**
+   * Parses the fields of a status that are numbers, lists of numbers, texts, booleans, or objects
+   * of those.
+   */
   static Map<String, Object> parse(String json) {
-    Map<String, Object> fields = new LinkedHashMap<>();
     try (JsonParser parser = JsonText.parser(json)) {
       parser.nextToken();
-      while (parser.nextToken() == JsonToken.FIELD_NAME) {
-        String name = parser.currentName();
-        switch (parser.nextToken()) {
-          case VALUE_NUMBER_INT -> fields.put(name, parser.getLongValue());
-          case VALUE_STRING -> fields.put(name, parser.getText());
-          case VALUE_TRUE, VALUE_FALSE -> fields.put(name, parser.getBooleanValue());
-          case START_ARRAY -> fields.put(name, list(parser));
-          default -> parser.skipChildren();
-        }
-      }
+      return object(parser, true);
     } catch (IOException e) {
       throw new UncheckedIOException("the answer is not valid JSON: " + json, e);
+    }
+  }
+
+  private static Map<String, Object> object(JsonParser parser, boolean isOutermost)
+      throws IOException {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+      String name = parser.currentName();
+      switch (parser.nextToken()) {
+        case VALUE_NUMBER_INT -> fields.put(name, parser.getLongValue());
+        case VALUE_STRING -> fields.put(name, parser.getText());
+        case VALUE_TRUE, VALUE_FALSE -> fields.put(name, parser.getBooleanValue());
+        case START_ARRAY -> fields.put(name, list(parser));
+        case START_OBJECT -> {
+          if (isOutermost) {
+            fields.put(name, object(parser, false));
+          } else {
+            parser.skipChildren();
+          }
+        }
+        default -> parser.skipChildren();
+      }
     }
     return fields;
   }

@@ -273,7 +273,7 @@ public final class MachineClient {
 
   private static void requireRelease(List<Map<String, Object>> statuses) throws AdminException {
     for (Map<String, Object> status : statuses) {
-      if (!status.isEmpty() && !status.containsKey("followsMachines")) {
+      if (!status.isEmpty() && EarlierReleases.stopsAtMachineChange(status)) {
         throw new AdminException(
             "replica "
                 + status.get("replica")

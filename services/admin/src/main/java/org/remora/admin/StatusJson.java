@@ -37,7 +37,7 @@ final class StatusJson {
     fields.put("silentReplicas", report.silentReplicas());
     fields.put("silentMemories", report.silentMemories());
     fields.put("emptiedMemories", report.emptiedMemories());
-    fields.put("followsMachines", true);
+    fields.put(EarlierReleases.FOLLOWS_MACHINES, true);
     return of(report.summary(), health, fields);
   }
 
@@ -54,7 +54,7 @@ final class StatusJson {
           json.writeNumberField("stored", stored);
           json.writeStringField("log", status.log());
           JsonText.write(service, json);
-          json.writeBooleanField("followsMachines", true);
+          json.writeBooleanField(EarlierReleases.FOLLOWS_MACHINES, true);
           json.writeNumberField("sessions", status.sessions());
           json.writeBooleanField("mayRestartNext", status.mayRestartNext());
           LossJson.write(

@@ -17,7 +17,9 @@ import org.remora.apps.Main;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
+import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.Value;
+import org.remora.tests.support.Await;
 
 /**
  * The three members of a group in one JVM, as the played card needs them. As a program, it prints
@@ -70,6 +72,8 @@ final class LoadedGroup implements AutoCloseable {
         for (int writer = 0; writer < WRITERS; writer++) {
           System.out.println("has " + writer + " " + counts.getLong());
         }
+        ReleaseExchange releases = member.log().feature(ReleaseExchange.class).orElseThrow();
+        Await.await("the release of each member").until(releases::versions, all -> all.size() == 3);
       }
       for (int writer = 0; writer < WRITERS; writer++) {
         group.append(writer);

@@ -34,6 +34,7 @@ import org.remora.byzantine.log.memory.RosterWatch;
 import org.remora.byzantine.log.memory.SignedWishes;
 import org.remora.byzantine.log.request.Clients;
 import org.remora.byzantine.log.request.Failures;
+import org.remora.byzantine.log.request.FeatureProposer;
 import org.remora.byzantine.log.request.LearnerFeed;
 import org.remora.byzantine.log.request.Reads;
 import org.remora.byzantine.log.request.RequestPool;
@@ -43,6 +44,7 @@ import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.StateMachine;
+import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.Archive;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessContext;
@@ -141,6 +143,9 @@ public final class Core {
   /** The start from the disk, and the clean stop. */
   public final Lifecycle lifecycle;
 
+  /** Tells and learns the replicas' releases. */
+  public final ReleaseExchange releases;
+
   private final EpochTimer timer;
   private final Pace pace;
   private final AnswerLimits answers;
@@ -189,7 +194,9 @@ public final class Core {
     context = Context.of(config, process, rules, history, this::stopped);
     status = context.status();
     peers = context.peers();
-    executor = new RequestExecutor(config, rules, process.signer(), machine, new Results());
+    executor =
+        new RequestExecutor(
+            config, rules, process.signer(), context.proofs().signatures(), machine, new Results());
     context.proofs().useTable(executor::knows);
     disk = new Disk(context, history, archive, this::kept);
     rejoining = new Rejoining(context, history, disk);
@@ -211,6 +218,9 @@ public final class Core {
     mark = new CertificateWriter(context, history, decider, checkpoints, writer, this::marked);
     RingWriter ring = new RingWriter(context, mark, writer);
     requests = new RequestPool(context, executor, failures, new Waiting());
+    releases =
+        new ReleaseExchange(
+            process, 0, rules.release(), new FeatureProposer(context, executor.features, requests));
     pace = new Pace(context, history, disk, mark);
     reads = new Reads(context, history, executor, requests, failures, pace::limitNanos);
     feed =
@@ -482,6 +492,7 @@ public final class Core {
     checkpoints.kept();
     timer.entered();
     lifecycle.join();
+    releases.startIfNeeded();
   }
 
   /**

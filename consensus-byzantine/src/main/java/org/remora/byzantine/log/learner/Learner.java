@@ -126,7 +126,9 @@ public final class Learner {
     int needed = rules.equalAnswers(config.faults());
     int commandBytes = config.commandBytes() - proofs.keyBytes();
     Exchanges exchanges = new Exchanges(config, clock, carrier, rules, commandBytes);
-    executor = new RequestExecutor(config, rules, process.signer(), machine, new Results());
+    executor =
+        new RequestExecutor(
+            config, rules, process.signer(), proofs.signatures(), machine, new Results());
     executor.checks.amongLiars();
     submissions = new Submissions(config, clock, rules, exchanges, this::rejected);
     sources = new Sources(config, clock, carrier, needed, this::rejected, submissions::resend);

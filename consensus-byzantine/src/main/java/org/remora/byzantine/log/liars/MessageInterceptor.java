@@ -5,6 +5,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.format.Message;
+import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
@@ -44,6 +45,9 @@ public final class MessageInterceptor extends ForwardingProcess {
   @Override
   public Links links(int channel, Function<Value, String> notation) {
     Links links = process.links(channel, notation);
+    if (channel == ReleaseExchange.channel(0)) {
+      return links;
+    }
     return new Links() {
       @Override
       public void send(int to, Value message) {

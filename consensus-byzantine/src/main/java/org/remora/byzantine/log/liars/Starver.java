@@ -21,6 +21,7 @@ import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
+import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Links;
@@ -168,6 +169,9 @@ public final class Starver extends ForwardingProcess {
   @Override
   public Links links(int channel, Function<Value, String> notation) {
     Links links = process.links(channel, notation);
+    if (channel == ReleaseExchange.channel(0)) {
+      return links;
+    }
     return new Links() {
       @Override
       public void send(int to, Value bytes) {

@@ -2,6 +2,7 @@ package org.remora.byzantine.log.rules;
 
 import org.remora.memory.Memory;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.release.Release;
 
 /**
  * The safety rules of the Byzantine log, each with its reason. To test the checkers, a {@code
@@ -10,6 +11,19 @@ import org.remora.memory.ProcessSet;
 public class ByzantineLogRules extends ClientRules {
   /** No rule is broken. */
   public static final ByzantineLogRules KEPT = new ByzantineLogRules();
+
+  /** The release of this replica. A test gives replicas different ones. */
+  public Release release() {
+    return Release.CURRENT;
+  }
+
+  /**
+   * Whether a feature is switched on only with the valid signatures of all replicas. Otherwise a
+   * liar could switch it on at the upgraded replicas, whose states would then differ from the rest.
+   */
+  public boolean checksFeatureSignatures() {
+    return true;
+  }
 
   /**
    * How many of an epoch's actives must sign a certificate: all. Only then is one of the signers

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Signatures;
 import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Config;
@@ -57,6 +58,12 @@ public final class RequestExecutor {
   /** The distance between two values of {@link #base}. No session has so many requests. */
   private static final long BASE_STEP = 1L << 48;
 
+  /** Stands in a snapshot where the sender of another kept result would. The features follow. */
+  private static final int FEATURES_FOLLOW = -1;
+
+  /** The features that are on. */
+  public final FeatureSwitch features;
+
   /** The measurements of this replica. */
   public final Meters meters = new Meters();
 
@@ -71,6 +78,7 @@ public final class RequestExecutor {
   private final StateMachine machine;
   private final Listener listener;
   private final Signer founders;
+  private final Signatures signatures;
   private final ClientTable clients;
   private ResultBudget budget;
 
@@ -115,16 +123,20 @@ public final class RequestExecutor {
    * An executor that has applied nothing. {@code machine} must be in its initial state.
    *
    * @param founders knows the public keys of the replicas and of the founding clients
+   * @param signatures checks signatures under the identity of this log
    */
   public RequestExecutor(
       Config config,
       ByzantineLogRules rules,
       Signer founders,
+      Signatures signatures,
       StateMachine machine,
       Listener listener) {
     this.config = config;
     this.rules = rules;
     this.founders = founders;
+    this.signatures = signatures;
+    features = new FeatureSwitch(config, rules, signatures);
     this.machine = machine;
     this.listener = listener;
     clients = new ClientTable(config, rules, founders);
@@ -174,9 +186,10 @@ public final class RequestExecutor {
   /**
    * The whole state, in parts: first the table of requests, then the application's state. The first
    * part has the successor, the sessions of the founders, those of added clients, the table of
-   * clients, and the order of the kept results. A final state of version 2 ends before the sessions
-   * of added clients. Once the log has ended, a part with only the successor comes before all
-   * others: its chunk proves the successor to processes that may not see the state.
+   * clients, the order of the kept results, and the features if any is on. A final state of version
+   * 2 ends before the sessions of added clients. Once the log has ended, a part with only the
+   * successor comes before all others: its chunk proves the successor to processes that may not see
+   * the state.
    */
   public Iterator<Value> capture() {
     Value next = successor == null ? Value.BOTTOM : successor.encode();
@@ -198,6 +211,9 @@ public final class RequestExecutor {
     budget.forEach(
         (id, size) ->
             writer.putInt(id.sender()).putLong(id.session()).putLong(id.number()).putInt(size));
+    if (!features.table().since().isEmpty()) {
+      features.table().encodeTo(writer.putInt(FEATURES_FOLLOW));
+    }
     List<Value> own =
         successor == null
             ? List.of(writer.toValue())
@@ -272,9 +288,14 @@ public final class RequestExecutor {
       }
       clients.restore(reader);
     }
+    features.restore(null);
     while (!reader.isAtEnd()) {
-      budget.add(
-          new RequestId(reader.takeInt(), reader.takeLong(), reader.takeLong()), reader.takeInt());
+      int sender = reader.takeInt();
+      if (sender == FEATURES_FOLLOW) {
+        features.restore(reader);
+      } else {
+        budget.add(new RequestId(sender, reader.takeLong(), reader.takeLong()), reader.takeInt());
+      }
     }
   }
 
@@ -308,10 +329,12 @@ public final class RequestExecutor {
    * anew: each replica knows which of its own have taken effect.
    */
   public void succeed(Predecessor from) {
-    RequestExecutor old = new RequestExecutor(from.config(), rules, founders, machine, listener);
+    RequestExecutor old =
+        new RequestExecutor(from.config(), rules, founders, signatures, machine, listener);
     old.restore(from.snapshot());
     before = old.before + old.end;
     clients.succeed(old.clients);
+    features.succeed(old.features);
     if (machine instanceof CheckedMachine checked) {
       checked.beginSuccessor();
     }
@@ -576,7 +599,7 @@ public final class RequestExecutor {
 
   private Value result(long index, Request request) {
     if (request.client() <= config.processes()) {
-      return request.command().isBottom()
+      return request.command().isBottom() || features.apply(before + index, request.command())
           ? Value.EMPTY
           : execute(Origin.replica(request.client()), index, request.command());
     }

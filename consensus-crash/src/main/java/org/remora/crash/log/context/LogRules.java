@@ -3,7 +3,9 @@ package org.remora.crash.log.context;
 import org.remora.crash.log.LogMutation;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Quorum;
+import org.remora.memory.release.Release;
 
 /**
  * The safety rules of the log, each with the reason why it must hold. The class also has a few
@@ -14,6 +16,19 @@ import org.remora.memory.Quorum;
 public class LogRules {
   /** All rules kept. */
   public static final LogRules KEPT = new LogRules();
+
+  /** The release of this replica. A test gives replicas different ones. */
+  public Release release() {
+    return Release.CURRENT;
+  }
+
+  /**
+   * The replicas that must support a feature before it is switched on: all. Any other would stop at
+   * that entry.
+   */
+  public ProcessSet awaitedForFeatures(ProcessSet replicas) {
+    return replicas;
+  }
 
   /**
    * How many memories must acknowledge an entry, and how many a new leader must acquire: a

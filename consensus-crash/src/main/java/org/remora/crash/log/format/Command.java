@@ -55,7 +55,12 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
      * Sets the {@link Addresses}; alone in its entry. Safety: it ends the term, because a memory
      * that has moved may still answer at its old address, and only one of the copies may vote.
      */
-    ADDRESSES(6);
+    ADDRESSES(6),
+    /**
+     * Switches on the feature that the payload names; without a session, and alone in its entry.
+     * See {@code FeatureProposer}.
+     */
+    FEATURE(7);
 
     private static final int NEWEST = values()[values().length - 1].code;
 
@@ -73,6 +78,7 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
         case 4 -> MEMORIES;
         case 5 -> RESIZE;
         case 6 -> ADDRESSES;
+        case 7 -> FEATURE;
         default -> throw Format.unknownKind("a command", code);
       };
     }

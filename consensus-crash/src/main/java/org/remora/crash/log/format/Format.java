@@ -29,11 +29,9 @@ import org.remora.memory.Value;
  * that it lags far behind, and gives up its attempt to lead. It therefore writes no entries and
  * does not damage the log.
  *
- * <p>Because older replicas cannot continue after a newer entry or promise, a release may write a
- * newer version, or another kind of command, only when all members can read it. Either one release
- * learns to read the new format and the next release writes it, or an operator enables the format
- * after the upgrade of all members. A new kind of message may be sent to the replicas that have
- * announced support for it; {@link LogMessage.SnapshotChunk} is an example.
+ * <p>Older replicas cannot continue after a newer entry or promise. So each new version, and each
+ * new kind of command or message, is a feature of a {@link org.remora.memory.release.Release}. A
+ * replica uses it only when its {@link org.remora.log.internal.FeatureTable} has it.
  */
 public final class Format {
   private static final int VERSION = 1;

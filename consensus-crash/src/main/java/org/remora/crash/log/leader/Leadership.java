@@ -525,8 +525,9 @@ public final class Leadership
           Shape.decode(command.payload());
         } else if (command.kind() == Command.Kind.ADDRESSES) {
           Addresses.decode(command.payload());
-        } else if (command.kind() == Command.Kind.MEMORIES) {
-          return; // only a leader creates this command, and for itself
+        } else if (command.kind() == Command.Kind.MEMORIES
+            || command.kind() == Command.Kind.FEATURE) {
+          return; // only a leader creates these commands, and for itself
         }
       }
     } catch (MalformedValueException notOurs) {

@@ -13,6 +13,7 @@ import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
 import org.remora.crash.log.format.Shape;
+import org.remora.log.internal.FeatureTable;
 import org.remora.memory.Archive;
 import org.remora.memory.Clock;
 import org.remora.memory.LogIdentity;
@@ -101,6 +102,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
 
   private Sessions sessions;
   private Addresses addresses = Addresses.NONE;
+  private volatile FeatureTable features = FeatureTable.EMPTY;
 
   /**
    * The state before the first entry.
@@ -161,6 +163,11 @@ public final class ReplicatedState implements StateKeeper.Owner {
   /** The members after the entry {@link #decided}. */
   public Configuration configuration() {
     return configuration;
+  }
+
+  /** The features that are on after the entry {@link #decided}. For any thread. */
+  public FeatureTable features() {
+    return features;
   }
 
   /** The sessions after the entry {@link #applied}. A snapshot replaces the object. */
@@ -368,6 +375,10 @@ public final class ReplicatedState implements StateKeeper.Owner {
       become(Membership.with(configuration, answering, index), index);
       return;
     }
+    if (command.kind() == Command.Kind.FEATURE) {
+      switchOn(index, command.payload().asText());
+      return;
+    }
     if (command.session() == Command.COMPARE.session()) {
       divergence.compareAfterEntry();
       return;
@@ -403,6 +414,16 @@ public final class ReplicatedState implements StateKeeper.Owner {
     }
     while (sessions.holdMoreThan(machine.keptResultBytesMax())) {
       owner.sessionEnded(sessions.endEldest());
+    }
+  }
+
+  private void switchOn(long index, String feature) {
+    try {
+      features = features.with(feature, index, core.rules().release());
+    } catch (MalformedValueException notOurs) {
+      decided = index - 1;
+      applied = decided;
+      owner.refuse("entry " + index + " holds " + notOurs.getMessage(), "Its store is unchanged");
     }
   }
 
@@ -500,6 +521,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
         divergence.failures,
         region.shape(),
         addresses,
+        features,
         last);
   }
 
@@ -534,7 +556,8 @@ public final class ReplicatedState implements StateKeeper.Owner {
    * @throws MalformedValueException if this release cannot read it
    */
   public SnapshotCodec.Decoded decode(Value snapshot) {
-    return SnapshotCodec.decode(snapshot, new Sessions(region.settings(), failure));
+    return SnapshotCodec.decode(
+        snapshot, new Sessions(region.settings(), failure), core.rules().release());
   }
 
   /**
@@ -592,6 +615,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
   private void replace(long index, SnapshotCodec.Decoded decoded, Value ofHistory) {
     sessions = decoded.sessions();
     configuration = decoded.configuration();
+    features = decoded.features();
     decided = index;
     applied = index;
     history.restore(index, ofHistory);

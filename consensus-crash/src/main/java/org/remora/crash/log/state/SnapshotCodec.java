@@ -9,10 +9,12 @@ import org.remora.crash.log.format.Addresses;
 import org.remora.crash.log.format.Format;
 import org.remora.crash.log.format.Membership;
 import org.remora.crash.log.format.Shape;
+import org.remora.log.internal.FeatureTable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.release.Release;
 
 /**
  * Encodes and decodes the part of a snapshot that belongs to the log itself, such as the client
@@ -26,9 +28,9 @@ public final class SnapshotCodec {
    * Encodes a snapshot of the log's own replicated state. Its last value has room for the state
    * machine's state. If that follows in parts, the value holds the {@link History} instead, and
    * earlier releases ignore it. The byte after the configuration says which parts come before that:
-   * 1 for sessions, 2 for failures, 4 for the log's shape, 8 for the addresses. Failures are
-   * omitted if there are none, and the last two if they never changed, because a release that does
-   * not know them refuses the whole snapshot.
+   * 1 for sessions, 2 for failures, 4 for the log's shape, 8 for the addresses, 16 for the
+   * features. Failures are omitted if there are none, and the last three if they never changed,
+   * because a release that does not know them refuses the whole snapshot.
    */
   static Value frame(
       LogRules rules,
@@ -37,14 +39,21 @@ public final class SnapshotCodec {
       FailureDigest divergence,
       Shape shape,
       Addresses addresses,
+      FeatureTable features,
       Value last) {
+    boolean switched = !features.since().isEmpty();
     boolean moved = addresses.version() > 0 && rules.snapshotsAddresses();
     boolean fails = divergence.hasFailures();
     boolean whole = rules.snapshotsSessions();
     boolean resized = shape.generation() > 0;
     ValueWriter writer = new ValueWriter();
     Membership.encodeTo(writer, configuration);
-    writer.putByte((whole ? 1 : 0) + (fails ? 2 : 0) + (resized ? 4 : 0) + (moved ? 8 : 0));
+    writer.putByte(
+        (whole ? 1 : 0)
+            + (fails ? 2 : 0)
+            + (resized ? 4 : 0)
+            + (moved ? 8 : 0)
+            + (switched ? 16 : 0));
     if (whole) {
       sessions.encodeTo(writer);
     }
@@ -57,16 +66,19 @@ public final class SnapshotCodec {
     if (moved) {
       writer.putValue(addresses.encode());
     }
+    if (switched) {
+      features.encodeTo(writer);
+    }
     return writer.putValue(last).toValue();
   }
 
   /** Decodes a snapshot: fills {@code sessions}, and returns them with the rest. */
-  static Decoded decode(Value snapshot, Sessions sessions) {
+  static Decoded decode(Value snapshot, Sessions sessions, Release own) {
     Format.checkSnapshot(snapshot);
     ValueReader reader = new ValueReader(snapshot);
     Configuration configuration = Membership.decodeFrom(reader);
     int holds = reader.takeByte();
-    if (holds > 15) {
+    if (holds > 31) {
       throw new MalformedValueException(
           "the snapshot was written by a newer release, and has parts that this one cannot read");
     }
@@ -77,9 +89,11 @@ public final class SnapshotCodec {
         (holds & 2) != 0 ? FailureDigest.decodeFrom(reader) : FailureDigest.none();
     Shape shape = (holds & 4) != 0 ? Shape.decodeFrom(reader) : null;
     Addresses addresses = (holds & 8) != 0 ? Addresses.decode(reader.takeValue()) : Addresses.NONE;
+    FeatureTable features =
+        (holds & 16) != 0 ? FeatureTable.decodeFrom(reader, own) : FeatureTable.EMPTY;
     Value state = reader.takeValue();
     reader.end();
-    return new Decoded(configuration, sessions, failures, shape, addresses, state);
+    return new Decoded(configuration, sessions, failures, shape, addresses, features, state);
   }
 
   /**
@@ -90,6 +104,7 @@ public final class SnapshotCodec {
    * @param failures as in {@link FailureDigest}
    * @param shape the log's shape; null if it never changed
    * @param addresses those of the members
+   * @param features those that are on
    * @param state the state machine's bytes; the {@link History} if those follow in parts
    */
   public record Decoded(
@@ -98,6 +113,7 @@ public final class SnapshotCodec {
       NavigableMap<Long, Long> failures,
       @Nullable Shape shape,
       Addresses addresses,
+      FeatureTable features,
       Value state) {}
 
   /** The end of a message about a snapshot that is too large, with the cure. */

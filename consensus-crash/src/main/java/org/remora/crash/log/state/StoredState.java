@@ -12,6 +12,7 @@ import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.release.Release;
 
 /**
  * Applies the contents of a stopped replica's store to a state machine, without a process. A store
@@ -40,7 +41,7 @@ public final class StoredState implements Archive.Recovery {
 
   @Override
   public void snapshot(long number, Iterator<Value> parts) {
-    var unused = SnapshotCodec.decode(parts.next(), sessions);
+    var unused = SnapshotCodec.decode(parts.next(), sessions, Release.CURRENT);
     machine.restore(parts);
   }
 

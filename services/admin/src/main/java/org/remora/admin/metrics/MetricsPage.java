@@ -30,6 +30,7 @@ import org.remora.log.LogStatus;
 import org.remora.memory.Host;
 import org.remora.memory.Value;
 import org.remora.memory.metrics.DiskMetrics;
+import org.remora.memory.release.Release;
 
 /**
  * The route {@code /metrics} of a replica, learner or memory. The page leaves out a {@link Part}
@@ -163,6 +164,12 @@ public final class MetricsPage {
     Runtime jvm = Runtime.getRuntime();
     Samples all =
         new Samples()
+            .gauges(
+                "build_info",
+                "Always 1; the label is this member's release",
+                "version",
+                Map.of(Release.CURRENT.version(), 1),
+                one -> one)
             .gauge(
                 "heap_used_bytes",
                 "Heap in use, with garbage",

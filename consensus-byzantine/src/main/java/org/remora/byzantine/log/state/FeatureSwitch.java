@@ -1,0 +1,117 @@
+package org.remora.byzantine.log.state;
+
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Certificate;
+import org.remora.byzantine.Signatures;
+import org.remora.byzantine.Statement;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.log.internal.FeatureTable;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+import org.remora.memory.release.Release;
+
+/**
+ * The features that are on, and the command that switches one on. That command is a certificate:
+ * the feature's name with the signatures of all replicas.
+ *
+ * <p>Safety: a correct replica signs only features that it supports. So a valid certificate is in
+ * the log only if all correct replicas understand it. Any other command goes to the state machine,
+ * however much it resembles a certificate, as it does in releases up to 0.4. No votes are counted
+ * in the replicated state, because a liar's vote would change that state only at upgraded replicas.
+ */
+public final class FeatureSwitch {
+  private static final Value PREFIX = Value.of("\0Remora feature\0");
+
+  private final Config config;
+  private final ByzantineLogRules rules;
+  private final Signatures signatures;
+  private volatile FeatureTable table = FeatureTable.EMPTY;
+
+  FeatureSwitch(Config config, ByzantineLogRules rules, Signatures signatures) {
+    this.config = config;
+    this.rules = rules;
+    this.signatures = signatures;
+  }
+
+  /** The features that are on after the last applied entry. For any thread. */
+  public FeatureTable table() {
+    return table;
+  }
+
+  /** This replica's signature for a feature. */
+  public Value endorse(String feature) {
+    return signatures.sign(Statement.Kind.FEATURE, 0, 0, Value.of(feature));
+  }
+
+  /** The command that switches a feature on, if the signatures are valid and complete. */
+  public static Value command(String feature, SortedMap<Integer, Value> endorsements) {
+    Value certificate = new Certificate(Value.of(feature), endorsements).encode();
+    return new ValueWriter().putBytes(PREFIX).putBytes(certificate).toValue();
+  }
+
+  /** The feature that a replica's command switches on; null if none. Any input is safe. */
+  public @Nullable String switchedOnBy(Value command) {
+    int rest = command.length() - PREFIX.length();
+    if (rest < 0 || command.byteAt(0) != 0 || !command.slice(0, PREFIX.length()).equals(PREFIX)) {
+      return null;
+    }
+    Certificate certificate =
+        Certificate.decode(
+            command.slice(PREFIX.length(), rest), Release.NAME_BYTES_MAX, config.processes());
+    if (certificate == null) {
+      return null;
+    }
+    boolean isProven =
+        !rules.checksFeatureSignatures()
+            || config.replicas().stream().allMatch(replica -> hasSigned(replica, certificate));
+    return isProven ? certificate.content().asText() : null;
+  }
+
+  private boolean hasSigned(int replica, Certificate certificate) {
+    Value signature = certificate.signatures().get(replica);
+    return signature != null
+        && signatures.verify(
+            replica, Statement.Kind.FEATURE, 0, 0, certificate.content(), signature);
+  }
+
+  /**
+   * Applies a replica's command if it switches a feature on; false if it is for the state machine.
+   *
+   * @throws UnknownFeatureError if this release lacks the feature
+   */
+  boolean apply(long index, Value command) {
+    String feature = switchedOnBy(command);
+    if (feature != null) {
+      try {
+        table = table.with(feature, index, rules.release());
+      } catch (MalformedValueException unknown) {
+        throw new UnknownFeatureError("entry " + index + " holds " + unknown.getMessage());
+      }
+    }
+    return feature != null;
+  }
+
+  /** Stops the replica, as each linkage error does. An exception would be the command's result. */
+  private static final class UnknownFeatureError extends LinkageError {
+    private static final long serialVersionUID = 1;
+
+    UnknownFeatureError(String message) {
+      super(message);
+    }
+  }
+
+  /** Replaces the table by that of a snapshot. */
+  void restore(@Nullable ValueReader encoded) {
+    table =
+        encoded == null ? FeatureTable.EMPTY : FeatureTable.decodeFrom(encoded, rules.release());
+  }
+
+  /** Keeps the features of the predecessor, because its state may have their formats. */
+  void succeed(FeatureSwitch predecessor) {
+    table = predecessor.table;
+  }
+}

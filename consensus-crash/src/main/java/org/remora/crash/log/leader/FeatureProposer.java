@@ -1,0 +1,68 @@
+package org.remora.crash.log.leader;
+
+import java.util.SortedMap;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.format.Command;
+import org.remora.crash.log.state.ReplicatedState;
+import org.remora.log.internal.FeatureTable;
+import org.remora.log.internal.ReleaseExchange;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
+
+/**
+ * Appends the entries that switch features on.
+ *
+ * <p>Only a leader does so, and only in its present term. A change of the members ends the term. So
+ * the entry is decided under the members whose support was checked, and never after a replica of an
+ * earlier release has been added. A forwarded or repeated command would lack that guarantee.
+ */
+public final class FeatureProposer implements ReleaseExchange.Owner {
+  private final LogContext core;
+  private final ReplicatedState state;
+  private final Leadership leadership;
+
+  /** The term that has got the last proposal, and the feature of that proposal. */
+  private long proposedIn;
+
+  private String proposed = "";
+
+  /** Has proposed nothing yet. */
+  public FeatureProposer(LogContext core, ReplicatedState state, Leadership leadership) {
+    this.core = core;
+    this.state = state;
+    this.leadership = leadership;
+  }
+
+  @Override
+  public ProcessSet replicas() {
+    return core.rules().awaitedForFeatures(core.configuration().replicas());
+  }
+
+  @Override
+  public FeatureTable features() {
+    return state.features();
+  }
+
+  @Override
+  public boolean isClosed() {
+    return core.isClosed();
+  }
+
+  @Override
+  public boolean propose(String feature, SortedMap<Integer, Value> endorsements) {
+    Command command = new Command(Command.Kind.FEATURE, 0, 0, 0, Value.of(feature));
+    if (command.bytes() > core.settings().entryBytes()) {
+      return false;
+    }
+    LeaderTerm term = leadership.term();
+    if (term != null
+        && term.isLeading()
+        && (term.proposal != proposedIn || features().isOn(proposed))
+        && term.enqueue(command)) {
+      proposedIn = term.proposal;
+      proposed = feature;
+      term.fillSoon();
+    }
+    return true;
+  }
+}
