@@ -1,9 +1,7 @@
 package org.remora.group.service;
 
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.log.Log;
-import org.remora.memory.Links;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -13,18 +11,11 @@ import org.remora.memory.Value;
  * event loop of a replica that has caught up.
  */
 final class Voter {
-  /** No log uses this channel. A member of release 0.3 does not answer on it. */
-  private static final int CHANNEL = 77;
-
-  private static final Value HELLO = Value.of("hello");
-  private static final Value ANSWER = Value.of("answer");
-  private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final int PART_BYTES_MAX = 1 << 20;
 
   private final ServiceMachine machine;
-  private final Node node;
   private final Log log;
-  private final Links links;
+  private final EarlierReleases earlier;
 
   /** The state to found the group with, and the hash of its backup, if it has one. */
   private Value start;
@@ -34,13 +25,8 @@ final class Voter {
   /** The members that the operator does not want to wait for. */
   ProcessSet without = ProcessSet.none();
 
-  /** The members whose Remora knows a {@link Frame}. */
-  private ProcessSet heard = ProcessSet.none();
-
   /** Whether this run has seen the log without a command. */
   private boolean wasNew;
-
-  private long helloAt = Long.MIN_VALUE / 2;
 
   /** This replica's proposal, once it has one. */
   private @Nullable Offer offer;
@@ -52,24 +38,14 @@ final class Voter {
 
   Voter(ServiceMachine machine, ServiceMachine founding, Node node, Log log) {
     this.machine = machine;
-    this.node = node;
     this.log = log;
     start = founding.start;
     backup = founding.backup;
-    links = node.links(CHANNEL, Value::asText);
+    earlier = new EarlierReleases(node);
   }
 
   void listen(Runnable changed) {
-    links.onReceive(
-        (from, message) -> {
-          if (!machine.frame.begun) {
-            heard = heard.union(ProcessSet.of(from));
-            if (message.equals(HELLO)) {
-              links.send(from, ANSWER);
-            }
-            changed.run();
-          }
-        });
+    earlier.listen(() -> !machine.frame.begun, changed);
   }
 
   /** What this replica would vote for; null if the group has it. */
@@ -93,7 +69,7 @@ final class Voter {
   ProcessSet missing(ProcessSet members) {
     Ballot.Vote own = machine.frame.ballot.votes.get(log.process());
     return !machine.frame.begun
-        ? members.without(without).without(heard)
+        ? earlier.among(members.without(without))
         : own == null ? ProcessSet.none() : machine.frame.ballot.missing(own);
   }
 
@@ -147,10 +123,7 @@ final class Voter {
     if (!machine.isUsed || machine.frame.hasShape() || silent.isEmpty()) {
       return Control.of(Control.BEGIN, log.process()).putByte(machine.isUsed ? 0 : 1).toValue();
     }
-    if (node.clock().now() - helloAt >= HELLO_NANOS) {
-      helloAt = node.clock().now();
-      silent.stream().filter(to -> to <= node.processes()).forEach(to -> links.send(to, HELLO));
-    }
+    earlier.ask(silent);
     return null;
   }
 

@@ -1,10 +1,9 @@
 package org.remora.crash.log.catchup;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.earlier.LegacyDownload;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.state.SnapshotCodec;
 import org.remora.memory.MalformedValueException;
@@ -31,13 +30,8 @@ final class Download {
   /** The number of the last transfer that is over for good. Late chunks of it do not count. */
   private long over;
 
-  /**
-   * The parts from a replica of an earlier release. Together they are one value, of at most 2 GiB.
-   */
-  private final List<Value> parts = new ArrayList<>();
-
-  private long partsOf;
-  private long partsBytes;
+  /** The snapshot that arrives from a replica of an earlier release. */
+  private @Nullable LegacyDownload legacy;
 
   Download(LogContext core, Transfer.Owner owner, Consumer<String> warnings) {
     this.core = core;
@@ -60,8 +54,9 @@ final class Download {
     if (of == sender && receiver != null && receiver.arrived() > 0) {
       return new LogMessage.Fetch(next, receiver.transfer, receiver.arrived());
     }
-    return of == sender && partsBytes > 0
-        ? new LogMessage.Fetch(next, partsOf, partsBytes)
+    LogMessage.Fetch continued = of == sender && legacy != null ? legacy.request(next) : null;
+    return continued != null
+        ? continued
         : new LogMessage.Fetch(
             next,
             owner.needsState() ? LogMessage.Fetch.ONLY_SNAPSHOT : LogMessage.Fetch.ANY_SNAPSHOT,
@@ -93,9 +88,7 @@ final class Download {
       receiver = null;
     }
     sender = 0;
-    parts.clear();
-    partsOf = 0;
-    partsBytes = 0;
+    legacy = null;
   }
 
   /** Adds a chunk, and installs the snapshot if it is complete. */
@@ -148,27 +141,22 @@ final class Download {
     if (chunk.total() > core.settings().snapshotBytesMax()) {
       return reject(from, SnapshotCodec.tooLarge(core.settings(), chunk.total()));
     }
-    boolean fits =
-        chunk.snapshot() > core.decided()
-            && chunk.total() >= 0
-            && chunk.total() <= SnapshotCodec.wholeBytesMax(core.settings())
-            && chunk.offset() <= chunk.total()
-            && chunk.bytes().length() <= chunk.total() - chunk.offset();
+    if (!LegacyDownload.isUseful(core, chunk)) {
+      return Step.NONE;
+    }
     // Snapshots of the same entry may differ in their bytes, so those of two replicas never mix.
-    if (fits && chunk.offset() == 0 && (from != sender || chunk.snapshot() != partsOf)) {
+    if (chunk.offset() == 0 && (from != sender || legacy == null || !legacy.isOf(chunk))) {
       drop();
       sender = from;
-      partsOf = chunk.snapshot();
+      legacy = new LegacyDownload(chunk.snapshot());
     }
-    if (!fits || from != sender || chunk.snapshot() != partsOf || chunk.offset() != partsBytes) {
-      return Step.NONE; // late, or repeated
+    if (from != sender || legacy == null || !legacy.add(chunk)) {
+      return Step.NONE;
     }
-    parts.add(chunk.bytes());
-    partsBytes += chunk.bytes().length();
-    if (partsBytes < chunk.total()) {
+    Value whole = legacy.whole(chunk.total());
+    if (whole == null) {
       return Step.PROGRESS;
     }
-    Value whole = SnapshotSender.join(parts, (int) partsBytes);
     drop();
     return owner.install(from, chunk.snapshot(), whole, null) ? Step.PROGRESS : Step.REJECTED;
   }

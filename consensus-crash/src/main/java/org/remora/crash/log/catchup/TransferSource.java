@@ -9,6 +9,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.earlier.LegacySource;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Marker;
 import org.remora.crash.log.leader.Leadership;
@@ -67,14 +68,7 @@ final class TransferSource {
   /** How many bytes of entries are kept beyond the usual bound for their receivers. */
   private long kept;
 
-  /** The snapshot for replicas of earlier releases, or as much of it as is encoded. */
-  private @Nullable LegacySnapshot legacy;
-
-  /** The replicas that wait for that snapshot to be complete. */
-  private final Set<Integer> waiting = new TreeSet<>();
-
-  /** Whether the waiting replicas will be told soon that the snapshot takes a while. */
-  private boolean delaySet;
+  private final LegacySource legacy;
 
   /** Why this replica has no snapshot for others, and none for those of earlier releases. */
   private final Refusal refusal = new Refusal();
@@ -105,11 +99,11 @@ final class TransferSource {
     this.state = state;
     this.leadership = leadership;
     cache = state.cache();
+    legacy = new LegacySource(core, state, leadership, new ForLegacy());
   }
 
   /** Another replica asks for entries or a snapshot. */
   void received(int from, LogMessage.Fetch fetch) {
-    LegacySnapshot snapshot = legacy;
     SnapshotSender sent = senders.get(from);
     if (fetch.next() < 1) {
       return;
@@ -139,12 +133,8 @@ final class TransferSource {
     }
     if (sent != null && fetch.snapshot() == sent.number) {
       answer(from, sent, fetch.offset());
-    } else if (snapshot != null
-        && snapshot.isComplete()
-        && fetch.snapshot() == snapshot.index
-        && fetch.offset() > 0
-        && fetch.offset() <= snapshot.length()) {
-      part(from, snapshot, (int) fetch.offset());
+    } else if (legacy.isContinuedBy(fetch)) {
+      legacy.sendNextPart(from, fetch);
     } else if (fetch.next() > core.decided()) {
       core.send(
           from,
@@ -170,14 +160,7 @@ final class TransferSource {
         answer(from, sent, 0);
       }
     } else {
-      waiting.add(from);
-      if (snapshot == null || snapshot.index + 1 < cache.first()) {
-        beginSnapshot();
-      } else if (snapshot.isComplete()) {
-        answerWaiting(snapshot);
-      } else {
-        delayLater();
-      }
+      legacy.sendFromStart(from);
     }
   }
 
@@ -332,94 +315,11 @@ final class TransferSource {
     cache.keepMore(bytes);
   }
 
-  /**
-   * Begins a snapshot for replicas of earlier releases, unless that has failed a short time ago.
-   */
-  private void beginSnapshot() {
-    long now = core.process().clock().now();
-    legacy = null;
-    if (refusalOfWhole.holds(now)) {
-      refuseWaiting();
-      return;
-    }
-    LegacySnapshot next;
-    try {
-      next = new LegacySnapshot(core.decided(), state.frameOfWhole(), state.snapshot(), now);
-    } catch (Throwable thrown) { // the user's code: affects only the replica that asked
-      refuse("the state machine's snapshot code threw " + Thrown.text(thrown), thrown);
-      return;
-    }
-    legacy = next;
-    // The entries after the snapshot must still be here when the receiver has it.
-    keepAtLeast(SnapshotCodec.wholeBytesMax(core.settings()));
-    encode(next);
-  }
-
-  /** Encodes the next part of a snapshot, and the others after a pause for other work. */
-  private void encode(LegacySnapshot snapshot) {
-    if (snapshot != legacy) {
-      return; // it was too old, and another one was begun
-    }
-    try {
-      snapshot.encodeNext();
-    } catch (Throwable thrown) { // the user's code: affects only the replica that asked
-      refuse("the state machine's snapshot code threw " + Thrown.text(thrown), thrown);
-      return;
-    }
-    if (snapshot.bytes() > SnapshotCodec.wholeBytesMax(core.settings())) {
-      refuse("the state" + SnapshotCodec.tooLarge(core.settings(), snapshot.bytes()), null);
-    } else if (snapshot.isComplete()) {
-      refusalOfWhole.why = "";
-      // As in send. The entries that were decided during the encoding are kept in addition.
-      keep(cache.bytes() + snapshot.length());
-      awaitNext();
-      answerWaiting(snapshot);
-    } else {
-      delayLater();
-      core.after(core.settings().timing().noticeNanos(), () -> encode(snapshot));
-    }
-  }
-
-  private void answerWaiting(LegacySnapshot snapshot) {
-    waiting.forEach(to -> part(to, snapshot, 0));
-    waiting.clear();
-  }
-
-  /**
-   * Notifies the waiting replicas, before they time out, that the snapshot is being encoded. They
-   * get an empty part of it, and ask again.
-   */
-  private void delayLater() {
-    if (delaySet) {
-      return;
-    }
-    delaySet = true;
-    core.after(
-        core.settings().timing().silenceNanos() / 3,
-        () -> {
-          delaySet = false;
-          LegacySnapshot snapshot = legacy;
-          if (snapshot != null && !snapshot.isComplete()) {
-            LogMessage empty =
-                new LogMessage.Chunk(leadership.highestSeen(), snapshot.index, 1, 0, Value.EMPTY);
-            waiting.forEach(to -> core.send(to, empty));
-            waiting.clear();
-          }
-        });
-  }
-
   /** Ends a transfer, or does not begin it. */
   private void refuse(int to, String why, @Nullable Throwable cause) {
     senders.remove(to);
     refuse(refusal, why, cause);
     core.send(to, new LogMessage.Refused(why));
-  }
-
-  /** Ends the snapshot for replicas of earlier releases. */
-  private void refuse(String why, @Nullable Throwable cause) {
-    legacy = null;
-    refuse(refusalOfWhole, why, cause);
-    refuseWaiting();
   }
 
   private void refuse(Refusal refused, String why, @Nullable Throwable cause) {
@@ -437,14 +337,9 @@ final class TransferSource {
     refused.until =
         core.process().clock().now()
             + REFUSED_HOLD_BACKS * core.settings().timing().holdBackNanos();
-    if (legacy == null && senders.isEmpty()) {
+    if (legacy.isIdle() && senders.isEmpty()) {
       keep(0);
     }
-  }
-
-  private void refuseWaiting() {
-    waiting.forEach(to -> core.send(to, new LogMessage.Refused(refusalOfWhole.why)));
-    waiting.clear();
   }
 
   /** Keeps the snapshots and the entries after them until no replica has asked for a while. */
@@ -462,33 +357,52 @@ final class TransferSource {
             Math.max(receivers.isEmpty() ? usual : Math.max(usual, patience), restoredAt - now),
             () -> {
               asked = null;
-              if ((legacy != null && !legacy.isComplete())
+              if (legacy.isEncoding()
                   || senders.values().stream().anyMatch(snapshot -> snapshot.encodes)) {
                 awaitNext(); // the receivers wait for this replica
                 return;
               }
-              legacy = null;
+              legacy.drop();
               senders.clear();
               receivers.clear();
               keep(0);
             });
   }
 
-  private void part(int to, LegacySnapshot snapshot, int offset) {
-    if (refusesInDispute(to)) {
-      return;
+  private final class ForLegacy implements LegacySource.Owner {
+    @Override
+    public boolean refusesInDispute(int to) {
+      return TransferSource.this.refusesInDispute(to);
     }
-    Value bytes = snapshot.from(offset, core.settings().chunkBytes());
-    core.send(
-        to,
-        new LogMessage.Chunk(
-            leadership.highestSeen(), snapshot.index, snapshot.length(), offset, bytes));
-    if (offset + bytes.length() == snapshot.length()) {
-      // As far as is known, no replica needs it any more, and it may be large.
-      legacy = null;
+
+    @Override
+    public String refusal() {
+      return refusalOfWhole.holds(core.process().clock().now()) ? refusalOfWhole.why : "";
+    }
+
+    @Override
+    public void failed(String why, @Nullable Throwable cause) {
+      refuse(refusalOfWhole, why, cause);
+    }
+
+    @Override
+    public void begun() {
+      keepAtLeast(SnapshotCodec.wholeBytesMax(core.settings()));
+    }
+
+    @Override
+    public void encoded(long bytes) {
+      refusalOfWhole.why = "";
+      // As in send. The entries that were decided during the encoding are kept in addition.
+      keep(cache.bytes() + bytes);
+      awaitNext();
+    }
+
+    @Override
+    public void sent(long begunAt) {
       // The receiver restores the state now, and asks for the entries after it only then.
       long now = core.process().clock().now();
-      restoredAt = now + RESTORE_FACTOR * (now - snapshot.begunAt);
+      restoredAt = now + RESTORE_FACTOR * (now - begunAt);
       awaitNext();
     }
   }

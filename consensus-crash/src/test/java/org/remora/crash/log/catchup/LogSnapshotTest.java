@@ -33,7 +33,6 @@ import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
-import org.remora.memory.ValueWriter;
 import org.remora.memory.disk.FileArchive;
 import org.remora.sim.SimWorld;
 import org.remora.sim.SlowArchive;
@@ -346,15 +345,6 @@ class LogSnapshotTest {
     assertThat(restored).isEqualTo(1);
     assertThat(journal.violations()).isEmpty();
     assertThat(List.of(leading.takenAt.size(), following.takenAt.size())).contains(0);
-  }
-
-  @Test
-  void anEmptyStateMayHaveNoParts() {
-    Value frame = new ValueWriter(8 + 4).putLong(7).putValue(Value.EMPTY).toValue();
-    LegacySnapshot snapshot = new LegacySnapshot(1, frame, Collections.emptyIterator(), 0);
-    snapshot.encodeNext();
-    assertThat(snapshot.isComplete()).isTrue();
-    assertThat(snapshot.from(0, 100)).isEqualTo(frame);
   }
 
   /** It takes long to find out that a state is too large. So the leader rests after that. */

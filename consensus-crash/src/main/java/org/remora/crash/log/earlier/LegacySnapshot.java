@@ -1,4 +1,4 @@
-package org.remora.crash.log.catchup;
+package org.remora.crash.log.earlier;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,7 +9,7 @@ import org.remora.memory.ValueWriter;
 
 /**
  * A snapshot for lagging replicas that run an earlier release. Such replicas need the snapshot as
- * one value, of at most 2 GiB; newer replicas get it as a stream ({@link SnapshotSender}). The
+ * one value, of at most 2 GiB; newer replicas get it as a stream ({@code SnapshotSender}). The
  * value is encoded part by part, so that a large state does not block the event loop. Sending
  * starts only when the encoding is complete, because every message states the total size.
  */
