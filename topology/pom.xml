@@ -10,11 +10,6 @@
   <name>Remora topology</name>
   <description>Graphs, expansion certificates, exact tolerance, adversary search and the planner</description>
 
-  <properties>
-    <!-- Its tests compute more than others, so the C2 compiler pays off. -->
-    <test.jvm>-XX:+UseSerialGC</test.jvm>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.jgrapht</groupId>

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.remora.tests.support.Integration;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
@@ -21,6 +22,7 @@ class HelpTest {
     assertThat(seen).contains("agree ", "plan verify ", "client put ").hasSizeGreaterThan(20);
   }
 
+  @Integration
   @Test
   void everyCommandShowsAnExampleOfItselfThatParses() {
     parseExamples(Main.parser());

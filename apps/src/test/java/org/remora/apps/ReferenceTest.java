@@ -21,6 +21,7 @@ import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.FileSection;
 import org.remora.group.config.GroupFile;
+import org.remora.tests.support.Integration;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,8 +30,6 @@ import picocli.CommandLine.Model.OptionSpec;
 /** Generates the pages in {@code docs/reference}, and compares them with the files. */
 class ReferenceTest {
   private static final String WRITE = "remora.reference.write";
-  private static final String COMMAND =
-      "./mvnw -q verify -pl apps -am -Dtest=ReferenceTest -D" + WRITE;
 
   private static final Pattern FAMILY =
       Pattern.compile("(?m)^# HELP (\\w+) (.*?)\\.?\n# TYPE \\1 (\\w+)");
@@ -41,6 +40,9 @@ class ReferenceTest {
   @TempDir private Path directory;
 
   private final StringBuilder page = new StringBuilder();
+
+  /** The command that writes the page. */
+  private String generator = "./mvnw -q verify -pl apps -am -Dtest=ReferenceTest -D" + WRITE;
 
   @Test
   void commands() throws IOException {
@@ -161,8 +163,10 @@ class ReferenceTest {
         .collect(Collectors.joining());
   }
 
+  @Integration
   @Test
   void metrics() throws IOException {
+    generator += " -Pintegration";
     begin(
         "Metrics",
         "the pages that running members serve",
@@ -215,7 +219,7 @@ class ReferenceTest {
   private void begin(String title, String source, String introduction) {
     page.append(
         "# %s\n\nGenerated from %s by\n`%s`. Do not edit.\n\n%s\n"
-            .formatted(title, source, COMMAND, introduction));
+            .formatted(title, source, generator, introduction));
   }
 
   private void table(String head, List<String> rows) {
@@ -231,7 +235,7 @@ class ReferenceTest {
       Files.writeString(file, page);
     }
     assertThat(file)
-        .as("docs/reference/%s is out of date. Run: %s", name, COMMAND)
+        .as("docs/reference/%s is out of date. Run: %s", name, generator)
         .usingCharset("UTF-8")
         .hasContent(page.toString());
   }

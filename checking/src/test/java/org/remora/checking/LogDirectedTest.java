@@ -12,6 +12,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.testing.Plan;
 import org.remora.testing.Run;
 import org.remora.testing.Trial;
+import org.remora.tests.support.Search;
 
 /**
  * Tests the log with scripted executions that random schedules hardly ever produce. Each one fails
@@ -224,6 +225,7 @@ class LogDirectedTest {
   }
 
   /** Memory 4 is down when it is added. The log must still survive the crash of memory 1. */
+  @Search
   @Test
   void aMemoryThatIsDownDoesNotCount() {
     Plan plan =

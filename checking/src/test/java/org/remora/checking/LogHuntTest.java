@@ -67,6 +67,7 @@ class LogHuntTest {
   }
 
   /** The limit also counts the events in which replicas catch up after the last answer. */
+  @Search
   @Test
   void aRunHasNoMoreEventsThanItsLimit() {
     int limited = 0;
@@ -105,6 +106,7 @@ class LogHuntTest {
   }
 
   /** More memories crash than the log tolerates. */
+  @Search
   @Test
   void aLogWithoutAMajorityOfItsMemoriesIsStuck() {
     Plan plan =
@@ -115,6 +117,7 @@ class LogHuntTest {
   }
 
   /** The trial also draws plans of its own, for a test over seeds. */
+  @Search
   @Test
   void theTrialHoldsInItsOwnWorlds() {
     assertThat(LOG.trial().hunt(1, 50)).isEmpty();

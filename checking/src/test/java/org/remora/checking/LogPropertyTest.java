@@ -12,7 +12,7 @@ import org.remora.tests.support.Sample;
  * A sample of the random executions of {@link LogCampaignTest}, and plans that such runs have
  * found.
  */
-@Sample
+@Sample(oneIn = 40)
 class LogPropertyTest extends LogProperties {
   /** The outage of this seed spares only memory 2, and the log begins with memories 1 and 3. */
   @Test

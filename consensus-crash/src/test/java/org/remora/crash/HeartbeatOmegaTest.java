@@ -36,6 +36,7 @@ import org.remora.testing.Run;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /**
@@ -563,6 +564,7 @@ class HeartbeatOmegaTest {
     return changes.size();
   }
 
+  @Search
   @Property(tries = 10, edgeCases = EdgeCasesMode.NONE)
   void aBusyMachineKeepsItsLeader(@ForAll long seed) {
     int hasty = changes(HASTY, seed);
@@ -585,6 +587,7 @@ class HeartbeatOmegaTest {
   }
 
   /** Once timers are on time again, a silent process is dead as soon as the settings say. */
+  @Search
   @Property(tries = 5, edgeCases = EdgeCasesMode.NONE)
   void aMachineThatBecomesIdleIsWatchedCloselyAgain(@ForAll long seed) {
     SimWorld world =
@@ -602,6 +605,7 @@ class HeartbeatOmegaTest {
    * With the period that is advised, the leader changes seldom, also if the detector does not
    * adapt. The advice is an estimate that a few schedules miss, so the seed is fixed.
    */
+  @Search
   @Property(tries = 5, seed = "1", edgeCases = EdgeCasesMode.NONE)
   void aLongerPeriodIsAdvisedWhereItHelps(@ForAll long seed) {
     SimWorld world = SimWorld.of(3, 3).seed(seed).build();

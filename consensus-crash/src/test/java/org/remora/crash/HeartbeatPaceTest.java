@@ -19,6 +19,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
+import org.remora.tests.support.Search;
 
 /** Detectors that slow down without work. Times are in milliseconds. */
 class HeartbeatPaceTest {
@@ -195,6 +196,7 @@ class HeartbeatPaceTest {
   }
 
   /** The delays of the memories are below the shortest timeout, so they explain no suspicion. */
+  @Search
   @Property(tries = 20, edgeCases = EdgeCasesMode.NONE)
   void noChangeOfPaceDeposesTheLeader(@ForAll long seed) {
     Random random = new Random(seed);

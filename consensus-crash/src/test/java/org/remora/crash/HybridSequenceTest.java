@@ -29,6 +29,7 @@ import org.remora.tests.support.Seeds;
 
 /** The sequence of decisions in the simulator. {@code VoteCellTest} has the rules of one memory. */
 class HybridSequenceTest {
+  @Search
   @ParameterizedTest
   @ValueSource(ints = {3, 4, 6})
   void randomRunsAgreeAndGoOn(int size) {
@@ -36,6 +37,7 @@ class HybridSequenceTest {
     assertThat(trial.find(Seeds.SEED, Integer.getInteger("remora.runs", 50))).isEmpty();
   }
 
+  @Search
   @Test
   void randomRunsChangeThePlanAndMustOftenGoOn() {
     Trial trial = SequenceProgram.trial(HybridRules.KEPT, 5);

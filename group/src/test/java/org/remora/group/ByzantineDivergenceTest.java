@@ -15,6 +15,7 @@ import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
+import org.remora.tests.support.Search;
 
 /** Whole members of a Byzantine group that differ, on simulated machines with real stores. */
 class ByzantineDivergenceTest {
@@ -134,6 +135,7 @@ class ByzantineDivergenceTest {
     }
   }
 
+  @Search
   @Test
   void stopsAndKillsUnderLoadLoseNothingAndTheLastStopLeavesNoReplay() throws Exception {
     for (int seed = 1; seed <= Integer.getInteger("remora.test.runs", 1); seed++) {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.Backups;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** A client of the crash log with long results, and with members that pause, under a seed. */
@@ -95,6 +96,7 @@ class ClientLoadTest {
     return Stream.generate(() -> client.read(new Peek(length))).limit(count).toList();
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theOthersAnswerWhileAMemberPausesForASnapshot(boolean leads) throws Exception {
@@ -117,6 +119,7 @@ class ClientLoadTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(ints = {0, 200})
   void manyLongResultsArrive(int shortOnesBefore) throws Exception {

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.sim.cluster.SimCluster;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** A client's pipelined commands and its events, under random faults. */
@@ -26,6 +27,7 @@ class ClientRunsTest {
     HANG_DISK
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void eachCommandAndEachEventComesOnceAndInOrder(boolean byzantine) {

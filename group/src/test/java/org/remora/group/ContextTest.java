@@ -21,6 +21,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.CommandFailedException;
+import org.remora.tests.support.Search;
 
 /** Agreed time, random numbers, ids and timers, on both logs. */
 @ParameterizedClass(name = "byzantine: {0}")
@@ -104,6 +105,7 @@ class ContextTest {
     }
   }
 
+  @Search
   @Test
   void oneWrongClockNeitherMovesNorStopsTheTime() throws Exception {
     try (var group = start(ALARMS)) {
@@ -121,6 +123,7 @@ class ContextTest {
     assertThat(agreed).isBetween(real.minusSeconds(2), real);
   }
 
+  @Search
   @Test
   void aWrongClockDoesNotSetTheFirstTimeInAnUpgrade() throws Exception {
     try (var group = start(Service.of(Alarms::new, Rung.class))) {
@@ -171,6 +174,7 @@ class ContextTest {
     }
   }
 
+  @Search
   @Test
   void theTicksOfAnIdleGroupCauseNoSnapshot() throws Exception {
     var ticking = ALARMS.withClockPeriod(Duration.ofSeconds(1));
@@ -195,6 +199,7 @@ class ContextTest {
     }
   }
 
+  @Search
   @Test
   void aMigrationSetsMoreTimersThanOneReportFires() throws Exception {
     try (var group = start(Service.of(Alarms::new, Rung.class))) {
@@ -211,6 +216,7 @@ class ContextTest {
     }
   }
 
+  @Search
   @Test
   void aBackupBringsItsStateAndTimersOnce(@TempDir Path directory) throws Exception {
     Path backup = directory.resolve("backup");

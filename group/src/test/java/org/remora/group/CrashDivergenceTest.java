@@ -26,6 +26,7 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.tests.support.OneThread;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Whole members of the crash log, with a state machine that is not deterministic. */
@@ -223,6 +224,7 @@ class CrashDivergenceTest {
     assertThat(banks[wrong].applied).as("replayed, because the resolution is over").isOne();
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(ints = {2, 3})
   void withoutAMajorityAllStopAndTheOperatorChooses(int count) throws Exception {
@@ -247,6 +249,7 @@ class CrashDivergenceTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"false, Throw", "true, Tell", "true, Keep"})
   void twoThatDifferWaitForTheThird(boolean isChecked, String command) throws Exception {
@@ -309,6 +312,7 @@ class CrashDivergenceTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"false, Throw", "true, Tell", "true, Keep"})
   void aMemberThatWasAwayIsComparedInAnIdleGroup(boolean isChecked, String command)
@@ -435,6 +439,7 @@ class CrashDivergenceTest {
     assertAllHave(100);
   }
 
+  @Search
   @Test
   void aChoiceThatIsTooOldIsReportedAndCanBeCancelled() throws Exception {
     found(0, 0, 7);
@@ -475,6 +480,7 @@ class CrashDivergenceTest {
     assertThat(status(1).detail()).contains("--follow", "--take");
   }
 
+  @Search
   @Test
   void aKillDoesNotEndADispute() throws Exception {
     disputeWithoutTheThird("Keep");

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.CommandFailedException;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Groups whose members keep their state in databases. */
@@ -232,6 +233,7 @@ class DatabaseTest {
   }
 
   /** Each command adds its own bit to a row. A repeated command would carry into another bit. */
+  @Search
   @ParameterizedTest
   @MethodSource("runs")
   void everyCommandCountsOnceThroughFaults(boolean byzantine, long seed) throws Exception {

@@ -19,6 +19,7 @@ import org.remora.group.DecisionTable.Read;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Search;
 
 /** The commands of liars, and the size of the state, at one state machine. */
 class DecisionTableTest {
@@ -146,6 +147,7 @@ class DecisionTableTest {
     assertThat(machine.snapshot().length()).isLessThanOrEqualTo(empty + Long.BYTES);
   }
 
+  @Search
   @Test
   void aSuccessorsReplicaInheritsNothingFromTheLiarWithItsNumber() {
     Value large = Value.of(new byte[(16 << 20) - 300]);

@@ -15,6 +15,7 @@ import org.remora.group.decisions.Farewell;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Single decisions in whole groups, on both logs. */
@@ -68,6 +69,7 @@ class DecisionsTest {
     }
   }
 
+  @Search
   @Test
   void anyNumberOfCallsMayWaitAndThoseOfOneNameKeepTheirOrder() throws Exception {
     try (var group =

@@ -24,6 +24,7 @@ import org.remora.memory.disk.FileArchive;
 import org.remora.sim.cluster.SimCluster;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.sim.disk.SimDisk;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Whole members with disks that hang or are slow, and their health, in simulated time. */
@@ -71,6 +72,7 @@ final class HangingDiskTest {
     return longest;
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({
     "false, /replica",
@@ -112,6 +114,7 @@ final class HangingDiskTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"1, false", "3, false", "3, true"})
   void writesGoOnIfAllDisksAreSlow(int size, boolean byzantine) throws Exception {

@@ -25,6 +25,7 @@ import org.remora.group.ContextTest.Rung;
 import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 import org.remora.sim.cluster.SimCluster;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** The cost of a group without work, and how fast it serves and recovers after such a time. */
@@ -78,6 +79,7 @@ class IdleTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource(SEEDS)
   void aServiceWithoutDueTimersIsQuietAndKeepsItsTime(long seed) throws Exception {
@@ -95,6 +97,7 @@ class IdleTest {
     }
   }
 
+  @Search
   @Test
   void aMigrationThatHasWaitedGetsARecentTime() throws Exception {
     var alarms = Service.of(Alarms::new, Draw.class, Rung.class);
@@ -127,6 +130,7 @@ class IdleTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource(SEEDS)
   void theFirstRequestWaitsForNoPoll(long seed) throws Exception {
@@ -146,6 +150,7 @@ class IdleTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource(SEEDS)
   void aLeaderIsReplacedInASecondWhenIdleAndAtOnceUnderLoad(long seed) throws Exception {
@@ -172,6 +177,7 @@ class IdleTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource(SEEDS)
   void theRestReplaceACutOffLeaderWithoutARequest(long seed) throws Exception {
@@ -189,6 +195,7 @@ class IdleTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource(SEEDS)
   void troublesOfAFollowerDoNotDeposeAnIdleLeader(long seed) throws Exception {

@@ -25,6 +25,7 @@ import org.remora.log.internal.PausingMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Typed states of a few MB, which are too large to be coded on the event loop. */
@@ -161,6 +162,7 @@ class LargeStateTest {
         .isInstanceOf(IllegalArgumentException.class);
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aLargeStateReachesALaggingMemberAndOutlivesARestart(boolean byzantine, @TempDir Path files)

@@ -9,6 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** The lead moves on request and at an orderly stop, faster than a timeout would move it. */
@@ -31,6 +32,7 @@ class LeadTransferTest {
     return members;
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("org.remora.group.Site#seeds")
   void eachReplicaTakesTheLeadAndKeepsIt(long seed) throws Exception {

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.memory.Value;
 import org.remora.sim.cluster.SimMachine;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** A leader that works keeps its term, whatever happens to another member. */
@@ -62,6 +63,7 @@ class LeaderStaysTest {
     return Site.get(member.log().summary()).term();
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("absences")
   void aFormerLeaderDoesNotTakeTheLeadBack(long seed, boolean byzantine, Absence absence)
@@ -94,6 +96,7 @@ class LeaderStaysTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("seeds")
   void aFollowerThatSuspectsEverybodyInterruptsNobody(long seed) throws Exception {

@@ -21,6 +21,7 @@ import org.remora.group.config.Starts;
 import org.remora.group.member.LongestStore;
 import org.remora.memory.Archive;
 import org.remora.memory.ProcessSet;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Each rule of the changes of machines has a scenario that fails without it. */
@@ -44,6 +45,7 @@ class MachineRulesTest {
     assertThatThrownBy(() -> scenario.play(broken)).hasMessageContaining(violation);
   }
 
+  @Search
   @Test
   void theLastCopyOfTheStateDoesNotLeave() throws Exception {
     check(
@@ -95,6 +97,7 @@ class MachineRulesTest {
    * Both requests must pass their checks before either is decided. That takes luck, so the time
    * between them varies, until the mutation has lost the majority.
    */
+  @Search
   @ParameterizedTest
   @ValueSource(ints = {1, 4})
   void aRemovalAndAReplacementAtOnceLeaveAMajority(int leader) throws Exception {
@@ -132,6 +135,7 @@ class MachineRulesTest {
         .hasSize(1);
   }
 
+  @Search
   @Test
   void aRequestThatHasWaitedUndoesNoLaterChange() throws Exception {
     check(
@@ -251,6 +255,7 @@ class MachineRulesTest {
         "replaced by a newer run");
   }
 
+  @Search
   @Test
   void aRemovedMachineThatReturnsLateStops() throws Exception {
     check(
@@ -268,6 +273,7 @@ class MachineRulesTest {
         "the stop of machine 3");
   }
 
+  @Search
   @Test
   void aRunningMachineStopsBeforeItsSuccessorStarts() throws Exception {
     check(

@@ -55,6 +55,7 @@ class MachinesTest {
     assertThat(atChanges).isLessThan(fleet.longestWait).isLessThan(Duration.ofMillis(130));
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("org.remora.group.Site#seeds")
   void killsAtAnyStepLoseNothing(long seed) throws Exception {
@@ -110,6 +111,7 @@ class MachinesTest {
     fleet.awaitWhole();
   }
 
+  @Search
   @Test
   void aMachineMovesWithItsStores() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
@@ -122,6 +124,7 @@ class MachinesTest {
     assertThat(Site.status(fleet.members.get(2)).configuration().incarnations()).isEqualTo(before);
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("org.remora.group.Site#seeds")
   void aMemberThatWasDownLearnsTheChanges(long seed) throws Exception {
@@ -237,6 +240,7 @@ class MachinesTest {
     assertThat(Roster.of(group).text()).isEqualTo(text);
   }
 
+  @Search
   @Test
   void mistakesChangeNothing() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
@@ -275,6 +279,7 @@ class MachinesTest {
     }
   }
 
+  @Search
   @Test
   void aRestoreFoundsTheLogOnTheGivenMachines() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);

@@ -26,6 +26,7 @@ import org.remora.log.internal.PausingMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.tests.support.OneThread;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Both logs with a state machine that pauses for each capture and restore, in simulated time. */
@@ -180,6 +181,7 @@ class PausesTest {
     return group.member(member).log().feature(Backups.class).orElseThrow().capture();
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void onTheCrashLogOnlyTheCallersOfThePausedMemberWait(int member) throws Exception {
@@ -210,6 +212,7 @@ class PausesTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(strings = {"stop", "failing stop", "snapshot", "change"})
   void aBacklogIsAppliedOnceWhateverEndsIt(String end) throws Exception {
@@ -257,6 +260,7 @@ class PausesTest {
     }
   }
 
+  @Search
   @Test
   void theMembersOfACrashLogTakeTheirSnapshotsInTurns() throws Exception {
     try (var started = start(false, false, Seeds.SEED)) {
@@ -303,6 +307,7 @@ class PausesTest {
         .flatMap(s -> Stream.of(Arguments.of(false, s), Arguments.of(true, s)));
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("runs")
   void faultsDuringPausesLoseAndRepeatNothing(boolean byzantine, long seed) throws Exception {

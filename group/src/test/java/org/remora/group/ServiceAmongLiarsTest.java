@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
+import org.remora.tests.support.Search;
 
 /** The senders of a typed service on the Byzantine log, and its backup from the stores. */
 class ServiceAmongLiarsTest {
@@ -51,6 +52,7 @@ class ServiceAmongLiarsTest {
     assertThat(ServiceTest.ask(GUARDED, machine, new Jobs.Payload(1))).isEqualTo("b");
   }
 
+  @Search
   @Test
   @SuppressWarnings("deprecation") // It must keep working.
   void aBackupFromTheStoresFoundsANewGroup() throws Exception {

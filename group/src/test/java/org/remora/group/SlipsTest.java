@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Search;
 
 /** A test group names the common mistakes, even if no member has noticed them. */
 class SlipsTest {
@@ -83,6 +84,7 @@ class SlipsTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void oneCommandIsEnoughForAGroupInProduction(boolean byzantine) throws Exception {

@@ -22,6 +22,7 @@ import org.remora.memory.Value;
 import org.remora.sim.cluster.SimCluster;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.tests.support.OneThread;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /**
@@ -142,6 +143,7 @@ class SlowCatchUpTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({
     "2500000, 35, 0, 26000000, 1.1",
@@ -170,6 +172,7 @@ class SlowCatchUpTest {
     assertThat(longestWrite).isLessThan(Duration.ofMillis(100));
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"2, 0, 0", "8, 0, 0", "0, 4, 0", "0, 0, 4"})
   void oneFollowerTakesOneSlowSnapshot(long capture, long part, long restore) throws Exception {
@@ -193,6 +196,7 @@ class SlowCatchUpTest {
     assertThat(cluster.runUntil(() -> newest().count == appended, Duration.ofSeconds(30))).isTrue();
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aTransferInAnIdleGroupOutlastsAnOutage(boolean ofSource) throws Exception {
@@ -212,6 +216,7 @@ class SlowCatchUpTest {
     assertThat(cluster.runUntil(() -> newest().count == appended, Duration.ofSeconds(20))).isTrue();
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"100000, true", "100000, false", "30000, true", "30000, false"})
   void burstsDoNotChokeThinLinks(long speed, boolean atLeader) throws Exception {

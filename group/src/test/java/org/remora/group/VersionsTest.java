@@ -21,6 +21,7 @@ import org.remora.crash.log.CommandFailedException;
 import org.remora.group.Tills.One;
 import org.remora.group.Tills.Two;
 import org.remora.memory.Value;
+import org.remora.tests.support.Search;
 
 /** A service gets a new program, on both logs. */
 @ParameterizedClass(name = "byzantine: {0}")
@@ -71,6 +72,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void membersGoBackUntilTheSwitch() throws Exception {
     try (var group = start(One.SERVICE)) {
@@ -196,6 +198,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void aProgramWithoutVersionsGetsAFieldAndACommand() throws Exception {
     Service<Noted> noted =
@@ -251,6 +254,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void noDamagedCommandStopsAMember() throws Exception {
     byte[] whole = One.SERVICE.encode(new One.Add(5, Map.of("a", One.Way.CASH))).toBytes();

@@ -26,6 +26,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.tests.support.Search;
 import org.w3c.dom.Document;
 
 class TraceTest {
@@ -251,6 +252,7 @@ class TraceTest {
     parse(SpaceTimeDiagram.fitted("nothing", 1, 1, ProcessSet.none(), List.of()));
   }
 
+  @Search
   @Property(tries = 200)
   void anyTextMakesAWellFormedDiagram(@ForAll String text) throws Exception {
     List<TraceEvent> events =

@@ -23,6 +23,7 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Tests the splits of plans, the colluding liars, and the counts of a passing test. */
@@ -106,6 +107,7 @@ class CollusionTest {
     return plans;
   }
 
+  @Search
   @Test
   void aSearchRepeatsKeepsTheBoundsAndRunsEverySeed() {
     List<Plan> plans = searched(WORLDS);
@@ -119,6 +121,7 @@ class CollusionTest {
     assertThat(plans.subList(0, 150).stream().map(Plan::seed).distinct()).hasSizeLessThan(150);
   }
 
+  @Search
   @Test
   void synchronousWorldsDelayNoCorrectProcess() {
     assertThat(searched(WORLDS.adversarial(0)).stream().flatMap(plan -> plan.splits().stream()))

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.JRE;
 import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
 import org.remora.tests.support.Seeds;
 
 /** Every failure comes with its plan, and with the reason if that plan does not repeat it. */
@@ -94,6 +95,7 @@ class RepeatableFailureTest {
     assertThat(Thread.currentThread().isInterrupted()).isFalse();
   }
 
+  @Integration
   @Test
   void aBlockedStepIsInterrupted() {
     assertStuck(
@@ -107,6 +109,7 @@ class RepeatableFailureTest {
         "CountDownLatch.await");
   }
 
+  @Integration
   @Test
   @EnabledForJreRange(max = JRE.JAVA_19)
   void aStepThatIgnoresInterruptsIsStopped() {

@@ -43,12 +43,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Integration;
 
 /**
  * Checks the architecture: which module may use which others, that packages are small and free of
  * cycles, and that algorithms have no threads, clocks or random numbers of their own. It does not
  * see {@code synchronized} blocks.
  */
+@Integration
 class ArchitectureTest {
 
   /** The modules, and which others each may use. */

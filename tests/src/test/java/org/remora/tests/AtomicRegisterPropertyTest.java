@@ -70,6 +70,7 @@ final class AtomicRegisterPropertyTest {
               Requirement.holds("termination", Run::isSettled))
           .eventsMax(EVENTS_MAX);
 
+  @Search
   @Property(tries = 3_000, shrinking = ShrinkingMode.OFF)
   void historiesAreAtomic(@ForAll long seed) {
     Trials.of(seed, 1).check(TRIAL);
@@ -92,6 +93,7 @@ final class AtomicRegisterPropertyTest {
         .contains(ATOMICITY.name());
   }
 
+  @Search
   @Test
   void aRestartedProcessThatOverwritesItsSlotUnreadIsCaught() {
     Trial trial = TRIAL.worlds(TRIAL.worlds().memories(1, 3));

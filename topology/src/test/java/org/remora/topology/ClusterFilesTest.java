@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** The files that describe real clusters: inventories, NetBox, Slurm and ibnetdiscover. */
@@ -394,6 +395,7 @@ class ClusterFilesTest {
     assertThat(Outages.of(Network.of(fabric, null)).fatal()).containsExactly("rack big");
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(strings = {FABRIC, TREE, YAML})
   void damagedFilesAreReadOrRefusedButNeverCrash(String good) throws IOException {

@@ -131,6 +131,7 @@ class LossReportTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(ints = {3, 4, 5, 6})
   void everyCertificateIsSoundOnAllSmallGraphs(int n) {
@@ -239,6 +240,7 @@ class LossReportTest {
     }
   }
 
+  @Search
   @Test
   void theVerifierRefutesEachNumberThatIsTooLarge() {
     Zones zones = Zones.of(IntStream.range(0, 20).mapToObj(v -> "z" + v % 5).toList());

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.tests.support.Search;
 import org.remora.topology.build.SmallGraphs;
 import org.remora.topology.core.SeedStream;
 
@@ -131,6 +132,7 @@ class NetworkTest {
   }
 
   /** All devices, all pairs, and the definition: no shortcut of the class under test. */
+  @Search
   @Test
   void outagesAgreeWithTryingEveryDevice() {
     SeedStream chance = Graphs.chance(81);

@@ -86,6 +86,7 @@ class PlannerTest {
     assertSound(Planner.plan(request(n, d, n + d)));
   }
 
+  @Search
   @Test
   void theSameSeedGivesTheSamePlan() {
     assertThat(Planner.plan(request(300, 7, 5))).isEqualTo(Planner.plan(request(300, 7, 5)));
@@ -106,6 +107,7 @@ class PlannerTest {
   private static final List<Integer> PINNED = List.of(-722968619, 554509678, 5, 995);
   private static final String PINNED_LAYERS = "[[1, 0, 2, 4, 3]][[-1, 2, 1, 4, 3]]";
 
+  @Search
   @Test
   void aHandPickedSeedCertifiesNothing() {
     Plan plan = Planner.plan(PlanRequest.of(300, 8).withSeed(Seed.parse("7")));
@@ -191,6 +193,7 @@ class PlannerTest {
     }
   }
 
+  @Search
   @Test
   void budgetsOfSingleNodesAreKept() {
     List<Integer> budgets = new ArrayList<>();
@@ -287,6 +290,7 @@ class PlannerTest {
   }
 
   /** A verifier must notice every lie. */
+  @Search
   @Test
   void liesAreFound() {
     Plan plan = Planner.plan(request(150, 8, 19));

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 import org.remora.topology.core.EdgeList;
 
@@ -363,6 +364,7 @@ class ReadingTest {
     assertThat(graph.edges()).isEqualTo(links);
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(
       strings = {

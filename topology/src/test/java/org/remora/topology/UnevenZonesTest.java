@@ -9,6 +9,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.tests.support.Search;
 import org.remora.topology.core.SeedStream;
 
 /** Degree that the other zones cannot take is used inside a zone. */
@@ -38,6 +39,7 @@ class UnevenZonesTest {
     return Objects.requireNonNull(plan.zoneReport());
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"18, 2, 4", "36, 3, 4", "290, 10, 8"})
   void oneLargeZoneCostsNoCrash(int large, int small, int degree) {
@@ -54,6 +56,7 @@ class UnevenZonesTest {
     assertThat(report(plan).lossesSurvived()).isOne();
   }
 
+  @Search
   @Test
   void noLinkStaysInsideAZoneWhileTheOthersCanTakeIt() {
     Plan plan = plan(6, 70, 65, 65);
@@ -61,6 +64,7 @@ class UnevenZonesTest {
     assertThat(report(plan).innerEdges()).isZero();
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"18, 2, 4", "290, 10, 8", "170, 130, 8"})
   void theLargeZoneGrowsAndShrinks(int large, int small, int degree) {
@@ -74,6 +78,7 @@ class UnevenZonesTest {
     verified(PlanChange.shrink(grown, List.of("1", "x"), Graphs.seed(4), QUICK));
   }
 
+  @Search
   @Test
   void anyZonesUseTheirDegreeAndClaimOnlyWhatHolds() {
     SeedStream chance = Graphs.chance(57);

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.tests.support.Search;
 import org.remora.verbs.channel.PeerAuthentication;
 
 /** Tests the mutual authentication of a process and a memory host. */
@@ -122,6 +123,7 @@ class HandshakeTest {
   }
 
   /** Whatever a stranger sends is taken or refused in one of two ways. */
+  @Search
   @Property
   void garbageIsRefused(@ForAll @Size(max = 80) byte[] garbage) {
     Handshake.hello(Value.of(garbage));

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.apps.Ran;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
+import org.remora.tests.support.Integration;
 
 /** If a replica ends in the middle of a backup, the client leaves no partial file behind. */
 class BrokenBackupTest {
@@ -71,6 +72,7 @@ class BrokenBackupTest {
     }
   }
 
+  @Integration
   @Test
   void aConnectionThatBreaks() throws IOException {
     Files.writeString(directory.resolve("backup"), "older");

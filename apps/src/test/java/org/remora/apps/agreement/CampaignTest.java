@@ -37,6 +37,7 @@ class CampaignTest {
     return AgreeAlgorithm.names();
   }
 
+  @Search
   @Test
   void stoppedAndResumedItComesToTheSame() throws IOException {
     Path whole = folder.resolve("whole.json");
@@ -123,6 +124,7 @@ class CampaignTest {
         .contains("\"schedule\":\"n=");
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("algorithms")
   void everyConfigurationIsOneOfCheck(String algorithm) {

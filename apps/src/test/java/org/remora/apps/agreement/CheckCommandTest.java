@@ -73,6 +73,7 @@ class CheckCommandTest {
   }
 
   /** The disk is full, say. */
+  @Search
   @ParameterizedTest
   @ValueSource(strings = {"--exhaustive --mutation skip-final-read", "--mutation skip-phase-1"})
   void whatIsFoundIsToldEvenIfItCannotBeDrawn(String hunt, @TempDir Path folder)
@@ -83,6 +84,7 @@ class CheckCommandTest {
     assertThat(err.toString()).contains("x.svg cannot be written: ").hasLineCount(1);
   }
 
+  @Search
   @Test
   void theBroadcastIsExplored(@TempDir Path folder) throws Exception {
     Path picture = folder.resolve("x.svg");
@@ -137,6 +139,7 @@ class CheckCommandTest {
     assertThat(out.toString()).contains("\"property\":\"agreement\"");
   }
 
+  @Search
   @Test
   void cheapQuorumIsExploredWithAByzantineLeader() {
     assertThat(check("cheap-quorum --exhaustive --faulty-processes 1 --json"))
@@ -237,6 +240,7 @@ class CheckCommandTest {
     assertThat(err.toString()).startsWith("remora check: ").contains(line).hasLineCount(1);
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("algorithms")
   void everyAlgorithmIsSampled(String algorithm) {
@@ -302,6 +306,7 @@ class CheckCommandTest {
     return all;
   }
 
+  @Search
   @Test
   void theLogIsExplored() {
     assertThat(check("log --exhaustive --json")).isEqualTo(ExitCode.HOLDS);
@@ -315,6 +320,7 @@ class CheckCommandTest {
     assertThat(replay(mutant)).isEqualTo(ExitCode.FAILS);
   }
 
+  @Search
   @Test
   void aViolationOfTheLogIsFoundAndReplays() {
     String mutant = "log --processes 2 --memories 3 --mutation read-before-permission";

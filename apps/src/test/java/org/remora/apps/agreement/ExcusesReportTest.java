@@ -6,6 +6,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import org.junit.jupiter.api.Test;
 import org.remora.apps.Main;
+import org.remora.tests.support.Search;
 
 /** The excused runs that {@code remora check} reports. {@code ExcusesTest} pins more seeds. */
 class ExcusesReportTest {
@@ -18,6 +19,7 @@ class ExcusesReportTest {
     return out.toString();
   }
 
+  @Search
   @Test
   void theSharesOfTheFirstSeedsArePinned() {
     assertThat(check("log --runs 100"))

@@ -80,6 +80,7 @@ class TableTest {
     assertThat(new Bound("m", "f", List.of(point)).keeps(2)).isFalse();
   }
 
+  @Search
   @Test
   void theReportNamesEveryField() throws Exception {
     List<Measurement> rows = List.of(Measurement.of(claim("disk-paxos"), LAB));

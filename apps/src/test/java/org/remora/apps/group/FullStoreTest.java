@@ -17,9 +17,11 @@ import org.remora.group.Member;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreServer;
+import org.remora.tests.support.Integration;
 
 /** A full store, as clients and operators see it. */
 class FullStoreTest {
+  @Integration
   @Test
   void clientsAreRefusedAndOperatorsSeeWhy(@TempDir Path folder) throws Exception {
     assertThat(Ran.remora("init --members 1", folder.toString()).code()).isZero();

@@ -53,6 +53,7 @@ class OrderingLimitsTest {
     return new Seat(number, 0, 0, false, first.addressesOn(host, host, firstPort));
   }
 
+  @Integration
   @Test
   void aNewMachineGetsItsKeysOnceAndTheOldOnesStay() throws IOException {
     Ran.remora("init --service ordering --hosts a,b,c", directory.toString());
@@ -75,6 +76,7 @@ class OrderingLimitsTest {
     assertThat(directory.resolve("orderer-4.yaml")).doesNotExist();
   }
 
+  @Integration
   @Test
   void initSaysWhatTheGatewayDemands() {
     String init = "init --service ordering --byzantine --consortium --members";

@@ -95,6 +95,7 @@ class ClusterCommandTest {
     return Files.writeString(folder.resolve(name), links);
   }
 
+  @Integration
   @Test
   void oneProposalIsEnoughAndALateNodeLearnsAllInOrder() throws Exception {
     start(1, 2, 4);
@@ -237,6 +238,7 @@ class ClusterCommandTest {
         .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
   }
 
+  @Integration
   @Test
   void aLaterPlanIsRefusedWithTheAdviceToNameTheFirst() {
     Path next = folder.resolve("next.json");

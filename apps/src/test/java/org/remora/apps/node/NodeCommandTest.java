@@ -52,6 +52,7 @@ class NodeCommandTest {
     return files.read().node(number, files.directory());
   }
 
+  @Integration
   @Test
   void threeMachinesOfFiveDecide() {
     Ran ran = node("--number 1-2,4 --propose red --linger 0");

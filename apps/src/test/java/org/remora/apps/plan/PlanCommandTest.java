@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.apps.Ran;
+import org.remora.tests.support.Search;
 
 class PlanCommandTest {
   @TempDir private Path folder;
@@ -86,6 +87,7 @@ class PlanCommandTest {
     refused("need a single plan", (chart + " --output a.json").split(" ", -1));
   }
 
+  @Search
   @Test
   void aPlanThatClaimsTooMuchIsRefused() throws IOException {
     assertThat(remora("plan", "--nodes", "30", "--degree", "4", "--output", file("a.json")))
@@ -172,12 +174,14 @@ class PlanCommandTest {
         .contains("\"links\":[[\"a\",\"e\"]]");
   }
 
+  @Search
   @Test
   void theSmallestDegreeIsFound() {
     assertThat(remora("plan", "--nodes", "24", "--failures", "19", "--json")).isZero();
     assertThat(out).contains("\"degree\":4,");
   }
 
+  @Search
   @Test
   void aChartIsDrawn() throws IOException {
     assertThat(

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.apps.Ran;
 import org.remora.group.sparse.SparseCluster;
+import org.remora.tests.support.Search;
 import org.remora.topology.GraphFiles;
 
 /** A plan states the connections and the limits of a running cluster. */
@@ -21,6 +22,7 @@ class PlanCountsTest {
     return folder.resolve(name).toString();
   }
 
+  @Search
   @Test
   void theBudgetCountsBothEndsAndTheOwnMemory() {
     assertThat(Ran.remora("plan --nodes 12 --queue-pair-budget 23" + QUICK).out())
@@ -77,6 +79,7 @@ class PlanCountsTest {
         .startsWith("14 nodes");
   }
 
+  @Search
   @Test
   void aPlanSaysIfItIsTooLargeToRun() {
     int nodes = SparseCluster.NODES_MAX + 1;

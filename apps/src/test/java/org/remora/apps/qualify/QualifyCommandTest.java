@@ -23,6 +23,7 @@ import org.remora.apps.Ran;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
 import org.remora.socket.Endpoint;
+import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 import org.remora.verbs.CardProbe;
 
@@ -70,6 +71,7 @@ class QualifyCommandTest {
     assertRefused(Ran.remora("qualify --number " + options, "--group=" + group()), message);
   }
 
+  @Integration
   @Test
   void aMachineThatDoesNotShowUpIsNamed() throws IOException {
     assertRefused(

@@ -160,6 +160,7 @@ class MachineTrialTest {
     assertThat(found.report()).contains(Bug.ALLOCATES_BY_INPUT.report, "damages-commands");
   }
 
+  @Search
   @Test
   void aSlowClockIsFoundByALaterRun() {
     Trial trial = trial(null);

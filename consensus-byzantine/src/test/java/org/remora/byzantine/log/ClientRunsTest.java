@@ -188,6 +188,7 @@ class ClientRunsTest {
     Trials.of(Seeds.SEED, seeds).check(trial(ByzantineLogRules.KEPT));
   }
 
+  @Search
   @Test
   void everyCommandTakesEffectOnceWhereItsAnswerSays() {
     run(60);

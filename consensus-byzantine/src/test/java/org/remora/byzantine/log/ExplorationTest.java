@@ -57,6 +57,7 @@ class ExplorationTest {
         .isEqualTo("agreement");
   }
 
+  @Search
   @Test
   void correctReplicasAgreeBesideALyingMachine() {
     assertExhausted(new ExploredLiar(4, 1, 0, ByzantineLogRules.KEPT).explorer(), 10_000);

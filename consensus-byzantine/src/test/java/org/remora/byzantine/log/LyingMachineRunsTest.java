@@ -27,6 +27,7 @@ class LyingMachineRunsTest {
     return new Executions(replicas, ByzantineLogRules.KEPT);
   }
 
+  @Search
   @ParameterizedTest(name = "{0} replicas")
   @CsvSource({"3, 20", "4, 10", "5, 4", "7, 2"})
   void theOthersAgreeAndAnswerWhileWholeMachinesLie(int replicas, int runs) {

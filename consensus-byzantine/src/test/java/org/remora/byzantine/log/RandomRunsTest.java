@@ -42,6 +42,7 @@ class RandomRunsTest {
         .isEmpty();
   }
 
+  @Search
   @ParameterizedTest(name = "{0} processes")
   @CsvSource({"3, 40", "5, 10", "7, 3"})
   void correctReplicasAgreeAndAnswerWhateverOthersDo(int processes, int runs) {
@@ -54,6 +55,7 @@ class RandomRunsTest {
     Trials.of(Seeds.SEED, 4).check(ReplicasProgram.trial(3, ByzantineLogRules.KEPT, List.of(liar)));
   }
 
+  @Search
   @ParameterizedTest(name = "{0} processes")
   @CsvSource({"3, 20", "5, 5"})
   void limitsInBytesDoNotStopTheLog(int processes, int runs) {

@@ -16,6 +16,7 @@ import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.sim.Fault;
 import org.remora.testing.Plan;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Memories restart from older copies of their contents. */
@@ -122,6 +123,7 @@ class RestoredMemoriesTest {
   }
 
   /** A false alarm at two memories would stop the log. */
+  @Search
   @ParameterizedTest
   @MethodSource("seeds")
   void restartsThatLoseNothingDoNoHarmAmongLiarsAndFaults(long seed) {

@@ -114,6 +114,7 @@ class SlowActiveTest {
         .isLessThan(DELAYS_MAX);
   }
 
+  @Search
   @Test
   void theLeaderAndTheThirdReplicaEndTheEpoch() {
     assertThat(delays(3, ByzantineLogRules.KEPT, (from, to) -> 130)).isLessThan(DELAYS_MAX);

@@ -16,6 +16,7 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.remora.sim.Latency;
 import org.remora.sim.SimWorld;
+import org.remora.tests.support.Search;
 
 /** Tests in virtual time that followers replace a slow leader, and keep a correct one. */
 class SlowLeaderTest {
@@ -196,6 +197,7 @@ class SlowLeaderTest {
     assertThat(epoch()).isEqualTo(settled);
   }
 
+  @Search
   @Test
   void followersGetStrictAgainAfterAnOverload() {
     int[] delays = {TIMEOUT / 8};

@@ -29,6 +29,7 @@ class SmallWorldTest {
         .isEqualTo(new Result(false, true, states, decided));
   }
 
+  @Search
   @ParameterizedTest(name = "liar {0}, {1} steps")
   @CsvSource({"0, 11, 36742, 1", "1, 14, 102677, 2", "2, 17, 211897, 2", "3, 18, 154971, 2"})
   void noShortExecutionWithThreeMemoriesDecidesTwoHistories(
@@ -81,6 +82,7 @@ class SmallWorldTest {
   }
 
   /** One memory lies. No execution has a fork or a stale read. */
+  @Search
   @ParameterizedTest(name = "liar {0}, {1} memories, restart of {2}")
   @CsvSource({
     "0, 2, 0, 35000",
@@ -105,6 +107,7 @@ class SmallWorldTest {
   }
 
   /** One of four memories lies. No short execution has a fork or a stale read. */
+  @Search
   @ParameterizedTest(name = "liar {0}, restart of {1}, {2} steps")
   @CsvSource({"1, 2, 13, 140000", "2, 0, 16, 110000"})
   void shortExecutionsWithFourMemoriesAreSafe(

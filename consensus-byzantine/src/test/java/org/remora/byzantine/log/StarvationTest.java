@@ -68,6 +68,7 @@ class StarvationTest {
         .isLessThanOrEqualTo(SLOWDOWN_MAX);
   }
 
+  @Search
   @Test
   void lastingHabitsStarveNobody() {
     LongStream.range(0, Integer.getInteger("remora.test.runs", 12))
@@ -200,6 +201,7 @@ class StarvationTest {
     liar.afterEachEntry(() -> liar.epoch().received(1, Message.of(Kind.LATE, 1, Value.EMPTY)));
   }
 
+  @Search
   @ParameterizedTest(name = "{0}, replica {1}")
   @MethodSource("attacks")
   void anAttackSucceedsOnlyWithABrokenRule(

@@ -146,6 +146,7 @@ class SuccessionRunsTest {
     Trials.of(Seeds.SEED, seeds).check(trial(ByzantineLogRules.KEPT));
   }
 
+  @Search
   @Test
   void everyCommandTakesEffectOnceInOneOfTheLogs() {
     run(40);

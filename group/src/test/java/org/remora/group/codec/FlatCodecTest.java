@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.group.EncodedAs;
 import org.remora.memory.Value;
+import org.remora.tests.support.Search;
 
 /** The short cut gives the bytes, the objects and the errors that Jackson alone gives. */
 final class FlatCodecTest {
@@ -130,6 +131,7 @@ final class FlatCodecTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("cases")
   void bothWaysAgree(Case each) {

@@ -21,6 +21,7 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.remora.group.codec.Graphs.World;
 import org.remora.memory.Value;
+import org.remora.tests.support.Search;
 
 /** Seeded properties of the encoding of object graphs. */
 class GraphPropertiesTest {
@@ -33,6 +34,7 @@ class GraphPropertiesTest {
     final Set<Vertex> edges = new HashSet<>();
   }
 
+  @Search
   @Test
   void aRestoredReplicaHasTheBytesAndTheBehaviourOfOneThatRanOn() {
     for (long seed = SEED; seed < SEED + RUNS; seed++) {
@@ -91,6 +93,7 @@ class GraphPropertiesTest {
     }
   }
 
+  @Search
   @Test
   void aLongDoublyLinkedRingOfEqualObjectsIsRestored() {
     List<Vertex> ring = Stream.generate(Vertex::new).limit(2_000).toList();
@@ -136,6 +139,7 @@ class GraphPropertiesTest {
     }
   }
 
+  @Search
   @Test
   void aTestInBatchesFindsBrokenElementsAndBlamesNoGap() {
     Player shared = new Player();

@@ -12,6 +12,7 @@ import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
+import org.remora.tests.support.Search;
 
 /** One of four hosts lies about runs, incarnations and regions. */
 final class LyingHostsTest {
@@ -71,6 +72,7 @@ final class LyingHostsTest {
     assertThat(memories.run().epoch()).isEqualTo(501);
   }
 
+  @Search
   @Test
   void endlessIncarnationsArePacedAndBuildNoChain() {
     admit(1, 2, 3);

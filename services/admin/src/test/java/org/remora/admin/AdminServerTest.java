@@ -39,6 +39,7 @@ import org.remora.group.Member;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.socket.LocalMachine;
+import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 
 /** The admin port of a service that is not the key-value store. */
@@ -177,6 +178,7 @@ class AdminServerTest {
     assertThat(ask(at, "GET /ready", false)).startsWith("503");
   }
 
+  @Integration
   @Test
   void aScrapeAnswersWhileTheEventLoopAndTheServiceHang() throws Exception {
     Member member = kept(group(1).member(1).start(new Counter()));
@@ -220,6 +222,7 @@ class AdminServerTest {
     assertThat(page).contains("files=\"own\"} 123\n").doesNotContainPattern("part=.*} 1");
   }
 
+  @Integration
   @Test
   void aClientGoesOnAfterAReplicaWithAnotherKey() throws Exception {
     Member member = kept(group(1).member(1).start(new Counter()));

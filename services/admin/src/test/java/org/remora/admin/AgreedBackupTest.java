@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.remora.tests.support.Integration;
 import org.remora.tests.support.Seeds;
 
 /** The backup of a Byzantine group has only bytes that f + 1 replicas have sent. */
@@ -105,6 +106,7 @@ class AgreedBackupTest {
     return file;
   }
 
+  @Integration
   @ParameterizedTest
   @EnumSource
   void oneReplicaCannotSpoilIt(Sender first) throws Exception {

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.remora.crash.log.CapturedState;
 import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
 
 /** The server's clock stands still unless a test moves it. */
 class HttpPortTest {
@@ -292,6 +293,7 @@ class HttpPortTest {
     assertThat(written).isEmpty();
   }
 
+  @Integration
   @Test
   void aStalledDownloadIsEndedAndPermitsTheNextBackup() throws Exception {
     start();

@@ -36,6 +36,7 @@ import org.remora.group.Replicated;
 import org.remora.group.Service;
 import org.remora.log.LogStatus;
 import org.remora.socket.Endpoint;
+import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 
 /** The life cycle of a host, in a group of one member. */
@@ -230,6 +231,7 @@ class ServiceHostTest {
     assertReleased(1);
   }
 
+  @Integration
   @Test
   void closesFromTheEventLoopDuringAnEndlessPreparation() throws Exception {
     CompletableFuture<Thread> preparing = new CompletableFuture<>();
@@ -262,6 +264,7 @@ class ServiceHostTest {
     }
   }
 
+  @Integration
   @Test
   void theCrashLogNeedsNoByzantineModule() throws Exception {
     List<URL> path = new ArrayList<>();

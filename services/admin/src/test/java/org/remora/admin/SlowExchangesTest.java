@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.remora.admin.http.BoundedBody;
 import org.remora.admin.http.Upload;
+import org.remora.tests.support.Integration;
 
 /** An exchange lasts as long as it makes progress, and no longer. */
 class SlowExchangesTest {
@@ -50,6 +51,7 @@ class SlowExchangesTest {
     return body.getBody();
   }
 
+  @Integration
   @Test
   void aSlowBodyArrivesButADrippedOneEnds() {
     var slow = drip(2_000);
@@ -60,6 +62,7 @@ class SlowExchangesTest {
     assertThat(slow.toCompletableFuture().join()).hasSize(40_000);
   }
 
+  @Integration
   @Test
   void aLongRequestIsSentOnceHoweverLateItsAnswerIs() throws Exception {
     AtomicInteger copies = new AtomicInteger();

@@ -13,6 +13,7 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.sim.explore.table.Budget;
 import org.remora.sim.explore.table.Fingerprints;
+import org.remora.tests.support.Search;
 
 /** An exploration stays within its memory limit, and its report is complete. */
 class BudgetTest {
@@ -54,6 +55,7 @@ class BudgetTest {
         .workers(2);
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(longs = {100_000, 300_000, 3_000_000})
   void whatIsTakenStaysWithinTheBound(long bytesMax) {
@@ -101,6 +103,7 @@ class BudgetTest {
     assertThat(table.bytes()).isBetween(100_000L * 10 * 4 / 3, 100_000L * 10 * 2 + 100_000);
   }
 
+  @Search
   @Test
   void aReportHasAllThatWasSeen() {
     Report report = explorer().statesMax(20_000).workers(1).run();

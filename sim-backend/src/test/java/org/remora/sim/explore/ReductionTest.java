@@ -196,6 +196,7 @@ class ReductionTest {
   }
 
   /** What is found by a majority does not depend on how its answers are explored. */
+  @Search
   @ParameterizedTest
   @CsvSource({"w, ll", "ww, l"})
   void losesNothingThatAMajorityMayFind(String one, String other) {

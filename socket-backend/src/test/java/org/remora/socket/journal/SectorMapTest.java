@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Integration;
 import org.remora.tests.support.Seeds;
 
 final class SectorMapTest {
@@ -25,6 +26,7 @@ final class SectorMapTest {
   @TempDir Path directory;
 
   /** The model is an array that is only appended to. A small {@code freed} scatters the pages. */
+  @Integration
   @ParameterizedTest
   @ValueSource(ints = {3_000, 30_000, 300_000})
   void theKeptPositionsReadAsWrittenAndLaterOnesAsZeros(int freed) throws IOException {

@@ -62,6 +62,7 @@ class ProtocolBugsTest {
     assertThat(found.orElseThrow().property()).isEqualTo("aborts keep the commit");
   }
 
+  @Search
   @Test
   void theReportNamesTheOneEditThatMattered() {
     Trial trial = Rounds.trial(Rounds.Flaw.PROPOSAL_IGNORES_CERTIFICATE).shrinkRunsMax(300);

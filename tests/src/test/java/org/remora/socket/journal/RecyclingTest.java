@@ -24,6 +24,7 @@ import org.remora.memory.Value;
 import org.remora.sim.disk.SimDisk;
 import org.remora.socket.Durability;
 import org.remora.tests.disk.Trial;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** A journal that overwrites its file, on a disk that loses power. */
@@ -129,6 +130,7 @@ final class RecyclingTest {
         });
   }
 
+  @Search
   @Test
   void aPowerCutLosesNothing() {
     cutPower(JournalRules.KEPT);
@@ -162,6 +164,7 @@ final class RecyclingTest {
             }));
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("brokenRules")
   void eachRuleIsNeeded(JournalRules broken) {
@@ -184,6 +187,7 @@ final class RecyclingTest {
         });
   }
 
+  @Search
   @Test
   void aHostThatStopsOnAFullDiskContinuesItsFile() {
     Trial.run(

@@ -16,6 +16,7 @@ import org.remora.testing.Counterexample;
 import org.remora.testing.Trial;
 import org.remora.testing.TrialTest;
 import org.remora.testing.Trials;
+import org.remora.tests.support.Search;
 
 /**
  * The mutations that random executions do not find; a test controls each step here. The module
@@ -34,6 +35,7 @@ class MutationTest {
         .isEqualTo(found.wrong());
   }
 
+  @Search
   @TrialTest(runs = 200)
   void theLeaderThatPartsAllButOneDoesNotPartAll(Trials trials) {
     trials.check(SplitLeader.trial(null));

@@ -27,6 +27,7 @@ import org.remora.memory.Value;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 import org.remora.testing.Plan;
+import org.remora.tests.support.Search;
 
 /**
  * Tests single-decision Byzantine consensus when a participant restarts, is closed, or its process
@@ -81,6 +82,7 @@ class RestartTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @EnumSource
   void randomRunsFindAProcessThatJoinsAgain(ByzantineAlgorithm algorithm) {

@@ -15,6 +15,7 @@ import org.remora.memory.Clock;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 import org.remora.testing.Plan;
+import org.remora.tests.support.Search;
 
 /**
  * Hybrid Ben-Or on every connected graph of up to 6 nodes. It decides with every set of crashes of
@@ -26,6 +27,7 @@ class HybridBenOrGraphsTest {
   private static final int[] MOMENTS = {0, 3, 6};
   private static final long EVENTS_MAX = 2_000_000;
 
+  @Search
   @ParameterizedTest
   @CsvSource({
     "1, 1, 1, 0",

@@ -25,6 +25,7 @@ import org.remora.tests.support.Search;
 class UnreportedRestartTest {
   private static final int RUNS = Integer.getInteger("remora.unreported.runs", 200);
 
+  @Search
   @ParameterizedTest
   @ValueSource(strings = {"paxos", "aligned-paxos", "hybrid-ben-or"})
   void allProcessesDecideTheSame(String algorithm) {

@@ -82,6 +82,18 @@ final class DiskFaultsTest {
         new Case("compaction", 1, trial -> new JournalScenarios(trial, Policy.EACH).compaction()));
   }
 
+  /** A case has few seeds if its runs are long. */
+  static List<Case> shortCases() {
+    return cases().stream().filter(each -> each.seeds >= 6).toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("shortCases")
+  void promisesHoldInOneRun(Case each) {
+    run(each, 1);
+  }
+
+  @Search
   @ParameterizedTest
   @MethodSource("cases")
   void promisesHold(Case each) {

@@ -22,6 +22,7 @@ import org.remora.tests.support.Search;
  */
 class CrashExplorationTest {
   /** Every execution is safe, with these retries of processes 1 and 2. */
+  @Search
   @ParameterizedTest(name = "{0} {1}x{2}, {3} and {4} retries")
   @CsvSource({
     "PAXOS, 2, 0, 0, 0, 133",
@@ -103,6 +104,7 @@ class CrashExplorationTest {
   }
 
   /** Safe if one process restarts without its state, at any step. No retries. */
+  @Search
   @ParameterizedTest(name = "{0} {1}x{2}, process {3} restarts")
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, 2, 1, 1, 1134",
@@ -139,6 +141,7 @@ class CrashExplorationTest {
   }
 
   /** Safe with two processes if the earlier run of one stays active until the new one fences it. */
+  @Search
   @ParameterizedTest(name = "{0} 2x{1}, process {2} is replaced")
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, 1, 1, 1092",
@@ -178,6 +181,7 @@ class CrashExplorationTest {
   }
 
   /** Decisions differ with these mutations if process 1 of two restarts. */
+  @Search
   @ParameterizedTest(name = "{0} {1} 2x{2}")
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, SKIP_PHASE_1_AGAIN, 1",

@@ -100,6 +100,7 @@ class HybridExplorationTest {
   }
 
   /** Each mutation violates the property, with {@code =} for every coin. */
+  @Search
   @ParameterizedTest(name = "{4} {0} {1}, {2} rounds")
   @CsvSource({
     "TWO_ALONE, ab, 1, agreement, DECIDE_ON_HALF, 28",

@@ -30,6 +30,7 @@ class LogExplorationTest {
   private static final Property SEQUENCE = LogRivals.sameSequence();
 
   /** Every execution is safe in which each of the two replicas opens a session. */
+  @Search
   @ParameterizedTest(name = "2x{0}, ring {1}, window {2}, {3} and {4} expiries, messages: {5}")
   @CsvSource({
     "1, 1, 1, 0, 0, false, 2934",
@@ -128,12 +129,14 @@ class LogExplorationTest {
   }
 
   /** Safe in 2x1, ring 4, window 2, if each replica appends a command. */
+  @Search
   @Test
   void commandsAreAppliedOnceAndInOneOrder() {
     exhausts(LogRivals.of(1, 4, 2, LogRivals.appends(1, 1)).explorer(SEQUENCE), 4353);
   }
 
   /** Reads at a new leader are linearizable in 2x1, ring 4, window 2. */
+  @Search
   @ParameterizedTest(name = "process {0} appends, {1} expiries of process 1")
   @CsvSource({"1, 0, 2140"})
   void readsAreLinearizable(int writer, int expiries, long states) {
@@ -161,6 +164,7 @@ class LogExplorationTest {
   }
 
   /** These mutations give two sessions one number, with ring 1 and window 1. */
+  @Search
   @ParameterizedTest(name = "{0} 2x{1}")
   @CsvSource({"READ_BEFORE_PERMISSION, 1", "DECIDE_ON_MINORITY, 2"})
   void aMutationIsFound(LogMutation mutation, int memories) {

@@ -66,12 +66,14 @@ class LogFaultExplorationTest {
   }
 
   /** 2x1, ring 1, window 1: the ring wraps around. */
+  @Search
   @Test
   void whatIsReusedTooSoonIsFound() {
     isFound(ring(smallRing().broken(LogMutation.REUSE_UNDECIDED)));
   }
 
   /** The same world is safe with the rule kept. */
+  @Search
   @Test
   void theRingIsReusedInTime() {
     exhausts(ring(smallRing()), 5_832);
@@ -89,12 +91,14 @@ class LogFaultExplorationTest {
   }
 
   /** 2x1, ring 4, window 1: registers tear. */
+  @Search
   @Test
   void whatIsTornInPlaceIsMissed() {
     isFound(torn(tearing().broken(LogMutation.OVERWRITE_IN_PLACE)));
   }
 
   /** The same world is safe with the rule kept. */
+  @Search
   @Test
   void whatIsWrittenBesideIsThereWhenItTears() {
     exhausts(torn(tearing()), 9_071);

@@ -54,6 +54,7 @@ import org.remora.store.KeyValueStore;
 import org.remora.store.StoreCommand;
 import org.remora.store.backup.Restoration;
 import org.remora.tests.support.OneThread;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** The limit of the store and of coordination, with whole members under a seed. */
@@ -175,6 +176,7 @@ class LimitedStateTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
   void growthIsRefusedByTheSmallestHeap(boolean lies, boolean tree) throws IOException {
@@ -303,6 +305,7 @@ class LimitedStateTest {
     assertThat(copy.sessions()).hasSize(10_000);
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aBackupIsRestoredUnderTheLimitOfTheNewGroup(boolean tree, @TempDir Path folder)

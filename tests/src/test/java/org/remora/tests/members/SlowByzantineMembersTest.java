@@ -149,6 +149,7 @@ class SlowByzantineMembersTest {
     }
   }
 
+  @Search
   @ParameterizedTest(name = "{0} bytes/s, snapshots and restores of {1} s")
   @CsvSource({"125000, 0", "2500000, 2"})
   void anEmptiedMemberCatchesUp(int bytesPerSecond, int seconds) throws Exception {
@@ -164,6 +165,7 @@ class SlowByzantineMembersTest {
   }
 
   /** The missing entries include a checkpoint. */
+  @Search
   @ParameterizedTest
   @ValueSource(ints = 2_500_000)
   void aLaggingMemberFetchesOnlyTheEntries(int bytesPerSecond) throws Exception {
@@ -178,6 +180,7 @@ class SlowByzantineMembersTest {
     }
   }
 
+  @Search
   @ParameterizedTest(name = "at member {0}")
   @ValueSource(ints = 1)
   void burstsOnThinLinksDoNotCollapse(int member) throws Exception {
@@ -220,6 +223,7 @@ class SlowByzantineMembersTest {
     }
   }
 
+  @Search
   @ParameterizedTest(name = "{0} bytes/s, {1} commands")
   @CsvSource("125000, 150")
   void aLearnerCatchesUp(int bytesPerSecond, int commands) throws Exception {

@@ -16,6 +16,7 @@ import org.remora.group.Member;
 import org.remora.group.TestGroup;
 import org.remora.memory.Value;
 import org.remora.ordering.chain.OrderingWorkload;
+import org.remora.tests.support.Search;
 
 /** The commands of the workloads take effect. Random runs would also pass if all were refused. */
 class WorkloadsTest {
@@ -55,6 +56,7 @@ class WorkloadsTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"3, false", "3, true", "5, true"})
   void orderingMakesBlocks(int size, boolean byzantine) throws Exception {

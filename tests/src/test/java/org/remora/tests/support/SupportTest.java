@@ -57,6 +57,9 @@ class SupportTest {
   @Sample
   static class FewerLongs extends Longs {}
 
+  @Sample(oneIn = 40)
+  static class FewestLongs extends Longs {}
+
   @Search
   static class SearchedLongs extends Longs {}
 
@@ -123,8 +126,9 @@ class SupportTest {
   }
 
   @Test
-  void aSampleHasATenthOfTheTries() {
+  void aSampleHasItsPartOfTheTries() {
     assertThat(generatedBy(FewerLongs.class)).hasSize(20);
+    assertThat(generatedBy(FewestLongs.class)).hasSize(5);
   }
 
   @Test

@@ -38,6 +38,7 @@ import org.remora.memory.disk.FileArchive;
 import org.remora.sim.SimWorld;
 import org.remora.sim.SlowArchive;
 import org.remora.tests.support.Await;
+import org.remora.tests.support.Search;
 
 /**
  * Tests the transfer of snapshots between replicas, including large snapshots and those that the
@@ -562,6 +563,7 @@ class LogSnapshotTest {
     }
   }
 
+  @Search
   @Test
   void aStateMayBeLargerThanTwoGibibytes() {
     LogSettings settings = begin(3).withTransfer(200, 1 << 20);

@@ -32,6 +32,7 @@ class LiarRunsTest {
     }
   }
 
+  @Search
   @Test
   void aFewRuns() {
     run(0, 3);

@@ -31,6 +31,7 @@ class LockRunsTest {
     return hash.get();
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aSeedGivesTheSameTraceTwice(boolean byzantine) throws Exception {

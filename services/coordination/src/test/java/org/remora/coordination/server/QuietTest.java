@@ -16,6 +16,7 @@ import org.remora.coordination.wire.Ops;
 import org.remora.coordination.wire.RecordWriter;
 import org.remora.coordination.wire.WireClient;
 import org.remora.memory.ValueReader;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Servers without sessions append nothing, and keep their promises all the same. */
@@ -37,6 +38,7 @@ class QuietTest {
     assertThat(applied(ensemble)).isEqualTo(before);
   }
 
+  @Search
   @Test
   void theDisksRest() throws Exception {
     try (Ensemble ensemble = quiet()) {
@@ -49,6 +51,7 @@ class QuietTest {
     }
   }
 
+  @Search
   @Test
   void aNodeExpiresWithoutClients() throws Exception {
     try (Ensemble ensemble = quiet()) {
@@ -63,6 +66,7 @@ class QuietTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"0, 50", "600, 1600", "-600, 1600"})
   void theFirstChangeHasTheTimeOfMostClocks(int errorSeconds, long waitMax) throws Exception {

@@ -34,6 +34,7 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
+import org.remora.tests.support.Search;
 
 /** Changes of the members of five servers, in virtual time. Server 1 leads until it crashes. */
 class ReconfigurationTest {
@@ -176,6 +177,7 @@ class ReconfigurationTest {
     assertThat(listed(4).contains(observer(101))).isEqualTo(!hasVersion);
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(ints = {1, 4})
   void theLeaderCompletesTheRequestOfAServerThatHasCrashed(int server) {

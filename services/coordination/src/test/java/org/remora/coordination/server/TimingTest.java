@@ -17,6 +17,7 @@ import org.remora.coordination.wire.Ops;
 import org.remora.coordination.wire.RecordWriter;
 import org.remora.coordination.wire.WireClient;
 import org.remora.memory.ValueReader;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Expiry, failover and servers that are cut off, in simulated time. No client tries twice. */
@@ -81,6 +82,7 @@ class TimingTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aNodeHasTheTimeOfItsServersMachineOnlyAmongLiars(boolean byzantine) throws Exception {
@@ -130,6 +132,7 @@ class TimingTest {
   }
 
   /** The server is cut off just before a ping, so a third of the time-out has passed already. */
+  @Search
   @ParameterizedTest
   @CsvSource({"4000, false", "6000, false", "4000, true"})
   void aClientOfAnIsolatedServerIsDisconnectedBeforeItsSessionEnds(int timeout, boolean byzantine)
@@ -220,6 +223,7 @@ class TimingTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"3, -600, false", "3, 40, false", "1, 600, false", "1, -600, false", "3, -600, true"})
   void oneWrongClockChangesNoLifetime(int wrong, int seconds, boolean byzantine) throws Exception {
@@ -233,6 +237,7 @@ class TimingTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(ints = {-600, 40, 600})
   void aServerStartsWithAWrongClockAndThenLeads(int seconds) throws Exception {

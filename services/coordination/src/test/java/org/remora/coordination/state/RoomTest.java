@@ -22,6 +22,7 @@ import org.remora.log.Origin;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.tests.support.Search;
 
 /** One learner takes all that it can, with the limit that a heap of 128 MiB gives. */
 class RoomTest {
@@ -111,6 +112,7 @@ class RoomTest {
     };
   }
 
+  @Search
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.MATCH_ALL, names = "LIMITED_.*")
   void aLearnerSucceedsOnlyWithoutTheRule(Rule rule) {

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.remora.coordination.wire.Access;
 import org.remora.memory.Value;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 class NodeMapTest {
@@ -46,6 +47,7 @@ class NodeMapTest {
   }
 
   /** An unbalanced tree of so many entries in order would end the recursion by an overflow. */
+  @Search
   @Test
   void namesInOrderDoNotMakeItDeep() {
     NodeMap map = NodeMap.EMPTY;

@@ -27,6 +27,7 @@ import org.remora.ordering.config.Admission;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.Refusal;
 import org.remora.ordering.msp.SigningIdentity;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Updates and successors, judged by the orderers that the group really has. */
@@ -173,6 +174,7 @@ class CrewTest {
   }
 
   /** Good updates need no signature of the liar, and bad ones fail even with its true one. */
+  @Search
   @Test
   void aLiarNeitherBlocksGoodUpdatesNorForcesBadOnes() {
     Random random = new Random(Seeds.SEED);

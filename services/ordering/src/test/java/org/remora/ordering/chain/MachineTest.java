@@ -26,6 +26,7 @@ import org.remora.ordering.config.Blocks;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.Refusal;
 import org.remora.ordering.network.ChannelProfile;
+import org.remora.tests.support.Search;
 
 /** How the machine cuts blocks, and how channels begin and end. */
 class MachineTest {
@@ -45,6 +46,7 @@ class MachineTest {
     assertThat(replica.chain().hasPending()).isTrue();
   }
 
+  @Search
   @Test
   void aBlockFitsIntoAMessageWhateverSizeTheChannelPrefers() throws Refusal {
     Block first =

@@ -43,6 +43,7 @@ import org.remora.ordering.ledger.Ledgers;
 import org.remora.ordering.msp.SigningIdentity;
 import org.remora.ordering.msp.TlsCertificates;
 import org.remora.tests.support.OneThread;
+import org.remora.tests.support.Search;
 
 /** Where the rules of peers apply. A group is not upgraded until its orderers are introduced. */
 @OneThread
@@ -117,6 +118,7 @@ class MistakesTest {
     assertThat(clock.await(first.join(genesis(NAME, RARE).toByteString())).name()).isEqualTo(NAME);
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void anOldGroupWaitsForItsLastOrderer(boolean amongLiars) {

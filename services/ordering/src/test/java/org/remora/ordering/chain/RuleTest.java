@@ -29,9 +29,11 @@ import org.remora.ordering.chain.Commands.Cut;
 import org.remora.ordering.chain.Commands.Frame;
 import org.remora.ordering.chain.Outcome.Code;
 import org.remora.ordering.network.ChannelProfile;
+import org.remora.tests.support.Search;
 
 /** For each rule, a scenario that passes with all rules and fails without that one. */
 class RuleTest {
+  @Search
   @ParameterizedTest
   @EnumSource
   void holdsAndIsNeeded(Rule rule) {

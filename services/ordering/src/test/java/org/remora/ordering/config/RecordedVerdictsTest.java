@@ -16,8 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.ordering.generated.Case;
+import org.remora.tests.support.Search;
 
 /** Compares Remora with the recorded verdicts of Fabric's peer. See the README beside them. */
+@Search
 class RecordedVerdictsTest {
   /** The kinds that only Remora refuses. Each is in the manual's table of differences. */
   private enum Difference {

@@ -15,6 +15,7 @@ import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.ledger.Witness;
 import org.remora.ordering.network.ChannelProfile;
 import org.remora.ordering.network.DevelopmentNetwork;
+import org.remora.tests.support.Integration;
 
 /** The verdict on the answers of a channel's three orderers. Nothing connects to them. */
 class JoinsTest {
@@ -22,6 +23,7 @@ class JoinsTest {
       DevelopmentNetwork.generate(
           Stream.of(1, 2, 3).map(n -> InetSocketAddress.createUnresolved("o.test", n)).toList());
 
+  @Integration
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

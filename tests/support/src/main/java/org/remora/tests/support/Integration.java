@@ -7,7 +7,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/** The tier for transports, TLS, disks and other processes: {@code -Pintegration}. */
+/**
+ * The tier for transports, TLS, disks, real waits, other processes and rules for all modules:
+ * {@code -Pintegration}.
+ */
 @Tag("integration")
 @net.jqwik.api.Tag("integration")
 @Inherited

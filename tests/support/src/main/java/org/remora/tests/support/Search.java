@@ -7,7 +7,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/** The tier for many seeds, mutations, larger worlds and large plans: {@code -Psearch}. */
+/**
+ * The tier for many seeds, mutations, long simulations, larger worlds and large plans: {@code
+ * -Psearch}.
+ */
 @Tag("search")
 @net.jqwik.api.Tag("search")
 @Inherited

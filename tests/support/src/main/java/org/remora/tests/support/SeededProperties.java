@@ -32,8 +32,9 @@ public final class SeededProperties implements AroundPropertyHook {
       long seed = Seeds.SEED + context.targetMethod().getName().hashCode();
       attributes.setSeed(Long.toString(seed));
     }
-    if (context.containerClass().isAnnotationPresent(Sample.class)) {
-      attributes.setTries(Math.max(1, attributes.tries().orElse(DEFAULT_TRIES) / 10));
+    Sample sample = context.containerClass().getAnnotation(Sample.class);
+    if (sample != null) {
+      attributes.setTries(Math.max(1, attributes.tries().orElse(DEFAULT_TRIES) / sample.oneIn()));
     }
     return property.execute();
   }
