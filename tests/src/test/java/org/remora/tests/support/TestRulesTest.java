@@ -118,7 +118,7 @@ class TestRulesTest {
   }
 
   /** The files of the repository whose paths match, without those that a build writes. */
-  private static List<Path> files(String paths) throws IOException {
+  static List<Path> files(String paths) throws IOException {
     Pattern wanted = Pattern.compile(paths);
     List<Path> files = new ArrayList<>();
     Files.walkFileTree(

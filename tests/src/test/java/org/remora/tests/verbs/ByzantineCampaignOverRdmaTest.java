@@ -10,12 +10,10 @@ import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.tests.faults.ByzantineCampaign;
-import org.remora.tests.support.Nightly;
 import org.remora.tests.support.SoftRoce;
 
 /** The short form of the campaign, with memories behind an RDMA card. Each restart empties one. */
 @SoftRoce
-@Nightly
 class ByzantineCampaignOverRdmaTest extends ByzantineCampaign {
   @Override
   protected int rounds() {
