@@ -72,7 +72,9 @@
     <!-- As touch(1) takes it, but for a dot, and short enough to be the beginning of a seed. -->
     <maven.build.timestamp.format>yyMMddHHmmss</maven.build.timestamp.format>
     <skipTests>false</skipTests>
-    <test.forks>2</test.forks>
+    <!-- In short runs, a second JVM spends most of its time on loading and compiling the same classes. So the default
+         tier has two only in the large modules, which the rest of the build waits for. -->
+    <test.forks>1</test.forks>
     <!-- JVM options that the tests of one module need. -->
     <test.options></test.options>
     <!-- For what hangs: a busy machine is many times slower than an idle one. -->
@@ -758,6 +760,7 @@
       <id>integration</id>
       <properties>
         <test.profile>integration</test.profile>
+        <test.forks>2</test.forks>
         <test.tags>integration</test.tags>
         <test.tags.excluded>nightly</test.tags.excluded>
         <test.timeout>10 m</test.timeout>
@@ -767,6 +770,7 @@
       <id>search</id>
       <properties>
         <test.profile>search</test.profile>
+        <test.forks>2</test.forks>
         <test.tags>search</test.tags>
         <test.tags.excluded>nightly,exhaustive</test.tags.excluded>
         <test.timeout>30 m</test.timeout>
@@ -778,6 +782,7 @@
       <id>outside</id>
       <properties>
         <test.profile>outside</test.profile>
+        <test.forks>2</test.forks>
         <test.tags>outside</test.tags>
         <test.tags.excluded>nightly,soft-roce</test.tags.excluded>
         <test.timeout>30 m</test.timeout>
@@ -795,6 +800,7 @@
       <properties>
         <remora.test.seed>${maven.build.timestamp}000000</remora.test.seed>
         <test.profile>campaign</test.profile>
+        <test.forks>2</test.forks>
         <test.tags.excluded>exhaustive,soft-roce</test.tags.excluded>
         <test.sizes></test.sizes>
         <test.timeout>30 m</test.timeout>
@@ -811,6 +817,7 @@
       <id>exhaustive</id>
       <properties>
         <test.profile>exhaustive</test.profile>
+        <test.forks>2</test.forks>
         <test.tags>exhaustive</test.tags>
         <test.tags.excluded></test.tags.excluded>
         <test.timeout>60 m</test.timeout>

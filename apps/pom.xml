@@ -11,6 +11,7 @@
   <description>The remora command</description>
 
   <properties>
+    <test.forks>2</test.forks>
     <!-- Not a library. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.install.skip>${install.libraries.only}</maven.install.skip>

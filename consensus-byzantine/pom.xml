@@ -10,6 +10,10 @@
   <name>Remora Byzantine consensus</name>
   <description>Consensus that tolerates Byzantine processes with n ≥ 2f+1, and its building blocks</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.remora</groupId>

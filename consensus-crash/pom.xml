@@ -10,6 +10,10 @@
   <name>Remora crash consensus</name>
   <description>Consensus that tolerates crashes of processes and memories, and a replicated log on it</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.remora</groupId>

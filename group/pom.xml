@@ -11,6 +11,7 @@
   <description>Starts the members of a replicated service: the module that applications depend on</description>
 
   <properties>
+    <test.forks>2</test.forks>
     <!-- All replicas must write and accept the same bytes, whichever Jackson their application has. -->
     <relocated>com.fasterxml.jackson</relocated>
   </properties>

@@ -11,6 +11,7 @@
   <description>Tests across modules: conformance suites as reusable kits, properties, campaigns, benchmarks</description>
 
   <properties>
+    <test.forks>2</test.forks>
     <maven.install.skip>${install.libraries.only}</maven.install.skip>
   </properties>
 

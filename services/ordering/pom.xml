@@ -11,6 +11,10 @@
   <name>Remora ordering service</name>
   <description>An ordering service for Hyperledger Fabric, on the replicated logs</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <!-- Not managed by the parent: only this module and its tests may depend on these libraries. -->
   <dependencyManagement>
     <dependencies>

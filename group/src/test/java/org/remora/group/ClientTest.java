@@ -34,6 +34,7 @@ class ClientTest {
     return future.handle((result, thrown) -> thrown == null ? null : thrown.getCause()).join();
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aRequestThatFailsHoldsUpNoOther(boolean byzantine) throws Exception {

@@ -87,6 +87,7 @@ class ContextTest {
     }
   }
 
+  @Search
   @Test
   void commandsOfOneEntryGetDifferentValues() throws Exception {
     try (var group = start(ALARMS)) {

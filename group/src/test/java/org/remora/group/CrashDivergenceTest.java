@@ -286,6 +286,7 @@ class CrashDivergenceTest {
     assertThat(balance(1)).isEqualTo(101);
   }
 
+  @Search
   @Test
   void theOperatorCanChooseWhileTheyWait() throws Exception {
     disputeWithoutTheThird("Keep");
@@ -296,6 +297,7 @@ class CrashDivergenceTest {
   }
 
   /** A clean stop leaves a snapshot after the chosen state, and an abort leaves records. */
+  @Search
   @Test
   void theChosenStateMayBeOlderThanTheStores() throws Exception {
     found(0, 0, 7);
@@ -426,6 +428,7 @@ class CrashDivergenceTest {
     assertThat(balance(2)).isEqualTo(105);
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void aChangedEffectDoesNotReachComparedCommands(int count) throws Exception {

@@ -185,6 +185,7 @@ class DatabaseTest {
     }
   }
 
+  @Search
   @Test
   void anOperatorsResolutionReplacesADatabaseThatHasTheRightPosition(@TempDir Path data)
       throws Exception {

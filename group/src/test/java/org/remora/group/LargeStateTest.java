@@ -183,6 +183,7 @@ class LargeStateTest {
     }
   }
 
+  @Search
   @Test
   void aSnapshotThatFailsIsNoFailureOfTheDiskAndIsRepeated() throws Exception {
     try (var group = TestGroup.of(3, SHELF).seed(Seeds.SEED).withoutReplay().start()) {

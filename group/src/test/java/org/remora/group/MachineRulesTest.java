@@ -235,6 +235,7 @@ class MachineRulesTest {
   }
 
   /** Host 50 has none of the addresses, like a machine behind a router. */
+  @Search
   @Test
   void aTwinDoesNotStopTheMachineAtItsAddress() throws Exception {
     check(

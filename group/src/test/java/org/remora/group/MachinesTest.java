@@ -92,6 +92,7 @@ class MachinesTest {
     assertThat(missing).isEmpty();
   }
 
+  @Search
   @Test
   void aReplacedMachineThatReturnsDoesNotStopItsSuccessor() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
@@ -139,6 +140,7 @@ class MachinesTest {
     assertThat(fleet.at(1).text()).isEqualTo(fleet.at(6).text());
   }
 
+  @Search
   @Test
   void aFollowerReadsFromAnAddedMemory() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
@@ -197,6 +199,7 @@ class MachinesTest {
     assertThat(fleet.configurations.get(1)).isEqualTo(before);
   }
 
+  @Search
   @Test
   void aRemovedMachineThatWasCutOffStops() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
@@ -210,6 +213,7 @@ class MachinesTest {
     assertThat(removed.failure().orElseThrow()).contains("machine 3 was removed");
   }
 
+  @Search
   @Test
   void aNewLogGetsTheNewestListOfItsFounders() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);

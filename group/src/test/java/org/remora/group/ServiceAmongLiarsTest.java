@@ -84,6 +84,7 @@ class ServiceAmongLiarsTest {
     }
   }
 
+  @Search
   @Test
   void aLearnerFollowsTheSwitchAndOneThatStartsLaterHasItsState() throws Exception {
     try (var group = TestGroup.of(3, Tills.One.SERVICE).byzantine().productionSizes().start()) {

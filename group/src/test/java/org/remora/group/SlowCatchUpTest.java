@@ -188,6 +188,7 @@ class SlowCatchUpTest {
     assertThat(longestWrite).isLessThan(Duration.ofMillis(100));
   }
 
+  @Search
   @Test
   void aSnapshotMayTakeLongerThanAnyFirstTimeout() throws Exception {
     missMoreThanIsKept();

@@ -89,6 +89,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void theOperatorLeavesOutAMemberThatDoesNotVote() throws Exception {
     try (var group = start(One.SERVICE)) {
@@ -105,6 +106,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void aMigrationThatThrowsChangesNothingAndCanBeMended() throws Exception {
     Service<Two> broken =
@@ -124,6 +126,7 @@ class VersionsTest {
     assertThatThrownBy(() -> start(broken)).hasMessageContaining("oops");
   }
 
+  @Search
   @Test
   void aMigrationThatThrowsOnlyAtTheSwitchChangesNothing() throws Exception {
     Service<Two> picky =
@@ -151,6 +154,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void everyStateGetsAllMigrationsInOrder() throws Exception {
     Service<Two> later =

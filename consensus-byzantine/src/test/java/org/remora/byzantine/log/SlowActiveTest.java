@@ -121,6 +121,7 @@ class SlowActiveTest {
   }
 
   /** The leader has an entry that the other active does not sign. That one forges certificates. */
+  @Search
   @Test
   void forgedCertificatesDecideNothingAndCostOneCheck() {
     Scene scene =

@@ -290,6 +290,7 @@ class StarvationTest {
    * The lying memory leaves an early write unanswered, so it gets no later ones that could be
    * timed.
    */
+  @Search
   @Test
   void noWriteIsHeldBackForAMemoryThatGetsNone() {
     check(Liar.SILENT, 4);

@@ -20,6 +20,7 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.sim.SimWorld;
 import org.remora.sim.SimulationException;
+import org.remora.tests.support.Search;
 
 /**
  * An exception of a state machine or a listener affects only the command, request or replica that
@@ -275,6 +276,7 @@ class UserCodeTest {
   }
 
   /** A replica joins late, and any of the others may be unable to make a snapshot for a while. */
+  @Search
   @Test
   void aReplicaThatIsBehindEndsNoOther() {
     assertThat(LongStream.range(0, 20).allMatch(seed -> outlivesSnapshots(seed, null))).isTrue();

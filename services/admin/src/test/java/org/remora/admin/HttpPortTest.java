@@ -170,6 +170,7 @@ class HttpPortTest {
     assertThat(client.awaitEnd()).isZero();
   }
 
+  @Integration
   @Test
   void stalledAndIdleClientsBlockNobodyAndAreEnded() throws Exception {
     start();
@@ -197,6 +198,7 @@ class HttpPortTest {
     assertThat(written).isEmpty();
   }
 
+  @Integration
   @Test
   void aSlowUploadCompletesAndADrippingOneIsEnded() throws Exception {
     start();
@@ -232,6 +234,7 @@ class HttpPortTest {
     assertThat(client.answer()).startsWith("408 ");
   }
 
+  @Integration
   @Test
   void aSlowDownloadCompletesAndAStalledOneIsEnded() throws Exception {
     start(TOKEN, 1000, 4 * LARGE);

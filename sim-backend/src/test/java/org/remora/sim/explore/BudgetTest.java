@@ -67,6 +67,7 @@ class BudgetTest {
   }
 
   /** More memory, more states. */
+  @Search
   @Test
   void aLargerBoundSeesMore() {
     long few = explorer().bytesMax(100_000).run().states();

@@ -103,6 +103,7 @@ class CorpusTest {
     assertThat(plans).allMatch(each -> Corpus.twin(bug).counterexample(each).isEmpty());
   }
 
+  @Search
   @Test
   void aCounterexampleShrinksAndReplays() {
     Trial trial = Corpus.planted(Bug.SIGNER_TWICE);
@@ -117,6 +118,7 @@ class CorpusTest {
     assertThat(found.diagram()).contains("Byzantine</text>");
   }
 
+  @Search
   @Example
   void thePlansOfJqwikHaveTheColludingLiars() {
     Trial trial = Corpus.planted(Bug.SMALL_QUORUM);

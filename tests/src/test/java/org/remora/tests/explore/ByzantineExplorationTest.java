@@ -62,6 +62,7 @@ class ByzantineExplorationTest {
   }
 
   /** Broadcast 3x1 with a sender that stays active: totality fails. */
+  @Search
   @Test
   void deliveringWithoutL2IsFoundWhateverTheSenderDoes() {
     isFound(broadcast(3, 1, Mutation.DELIVER_WITHOUT_L2).active().explorer(), "totality");

@@ -233,6 +233,7 @@ class CrashExplorationTest {
    *       in flight.
    * </ul>
    */
+  @Search
   @ParameterizedTest(name = "{0} {1} {2}x{3}, {5} and {6} retries")
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, IGNORE_HIGHER_PROPOSAL, 3, 3, 1, 0, 1, p2 p3 p2>m1 m1>p2 p2>m2 m2>p2"

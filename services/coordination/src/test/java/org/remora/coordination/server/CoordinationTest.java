@@ -31,6 +31,7 @@ import org.remora.coordination.wire.WireClient.Reply;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.socket.Durability;
+import org.remora.tests.support.Integration;
 import org.remora.tests.support.Seeds;
 
 /** A single server, as its clients see it. */
@@ -268,6 +269,7 @@ class CoordinationTest {
     assertThat(errors(results)).hasSize(100 - read - 1).containsOnly(Errors.SYSTEM);
   }
 
+  @Integration
   @Test
   void writesThatArriveFasterThanTheLogTakesThemAreHeldBackInOrder() throws IOException {
     Value data = Value.of("x".repeat(900_000));

@@ -84,6 +84,7 @@ class QuietTest {
     }
   }
 
+  @Search
   @Test
   void allAreQuietAgainAfterARestart() throws Exception {
     try (Ensemble ensemble = quiet()) {

@@ -215,6 +215,7 @@ class ReconfigurationTest {
     assertThat(listed(1)).isEqualTo(listed);
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(ints = {1, 4})
   void aServerRemovesItselfAndAnObserver(int server) {
@@ -250,6 +251,7 @@ class ReconfigurationTest {
     assertThat(succeeded(await(ask(1, null, "2", -1)))).contains("server.100=");
   }
 
+  @Search
   @Test
   void aListThatGrowsTooLargeIsRefused() {
     start();

@@ -60,6 +60,7 @@ class TimingTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"1, false", "3, false", "3, true"})
   void containersAndNodesWithATimeToLiveGoByThemselves(int size, boolean byzantine)
@@ -99,6 +100,7 @@ class TimingTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aServerWithoutClientsNoticesThatItIsCutOff(boolean byzantine) throws Exception {
