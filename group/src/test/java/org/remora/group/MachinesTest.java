@@ -55,6 +55,7 @@ class MachinesTest {
     assertThat(atChanges).isLessThan(fleet.longestWait).isLessThan(Duration.ofMillis(130));
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("org.remora.group.Site#seeds")
   void killsAtAnyStepLoseNothing(long seed) throws Exception {
@@ -91,6 +92,7 @@ class MachinesTest {
     assertThat(missing).isEmpty();
   }
 
+  @Search
   @Test
   void aReplacedMachineThatReturnsDoesNotStopItsSuccessor() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
@@ -110,6 +112,7 @@ class MachinesTest {
     fleet.awaitWhole();
   }
 
+  @Search
   @Test
   void aMachineMovesWithItsStores() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
@@ -122,6 +125,7 @@ class MachinesTest {
     assertThat(Site.status(fleet.members.get(2)).configuration().incarnations()).isEqualTo(before);
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("org.remora.group.Site#seeds")
   void aMemberThatWasDownLearnsTheChanges(long seed) throws Exception {
@@ -136,6 +140,7 @@ class MachinesTest {
     assertThat(fleet.at(1).text()).isEqualTo(fleet.at(6).text());
   }
 
+  @Search
   @Test
   void aFollowerReadsFromAnAddedMemory() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
@@ -194,6 +199,7 @@ class MachinesTest {
     assertThat(fleet.configurations.get(1)).isEqualTo(before);
   }
 
+  @Search
   @Test
   void aRemovedMachineThatWasCutOffStops() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
@@ -207,6 +213,7 @@ class MachinesTest {
     assertThat(removed.failure().orElseThrow()).contains("machine 3 was removed");
   }
 
+  @Search
   @Test
   void aNewLogGetsTheNewestListOfItsFounders() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
@@ -237,6 +244,7 @@ class MachinesTest {
     assertThat(Roster.of(group).text()).isEqualTo(text);
   }
 
+  @Search
   @Test
   void mistakesChangeNothing() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);
@@ -275,6 +283,7 @@ class MachinesTest {
     }
   }
 
+  @Search
   @Test
   void aRestoreFoundsTheLogOnTheGivenMachines() throws Exception {
     Fleet fleet = new Fleet(Seeds.SEED, 3);

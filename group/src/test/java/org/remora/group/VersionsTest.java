@@ -21,6 +21,7 @@ import org.remora.crash.log.CommandFailedException;
 import org.remora.group.Tills.One;
 import org.remora.group.Tills.Two;
 import org.remora.memory.Value;
+import org.remora.tests.support.Search;
 
 /** A service gets a new program, on both logs. */
 @ParameterizedClass(name = "byzantine: {0}")
@@ -71,6 +72,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void membersGoBackUntilTheSwitch() throws Exception {
     try (var group = start(One.SERVICE)) {
@@ -87,6 +89,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void theOperatorLeavesOutAMemberThatDoesNotVote() throws Exception {
     try (var group = start(One.SERVICE)) {
@@ -103,6 +106,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void aMigrationThatThrowsChangesNothingAndCanBeMended() throws Exception {
     Service<Two> broken =
@@ -122,6 +126,7 @@ class VersionsTest {
     assertThatThrownBy(() -> start(broken)).hasMessageContaining("oops");
   }
 
+  @Search
   @Test
   void aMigrationThatThrowsOnlyAtTheSwitchChangesNothing() throws Exception {
     Service<Two> picky =
@@ -149,6 +154,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void everyStateGetsAllMigrationsInOrder() throws Exception {
     Service<Two> later =
@@ -196,6 +202,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void aProgramWithoutVersionsGetsAFieldAndACommand() throws Exception {
     Service<Noted> noted =
@@ -251,6 +258,7 @@ class VersionsTest {
     }
   }
 
+  @Search
   @Test
   void noDamagedCommandStopsAMember() throws Exception {
     byte[] whole = One.SERVICE.encode(new One.Add(5, Map.of("a", One.Way.CASH))).toBytes();

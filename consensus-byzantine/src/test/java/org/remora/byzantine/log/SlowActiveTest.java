@@ -114,12 +114,14 @@ class SlowActiveTest {
         .isLessThan(DELAYS_MAX);
   }
 
+  @Search
   @Test
   void theLeaderAndTheThirdReplicaEndTheEpoch() {
     assertThat(delays(3, ByzantineLogRules.KEPT, (from, to) -> 130)).isLessThan(DELAYS_MAX);
   }
 
   /** The leader has an entry that the other active does not sign. That one forges certificates. */
+  @Search
   @Test
   void forgedCertificatesDecideNothingAndCostOneCheck() {
     Scene scene =

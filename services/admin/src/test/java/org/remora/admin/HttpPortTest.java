@@ -28,6 +28,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.remora.crash.log.CapturedState;
 import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
 
 /** The server's clock stands still unless a test moves it. */
 class HttpPortTest {
@@ -169,6 +170,7 @@ class HttpPortTest {
     assertThat(client.awaitEnd()).isZero();
   }
 
+  @Integration
   @Test
   void stalledAndIdleClientsBlockNobodyAndAreEnded() throws Exception {
     start();
@@ -196,6 +198,7 @@ class HttpPortTest {
     assertThat(written).isEmpty();
   }
 
+  @Integration
   @Test
   void aSlowUploadCompletesAndADrippingOneIsEnded() throws Exception {
     start();
@@ -231,6 +234,7 @@ class HttpPortTest {
     assertThat(client.answer()).startsWith("408 ");
   }
 
+  @Integration
   @Test
   void aSlowDownloadCompletesAndAStalledOneIsEnded() throws Exception {
     start(TOKEN, 1000, 4 * LARGE);
@@ -292,6 +296,7 @@ class HttpPortTest {
     assertThat(written).isEmpty();
   }
 
+  @Integration
   @Test
   void aStalledDownloadIsEndedAndPermitsTheNextBackup() throws Exception {
     start();
