@@ -42,7 +42,7 @@ class PublicApiTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0.1, 193", "7143f597, 324", "45a2114b, 364"})
+  @CsvSource({"0.1, 193", "7143f597, 324", "45a2114b, 364", "8c2d4b42, 411"})
   void everythingThatAReleaseOfferedIsThere(String release, int topLevelTypes) throws Exception {
     Map<String, Set<String>> offered = offeredBy(release);
     assertThat(offered.keySet().stream().filter(name -> !name.contains("$")))
