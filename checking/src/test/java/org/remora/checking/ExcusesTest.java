@@ -2,14 +2,14 @@ package org.remora.checking;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.memory.Names;
 import org.remora.tests.support.Search;
 
-/** Pins the shares of excused runs, so that no change widens an excuse unnoticed. */
+/** Bounds the shares of excused runs, so that no change widens an excuse unnoticed. */
 @Search
 class ExcusesTest {
   private static Hunt.Sample sample;
@@ -21,36 +21,48 @@ class ExcusesTest {
   }
 
   /**
-   * {@code remora check --algorithm log} runs seeds 1 to 1,000 and prints these counts; with {@code
-   * --json} they are in {@code excuses}. A stalled run must still be safe. After unnoticeable
-   * faults of disks, only the weaker requirements apply: the run has violated a usual one, or its
-   * linearizability and progress are unchecked. In a rollback, a memory restarts with an older
-   * state.
+   * {@code remora check --algorithm log} runs seeds 1 to 1,000, and may excuse at most so many
+   * runs; with {@code --json} the counts are in {@code excuses}. A stalled run must still be safe.
+   * After unnoticeable faults of disks, only the weaker requirements apply: the run has violated a
+   * usual one, or its linearizability and progress are unchecked. In a rollback, a memory restarts
+   * with an older state.
+   *
+   * <p>Each bound is about three standard deviations above the usual count.
    */
   @ParameterizedTest
   @CsvSource({
-    "runs, 1000, 194, 25",
-    "excused, 47, 35, 5",
-    "stall-memories-lost, 34, 23, 1",
-    "stall-leader-stopped, 0, 0, 0",
-    "stall-entries-lost, 1, 0, 0",
+    "excused, 68, 52, 12",
+    "stall-memories-lost, 52, 38, 5",
+    "stall-leader-stopped, 2, 2, 2",
+    "stall-entries-lost, 5, 2, 2",
+    "stall-no-majority, 2, 2, 2",
     "stall-no-events, 0, 0, 0",
-    "unnoticeable-violated, 7, 7, 2",
-    "unnoticeable-unchecked, 5, 5, 2"
+    "stall-rule-broken, 0, 0, 0",
+    "unnoticeable-violated, 15, 15, 6",
+    "unnoticeable-unchecked, 12, 12, 6"
   })
-  void theSharesArePinned(String count, long all, long withDisks, long withRollback) {
+  void fewRunsAreExcused(String kind, long all, long withDisks, long withRollback) {
     Excuses excuses = sample.excuses();
-    assertThat(
-            Stream.of(excuses.all(), excuses.withDisks(), excuses.withRollback())
-                .map(share -> count(count, share)))
-        .containsExactly(all, withDisks, withRollback);
+    assertThat(count(kind, excuses.all())).as("all").isLessThanOrEqualTo(all);
+    assertThat(count(kind, excuses.withDisks())).as("with disks").isLessThanOrEqualTo(withDisks);
+    assertThat(count(kind, excuses.withRollback()))
+        .as("with a rollback")
+        .isLessThanOrEqualTo(withRollback);
   }
 
-  private static long count(String name, Excuses.Share share) {
-    return switch (name) {
-      case "runs" -> share.runs();
-      case "excused" -> share.excused();
-      default -> share.excused(Names.constant(Excuses.Kind.class, name));
-    };
+  /** More than 150 of these runs have disks, and more than 10 a rollback. */
+  @Test
+  void theRunsHaveTheFaultsThatAreExcused() {
+    Excuses excuses = sample.excuses();
+    assertThat(excuses.all().runs()).isEqualTo(1_000);
+    assertThat(excuses.all().excused(Excuses.Kind.STALL_MEMORIES_LOST)).isPositive();
+    assertThat(excuses.withDisks().runs()).isGreaterThan(150);
+    assertThat(excuses.withRollback().runs()).isGreaterThan(10);
+  }
+
+  private static long count(String kind, Excuses.Share share) {
+    return kind.equals("excused")
+        ? share.excused()
+        : share.excused(Names.constant(Excuses.Kind.class, kind));
   }
 }

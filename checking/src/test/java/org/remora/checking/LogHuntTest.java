@@ -7,6 +7,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.checking.plan.LogPlans;
 import org.remora.crash.log.LogMutation;
@@ -31,10 +32,10 @@ class LogHuntTest {
   /** The line replays in a trial of the testing kit, as a user's test has it. */
   @Search
   @ParameterizedTest
-  @CsvSource({"READ_BEFORE_PERMISSION, 16", "APPLY_AGAIN, 1"})
-  void aBrokenRuleIsFoundShrunkAndReplayed(LogMutation rule, long first) {
+  @EnumSource(names = {"READ_BEFORE_PERMISSION", "APPLY_AGAIN"})
+  void aBrokenRuleIsFoundShrunkAndReplayed(LogMutation rule) {
     LogHunt broken = LOG.breaking(rule);
-    long seed = broken.sample(first, 5_000, done -> {}).failure().orElseThrow().seed();
+    long seed = broken.sample(1, 5_000, done -> {}).failure().orElseThrow().seed();
     Plan shrunk = broken.shrink(broken.plan(seed));
     for (Plan simpler : broken.counterexample(shrunk).orElseThrow().simpler()) {
       assertThat(broken.violation(simpler)).as("%s", simpler).isEmpty();

@@ -12,6 +12,7 @@ import org.remora.crash.log.LogMutation;
 import org.remora.testing.Plan;
 import org.remora.testing.Trial;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /**
  * Breaks safety rules of the log, one at a time. A random execution must then find a violation, and
@@ -23,81 +24,83 @@ class LogMutationTest {
   private static final int SCHEDULES_MAX = 20_000;
   private static final LogHunt LOG = LogHunt.of();
 
-  /** The first plan of a kind in which a broken log does something wrong. */
-  private static Plan caught(Kind kind, long first, Trial broken) {
-    for (long seed = first; seed < first + SCHEDULES_MAX; seed++) {
-      Plan plan = new LogPlans().random(kind, seed, Given.nothing());
-      if (broken.counterexample(plan).isPresent()) {
-        return plan;
-      }
-    }
-    throw new AssertionError("no violation in " + SCHEDULES_MAX + " schedules");
-  }
-
-  /** Asserts that one of these seeds of {@code remora check} finds the broken rule. */
-  private static void assertCaught(LogMutation mutation, long first, long limit) {
-    LogHunt broken = LOG.breaking(mutation);
+  /** Asserts that one of the first plans of a kind finds the broken rule. */
+  private static void assertCaught(LogMutation mutation, Kind kind, long seeds) {
+    Trial broken = LOG.breaking(mutation).trial();
     Optional<Plan> failing =
-        LongStream.rangeClosed(first, limit)
-            .mapToObj(broken::plan)
-            .filter(plan -> !broken.violation(plan).isEmpty())
+        LongStream.rangeClosed(1, seeds)
+            .mapToObj(seed -> new LogPlans().random(kind, seed, Given.nothing()))
+            .filter(plan -> broken.counterexample(plan).isPresent())
             .findFirst();
-    assertThat(failing).as("a violation in seeds %d to %d", first, limit).isPresent();
+    assertThat(failing).as("a violation in %d seeds", seeds).isPresent();
     assertThat(LOG.violation(failing.get())).as("%s", failing.get()).isEmpty();
   }
 
-  /** A seed up to the limit must fail. A first seed later than 1 only saves time. */
+  /** About one in so many seeds of {@code remora check} finds each mutation. */
   @ParameterizedTest
   @CsvSource({
-    "DECIDE_ON_MINORITY, 1, 20",
-    "READ_BEFORE_PERMISSION, 1, 20",
-    "IGNORE_HIGHER_PROPOSAL, 2300, 2400",
-    "ADOPT_FIRST, 1, 80",
-    "REUSE_UNDECIDED, 1, 60",
-    "READ_BEFORE_ADOPTED, 1, 250",
-    "APPLY_AGAIN, 1, 10",
-    "FORGET_SESSIONS, 1, 40",
-    "CONFUSE_INCARNATIONS, 1, 40",
+    "DECIDE_ON_MINORITY, 10",
+    "READ_BEFORE_PERMISSION, 15",
+    "ADOPT_FIRST, 70",
+    "REUSE_UNDECIDED, 40",
+    "READ_BEFORE_ADOPTED, 80",
+    "APPLY_AGAIN, 3",
+    "FORGET_SESSIONS, 15",
+    "CONFUSE_INCARNATIONS, 15",
   })
-  void isCaughtByTheSeedsOfCheck(LogMutation mutation, long first, long limit) {
-    assertCaught(mutation, first, limit);
+  void isCaughtByTheSeedsOfCheck(LogMutation mutation, long oneIn) {
+    LogHunt broken = LOG.breaking(mutation);
+    long seeds = Seeds.enoughFor(oneIn);
+    Optional<Plan> failing =
+        LongStream.rangeClosed(1, seeds)
+            .mapToObj(broken::plan)
+            .filter(plan -> !broken.violation(plan).isEmpty())
+            .findFirst();
+    assertThat(failing).as("a violation in %d seeds", seeds).isPresent();
+    assertThat(LOG.violation(failing.get())).as("%s", failing.get()).isEmpty();
   }
 
-  /** Each of these rules needs one kind of plan. A rule's first seed only saves time. */
+  /** Each of these rules needs one kind of plan, and is found within 20,000 of them. */
   @ParameterizedTest
   @CsvSource({
-    "KEEP_OLD_MEMBERS, RESIZED, 1",
-    "RETRY_FAILED, REFUSING, 1",
-    "END_WITH_APPLY, REFUSING, 1",
-    "STAY_IF_ALONE, SICK, 1",
-    "REUSE_UNKEPT, RESTARTED, 800",
-    "TRUST_RESTARTED_MEMORY, RESTORED, 1",
-    "HIDE_ROLLBACK, RESTORED, 1",
-    "CHANGE_UNGUARDED, SHRINKING, 1",
-    "FOUND_ALONE, LOST, 1",
-    "TRUST_OWN_SETTINGS, LISTED_APART, 1",
+    "KEEP_OLD_MEMBERS, RESIZED",
+    "RETRY_FAILED, REFUSING",
+    "END_WITH_APPLY, REFUSING",
+    "STAY_IF_ALONE, SICK",
+    "REUSE_UNKEPT, RESTARTED",
+    "TRUST_RESTARTED_MEMORY, RESTORED",
+    "HIDE_ROLLBACK, RESTORED",
+    "CHANGE_UNGUARDED, SHRINKING",
+    "FOUND_ALONE, LOST",
+    "TRUST_OWN_SETTINGS, LISTED_APART",
   })
-  void isCaught(LogMutation mutation, Kind kind, long first) {
-    Plan plan = caught(kind, first, LOG.breaking(mutation).trial());
-    assertThat(LOG.violation(plan)).as("%s", plan).isEmpty();
+  void isCaught(LogMutation mutation, Kind kind) {
+    assertCaught(mutation, kind, SCHEDULES_MAX);
+  }
+
+  /** This rule is rarer. About one in so many plans of this kind finds it. */
+  @ParameterizedTest
+  @CsvSource("IGNORE_HIGHER_PROPOSAL, RIVALS, 6000")
+  void isCaughtRarely(LogMutation mutation, Kind kind, long oneIn) {
+    assertCaught(mutation, kind, Seeds.enoughFor(oneIn));
   }
 
   /**
-   * These rules matter when a leader is deposed with a write in flight. The seeds of {@code remora
-   * check} find each within a limit, and so often that the limit is no matter of luck.
+   * These rules matter when a leader is deposed with a write in flight. About one in so many seeds
+   * of {@code remora check} finds each. The test measures that rate, and requires a third of it.
    */
   @ParameterizedTest
   @CsvSource({
-    "ADOPT_LOWEST, 1120",
-    "OVERLOOK_BEING_BEHIND, 230",
-    "TRUST_ANY_CLAIM, 80",
-    "FORGET_STRAGGLERS, 5400",
+    "ADOPT_LOWEST, 50",
+    "OVERLOOK_BEING_BEHIND, 90",
+    "TRUST_ANY_CLAIM, 50",
+    "FORGET_STRAGGLERS, 300",
   })
-  void isCaughtWithinALimit(LogMutation mutation, int seedsMax) {
-    assertCaught(mutation, 1, seedsMax);
+  void isCaughtOftenEnough(LogMutation mutation, long oneIn) {
+    isCaughtByTheSeedsOfCheck(mutation, oneIn);
 
     LogHunt broken = LOG.breaking(mutation);
-    int plans = 400;
+    int plans = 1_000;
     long found =
         LongStream.rangeClosed(1, plans)
             .mapToObj(seed -> new LogPlans().random(Kind.DEPOSED, seed, Given.nothing()))
@@ -105,6 +108,6 @@ class LogMutationTest {
             .count();
     assertThat((double) plans * LogPlans.DEPOSED_ONE_IN / found)
         .as("seeds per violation")
-        .isLessThan(seedsMax);
+        .isLessThan(3.0 * oneIn);
   }
 }

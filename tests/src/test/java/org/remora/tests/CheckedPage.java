@@ -39,7 +39,7 @@ final class CheckedPage {
   private static final List<String> TIERS =
       List.of("Integration", "Search", "Outside", "Nightly", "Exhaustive");
   private static final Pattern MUTATION = Pattern.compile("Mutation\\.([A-Z_0-9]+)");
-  private static final Pattern PINNED = Pattern.compile("(?s)(?!assert)\\w+\\(.*, (\\d+)L?\\);");
+  private static final Pattern NUMBER = Pattern.compile("(?s)(?!assert)\\w+\\(.*, (\\d+)L?\\);");
   private static final Pattern ENTRY = Pattern.compile("entry\\(\"(\\w+) (\\w+)\", (\\d+)\\)");
 
   private final Path top;
@@ -69,42 +69,45 @@ final class CheckedPage {
         """);
     paragraph("## Every execution of small worlds");
     String explore = "tests/src/test/java/org/remora/tests/explore/";
-    section("Paxos", explore + "CrashExplorationTest", "states");
-    section("Hybrid Ben-Or", explore + "HybridExplorationTest", "states");
-    section("Hybrid Ben-Or with a restart", explore + "HybridRestartExplorationTest", "states");
-    section("Byzantine worlds", explore + "ByzantineExplorationTest", "states");
-    section("The log", explore + "LogExplorationTest", "states");
+    section("Paxos", explore + "CrashExplorationTest", "states above");
+    section("Hybrid Ben-Or", explore + "HybridExplorationTest", "states above");
+    section(
+        "Hybrid Ben-Or with a restart", explore + "HybridRestartExplorationTest", "states above");
+    section("Byzantine worlds", explore + "ByzantineExplorationTest", "states above");
+    section("The log", explore + "LogExplorationTest", "states above");
     section(
         "The log with one more fault, from prefixes",
         explore + "LogFaultExplorationTest",
-        "states");
+        "states above");
     section(
         "The model of the Byzantine log",
         "consensus-byzantine/src/test/java/org/remora/byzantine/log/SmallWorldTest",
-        "states");
+        "states above");
     paragraph("## Excused runs");
     paragraph("The random runs of the Byzantine log excuse none: each must be safe and finish.");
     section("The crash log", "checking/src/test/java/org/remora/checking/ExcusesTest", "runs");
     paragraph("## Seeds that find a broken rule");
+    paragraph(
+        "The rates are rough. A test fails if ten times so many seeds, counted from 1, find nothing.");
     String tests = "tests/src/test/java/org/remora/tests/";
-    section("Paxos", tests + "crash/MutationTest", "limit");
-    section("Hybrid Ben-Or", tests + "crash/HybridBenOrRandomTest", "limit");
+    section("Paxos", tests + "crash/MutationTest", "one in");
+    section("Hybrid Ben-Or", tests + "crash/HybridBenOrRandomTest", "one in");
     section(
         "Byzantine algorithms",
         "apps/src/test/java/org/remora/apps/agreement/ByzantineMutationTest",
-        "limit");
-    section("A scripted Byzantine leader", tests + "byzantine/MutationTest", "limit");
-    section("The log", "checking/src/test/java/org/remora/checking/LogMutationTest", "limit");
+        "one in");
+    section("A scripted Byzantine leader", tests + "byzantine/MutationTest", "one in");
+    section("The log", "checking/src/test/java/org/remora/checking/LogMutationTest", "one in");
     paragraph("## Scenarios that find a broken rule");
     section(
         "An orderer's blocks",
         "services/ordering/src/test/java/org/remora/ordering/ledger/LedgerMutationTest",
-        "limit");
+        "one in");
     return page.toString().stripTrailing() + "\n";
   }
 
-  /** Adds the tests of one class; {@code pinned} says what the numbers in its plain tests count. */
-  private void section(String title, String source, String pinned) throws IOException {
+  /** Adds the tests of one class; {@code column} says what the numbers in its plain tests count. */
+  private void section(String title, String source, String column) throws IOException {
     String name = Path.of(source).getFileName().toString();
     paragraph("### " + title);
     paragraph("[" + name + "](../" + source + ".java)");
@@ -127,7 +130,7 @@ final class CheckedPage {
             cases(type, test);
           } else if (!annotations(test, "Test").isEmpty()) {
             var statements = test.getBody().getStatements();
-            var number = PINNED.matcher(statements.get(statements.size() - 1).toString());
+            var number = NUMBER.matcher(statements.get(statements.size() - 1).toString());
             var mutation = MUTATION.matcher(test.getBody().toString());
             plain.add(
                 List.of(
@@ -139,7 +142,7 @@ final class CheckedPage {
         }
       }
       if (!plain.isEmpty()) {
-        table(List.of("single tests", "mutation", pinned, "tier"), plain);
+        table(List.of("single tests", "mutation", column, "tier"), plain);
       }
     }
   }
@@ -148,7 +151,7 @@ final class CheckedPage {
   private void cases(ClassTree type, MethodTree test) {
     if (!annotations(test, "MethodSource").isEmpty()) {
       table(
-          List.of("algorithm", "mutation", "limit"),
+          List.of("algorithm", "mutation", "one in"),
           ENTRY
               .matcher(type.toString())
               .results()

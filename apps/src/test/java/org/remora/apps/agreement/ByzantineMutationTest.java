@@ -6,6 +6,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /**
  * Without any one of these rules of Byzantine agreement, {@code remora check} finds a violation.
@@ -15,24 +16,24 @@ import org.remora.tests.support.Search;
 @Search
 class ByzantineMutationTest {
   /**
-   * A seed up to the limit must fail with these options of {@code remora check --algorithm}. A
-   * first seed later than 1, and the option {@code --events}, only save time.
+   * About one in so many seeds fails with these options of {@code remora check --algorithm}. The
+   * option {@code --events} only saves time.
    */
   @ParameterizedTest
   @CsvSource({
-    "fast-and-robust --processes 3 --faulty-processes 0 --mutation panic-without-revoking, 80, 110",
+    "fast-and-robust --processes 3 --faulty-processes 0 --mutation panic-without-revoking, 100",
     "fast-and-robust --processes 3 --memories 1 --faulty-processes 0"
-        + " --mutation read-before-revoking, 800, 840",
+        + " --mutation read-before-revoking, 1000",
     "fast-and-robust --processes 3 --byzantine 3:false-unanimity"
-        + " --mutation believe-priority, 1, 50",
+        + " --mutation believe-priority, 20",
     "fast-and-robust --processes 3 --byzantine 3:silent --events 100000"
-        + " --mutation stop-serving, 4, 10",
-    "robust-backup --processes 3 --byzantine 1:lie-in-history --mutation history-unchecked, 1, 10",
-    "robust-backup --processes 2 --memories 1 --mutation too-few-processes, 1, 40",
-    "fast-and-robust --processes 3 --faulty-processes 0 --ignore-permissions, 1, 120",
+        + " --mutation stop-serving, 3",
+    "robust-backup --processes 3 --byzantine 1:lie-in-history --mutation history-unchecked, 3",
+    "robust-backup --processes 2 --memories 1 --mutation too-few-processes, 150",
+    "fast-and-robust --processes 3 --faulty-processes 0 --ignore-permissions, 100",
   })
-  void isCaught(String broken, long first, long limit) {
+  void isCaught(String broken, long oneIn) {
     HuntOptions options = HuntOptions.parse(List.of(("--algorithm " + broken).split(" ")));
-    assertThat(options.hunt().sample(first, limit - first + 1).failure()).isPresent();
+    assertThat(options.hunt().sample(1, Seeds.enoughFor(oneIn)).failure()).isPresent();
   }
 }

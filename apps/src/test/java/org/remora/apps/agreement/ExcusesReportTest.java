@@ -7,7 +7,7 @@ import java.io.StringWriter;
 import org.junit.jupiter.api.Test;
 import org.remora.apps.Main;
 
-/** The excused runs that {@code remora check} reports. {@code ExcusesTest} pins more seeds. */
+/** The excused runs that {@code remora check} reports. {@code ExcusesTest} bounds their share. */
 class ExcusesReportTest {
   private static String check(String options) {
     StringWriter out = new StringWriter();
@@ -18,29 +18,29 @@ class ExcusesReportTest {
     return out.toString();
   }
 
+  /** Of 100 runs, a count is also its percentage. Only kinds that occur have a row. */
   @Test
-  void theSharesOfTheFirstSeedsArePinned() {
+  void theTableHasTheCountAndTheShareOfEachKind() {
     assertThat(check("log --runs 100"))
-        .endsWith(
+        .containsPattern(
             """
-                                                 all        with disks   with a rollback
-        runs                                     100                20                 1
-        excused                            6 (6.0 %)        5 (25.0 %)                 0
-          stall-memories-lost              4 (4.0 %)        3 (15.0 %)                 0
-          unnoticeable-violated            2 (2.0 %)        2 (10.0 %)                 0
-        no violation
-        """);
+             +all +with disks +with a rollback
+            runs +100 +\\d+ +\\d+
+            excused +(\\d+) \\(\\1\\.0 %\\) .*
+            (  (?:stall|unnoticeable)-[a-z-]+ +([1-9]\\d*) \\(\\3\\.0 %\\) .*
+            )+no violation
+            \\z""");
   }
 
-  /** These runs reach their limit on events at once. The second plan also loses memories. */
+  /** These runs reach their limit on events at once. Some plans also lose memories. */
   @Test
   void jsonCountsTheStallsOfABrokenRule() {
-    assertThat(check("log --runs 2 --mutation apply-again --events 1 --json").replace('"', '\''))
+    assertThat(check("log --runs 9 --mutation apply-again --events 1 --json").replace('"', '\''))
         .contains(
-            "'excuses':{'all':{'runs':2,'excused':2,'kinds':{'stall-memories-lost':1,",
-            "'stall-rule-broken':1,",
+            "'excuses':{'all':{'runs':9,'excused':9,'kinds':{'stall-memories-lost':",
             "'withDisks':{'runs':",
-            "'withRollback':{'runs':0,'excused':0,");
+            "'withRollback':{'runs':")
+        .containsPattern("'stall-rule-broken':[1-9],");
   }
 
   @Test

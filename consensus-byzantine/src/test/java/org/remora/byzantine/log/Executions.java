@@ -143,10 +143,10 @@ final class Executions {
     return random.nextInt(4) == 0 ? plan.withTearing(SimWorld.Tearing.FRAMED) : plan;
   }
 
-  /** Whether one of these seeds breaks safety. */
-  boolean findsViolation(long from, int runs, long eventsMax) {
+  /** Whether one of the first seeds breaks safety. */
+  boolean findsViolation(long seeds, long eventsMax) {
     Trial safety = trial.require(ReplicasProgram.SAFETY).eventsMax(eventsMax);
-    for (long seed = from; seed < from + runs; seed++) {
+    for (long seed = 1; seed <= seeds; seed++) {
       if (safety.counterexample(draw(seed)).isPresent()) {
         return true;
       }
@@ -158,9 +158,9 @@ final class Executions {
    * The first plan with disks that fails here, by safety or by progress, but not if all rules are
    * kept.
    */
-  Optional<Plan> failureWithDisks(long first, int seeds, long eventsMax) {
+  Optional<Plan> failureWithDisks(long seeds, long eventsMax) {
     Trial kept = ReplicasProgram.trial(replicas, ByzantineLogRules.KEPT, LIARS);
-    return LongStream.range(first, first + seeds)
+    return LongStream.rangeClosed(1, seeds)
         .mapToObj(this::draw)
         .filter(plan -> plan.settings().containsKey(RandomDisks.SETTING))
         .filter(plan -> fails(trial.eventsMax(eventsMax), plan))

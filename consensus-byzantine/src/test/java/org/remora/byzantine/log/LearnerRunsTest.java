@@ -47,7 +47,6 @@ class LearnerRunsTest {
         "BELIEVE_ONE_ANSWER"
       })
   void aBrokenRuleIsFound(BrokenRule rule) {
-    assertThat(new Executions(3, rule.rules()).withLearners().findsViolation(1, 300, 12_000))
-        .isTrue();
+    assertThat(new Executions(3, rule.rules()).withLearners().findsViolation(300, 12_000)).isTrue();
   }
 }

@@ -48,7 +48,7 @@ class LyingMachineRunsTest {
   @Test
   void countingARemovedMachineIsFound() {
     Executions mutated = new Executions(5, Mutants.COUNTS_REMOVED).withRemovedMachine();
-    assertThat(mutated.findsViolation(1, 300, 20_000)).isTrue();
+    assertThat(mutated.findsViolation(300, 20_000)).isTrue();
   }
 
   /** With six memories, correct ones also crash and restart empty. */

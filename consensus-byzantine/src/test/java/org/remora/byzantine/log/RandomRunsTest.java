@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
+import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
@@ -84,34 +85,39 @@ class RandomRunsTest {
     assertThat(executions.run(1662, 1, System.out)).isEmpty();
   }
 
+  /** About one in so many seeds finds each. */
   @Search
   @ParameterizedTest
-  @EnumSource(names = {"APPLY_FOR_STRANGERS", "BELIEVE_ONE_ANSWER", "REKEY_ENDS_SESSIONS"})
-  void aBrokenRuleOfClientsIsFound(BrokenRule rule) {
-    // About one seed in 500 finds this one, and none before 1,532.
-    long first = rule == BrokenRule.REKEY_ENDS_SESSIONS ? 1_501 : 1;
-    assertThat(new Executions(3, rule.rules()).findsViolation(first, 500, 3 * EVENTS_OF_MUTANT))
-        .isTrue();
+  @CsvSource({"APPLY_FOR_STRANGERS, 150", "BELIEVE_ONE_ANSWER, 20"})
+  void aBrokenRuleOfClientsIsFound(BrokenRule rule, long oneIn) {
+    Executions broken = new Executions(3, rule.rules());
+    assertThat(broken.findsViolation(Seeds.enoughFor(oneIn), 3 * EVENTS_OF_MUTANT)).isTrue();
   }
 
+  /** About one in so many seeds finds each. */
   @Search
   @ParameterizedTest
-  @EnumSource(
-      names = {
-        "SIGN_BEFORE_KEPT",
-        "LEAD_BEFORE_KEPT",
-        "BEGIN_BEFORE_KEPT",
-        "SIGN_BEFORE_INSTALLED",
-        "CHECKPOINT_BEFORE_KEPT",
-        "DROP_SIGNED_TAIL",
-        "APPLY_ALL_KEPT",
-        "SIGN_AGAIN"
-      })
-  void aBrokenRuleOfDisksIsFound(BrokenRule rule) {
-    long first =
-        rule == BrokenRule.SIGN_BEFORE_INSTALLED ? 501 : 1; // It is rare. This only saves time.
-    assertThat(new Executions(3, rule.rules()).failureWithDisks(first, 500, 10 * EVENTS_OF_MUTANT))
-        .isPresent();
+  @CsvSource({
+    "SIGN_BEFORE_KEPT, 3",
+    "LEAD_BEFORE_KEPT, 3",
+    "BEGIN_BEFORE_KEPT, 3",
+    "CHECKPOINT_BEFORE_KEPT, 5",
+    "DROP_SIGNED_TAIL, 5",
+    "APPLY_ALL_KEPT, 5",
+    "SIGN_AGAIN, 10"
+  })
+  void aBrokenRuleOfDisksIsFound(BrokenRule rule, long oneIn) {
+    Executions broken = new Executions(3, rule.rules());
+    assertThat(broken.failureWithDisks(Seeds.enoughFor(oneIn), 10 * EVENTS_OF_MUTANT)).isPresent();
+  }
+
+  /** {@code ClientTableTest} and {@code DiskRulesTest} have quick scripts for these rules. */
+  @Nightly
+  @Search
+  @Test
+  void rareBrokenRulesAreFound() {
+    aBrokenRuleOfClientsIsFound(BrokenRule.REKEY_ENDS_SESSIONS, 800);
+    aBrokenRuleOfDisksIsFound(BrokenRule.SIGN_BEFORE_INSTALLED, 800);
   }
 
   /** The other rules have tests of their own: these runs rarely or never depend on them. */
@@ -219,6 +225,6 @@ class RandomRunsTest {
         ReplicasProgram.trial(3, rule.rules(), List.of(Liar.TWINS))
             .require(ReplicasProgram.SAFETY)
             .eventsMax(EVENTS_OF_MUTANT);
-    assertThat(trial.find(1, 200)).isPresent();
+    assertThat(trial.find(1, Seeds.enoughFor(50))).isPresent();
   }
 }

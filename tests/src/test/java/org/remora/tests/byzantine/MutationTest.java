@@ -16,6 +16,7 @@ import org.remora.testing.Counterexample;
 import org.remora.testing.Trial;
 import org.remora.testing.TrialTest;
 import org.remora.testing.Trials;
+import org.remora.tests.support.Seeds;
 
 /**
  * The mutations that random executions do not find; a test controls each step here. The module
@@ -23,12 +24,12 @@ import org.remora.testing.Trials;
  * tests those of the broadcast.
  */
 class MutationTest {
-  /** With the leader {@link SplitLeader}, a seed up to the limit finds a disagreement. */
+  /** With the leader {@link SplitLeader}, about one in so many seeds finds a disagreement. */
   @ParameterizedTest
-  @CsvSource("UNANIMITY_OF_ALL_BUT_ONE, 10")
-  void unanimityOfAllButOne(Mutation mutation, int limit) {
+  @CsvSource("UNANIMITY_OF_ALL_BUT_ONE, 1")
+  void unanimityOfAllButOne(Mutation mutation, int oneIn) {
     Trial mutant = SplitLeader.trial(mutation);
-    Counterexample found = mutant.find(1, limit).orElseThrow();
+    Counterexample found = mutant.find(1, Seeds.enoughFor(oneIn)).orElseThrow();
     assertThat(found.requirement()).isEqualTo("agreement");
     assertThat(mutant.counterexample(mutant.parse(found.plan().toString())).orElseThrow().wrong())
         .isEqualTo(found.wrong());

@@ -38,19 +38,19 @@ class HybridBenOrRandomTest {
     assertThat(several).isGreaterThan(SCHEDULES / 20);
   }
 
-  /** A seed from 1 up to the limit finds a violation with each mutation. */
+  /** About one in so many seeds finds a violation with each mutation. */
   @ParameterizedTest
   @CsvSource({
-    "DECIDE_ON_HALF, 4, 890",
-    "OVERWRITE_OBJECTS, 4, 3520",
-    "SKIP_PHASE_P, 5, 600",
-    "FLIP_ANYWAY, 5, 21300",
-    "INVENT_VALUES, 4, 10",
-    "VOTE_FOR_SILENT_MEMORIES, 3, 2140",
-    "RELABEL_LATE_VOTES, 3, 14600"
+    "DECIDE_ON_HALF, 4, 1500",
+    "OVERWRITE_OBJECTS, 4, 6000",
+    "SKIP_PHASE_P, 5, 300",
+    "FLIP_ANYWAY, 5, 10000",
+    "INVENT_VALUES, 4, 6",
+    "VOTE_FOR_SILENT_MEMORIES, 3, 2000",
+    "RELABEL_LATE_VOTES, 3, 15000"
   })
-  void aMutationIsCaught(Mutation mutation, int nodes, int limit) {
-    hunt(HUNT.with(Given.of(nodes, new TreeMap<>())).breaking(mutation), limit);
+  void aMutationIsCaught(Mutation mutation, int nodes, int oneIn) {
+    hunt(HUNT.with(Given.of(nodes, new TreeMap<>())).breaking(mutation), oneIn);
   }
 
   /** Two triangles: in each, three processes speak nine times for three. */
@@ -59,10 +59,11 @@ class HybridBenOrRandomTest {
     hunt(
         HUNT.with(Given.over(SmallGraph.twoTriangles().neighbourhoods()))
             .breaking(Mutation.COUNT_MESSAGES),
-        4_000);
+        5_000);
   }
 
-  private static void hunt(Hunt mutant, int limit) {
+  private static void hunt(Hunt mutant, int oneIn) {
+    long limit = Seeds.enoughFor(oneIn);
     long seed = 1;
     while (seed <= limit && holds(mutant.run(mutant.plan(seed)))) {
       seed++;

@@ -20,49 +20,50 @@ import org.remora.crash.CrashAlgorithm;
 import org.remora.crash.Mutation;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /**
  * Without any one of the safety rules, random schedules find a disagreement. So the tests notice if
  * a rule is lost. Each search runs the seeds of {@code remora check} from 1 on, and must find a
- * disagreement within its limit.
+ * disagreement about as often as its rate says ({@link Seeds#enoughFor}).
  */
 @Search
 class MutationTest {
-  /** The limit for the rules of a new algorithm, until they are in {@link #LIMITS}. */
-  private static final int UNMEASURED_LIMIT = 60_000;
+  /** The rate for the rules of a new algorithm, until they are in {@link #ONE_IN}. */
+  private static final int UNMEASURED = 6_000;
 
-  /** The number of seeds within which each broken rule must be found. */
-  private static final Map<String, Integer> LIMITS =
+  /** For each broken rule, one in so many seeds finds it. */
+  private static final Map<String, Integer> ONE_IN =
       Map.ofEntries(
-          entry("PAXOS SKIP_PHASE_1", 230),
+          entry("PAXOS SKIP_PHASE_1", 150),
           entry("PAXOS DECIDE_ON_MINORITY", 50),
-          entry("PAXOS KEEP_OWN_VALUE", 70),
-          entry("PAXOS VOTE_AGAIN", 550),
-          entry("DISK_PAXOS SKIP_PHASE_1", 160),
-          entry("DISK_PAXOS DECIDE_ON_MINORITY", 70),
-          entry("DISK_PAXOS KEEP_OWN_VALUE", 50),
-          entry("DISK_PAXOS IGNORE_HIGHER_PROPOSAL", 200),
-          entry("DISK_PAXOS SKIP_FINAL_READ", 170),
+          entry("PAXOS KEEP_OWN_VALUE", 100),
+          entry("PAXOS VOTE_AGAIN", 6_000),
+          entry("DISK_PAXOS SKIP_PHASE_1", 80),
+          entry("DISK_PAXOS DECIDE_ON_MINORITY", 150),
+          entry("DISK_PAXOS KEEP_OWN_VALUE", 30),
+          entry("DISK_PAXOS IGNORE_HIGHER_PROPOSAL", 100),
+          entry("DISK_PAXOS SKIP_FINAL_READ", 400),
           entry("DISK_PAXOS SKIP_PHASE_1_AGAIN", 60),
-          entry("DISK_PAXOS FORGET_EARLIER_RUNS", 160),
-          entry("DISK_PAXOS PROMISE_ALONE", 2_400),
-          entry("PROTECTED_MEMORY_PAXOS SKIP_PHASE_1", 2_900),
-          entry("PROTECTED_MEMORY_PAXOS DECIDE_ON_MINORITY", 240),
-          entry("PROTECTED_MEMORY_PAXOS KEEP_OWN_VALUE", 400),
-          entry("PROTECTED_MEMORY_PAXOS READ_BEFORE_PERMISSION", 1_200),
-          entry("PROTECTED_MEMORY_PAXOS ACCEPT_UNPREPARED", 2_000),
-          entry("PROTECTED_MEMORY_PAXOS SKIP_PHASE_1_AGAIN", 60),
-          entry("PROTECTED_MEMORY_PAXOS FORGET_EARLIER_RUNS", 160),
-          entry("PROTECTED_MEMORY_PAXOS PROMISE_ALONE", 1_800),
-          entry("ALIGNED_PAXOS SKIP_PHASE_1", 1_600),
-          entry("ALIGNED_PAXOS DECIDE_ON_MINORITY", 1_500),
-          entry("ALIGNED_PAXOS KEEP_OWN_VALUE", 260),
-          entry("ALIGNED_PAXOS READ_BEFORE_PERMISSION", 6_600),
-          entry("ALIGNED_PAXOS ACCEPT_UNPREPARED", 7_500),
-          entry("ALIGNED_PAXOS SKIP_PHASE_1_AGAIN", 60),
-          entry("ALIGNED_PAXOS FORGET_EARLIER_RUNS", 1_100),
-          entry("ALIGNED_PAXOS PROMISE_ALONE", 2_700),
-          entry("ALIGNED_PAXOS VOTE_AGAIN", 11_000));
+          entry("DISK_PAXOS FORGET_EARLIER_RUNS", 80),
+          entry("DISK_PAXOS PROMISE_ALONE", 7_000),
+          entry("PROTECTED_MEMORY_PAXOS SKIP_PHASE_1", 600),
+          entry("PROTECTED_MEMORY_PAXOS DECIDE_ON_MINORITY", 80),
+          entry("PROTECTED_MEMORY_PAXOS KEEP_OWN_VALUE", 40),
+          entry("PROTECTED_MEMORY_PAXOS READ_BEFORE_PERMISSION", 1_000),
+          entry("PROTECTED_MEMORY_PAXOS ACCEPT_UNPREPARED", 1_500),
+          entry("PROTECTED_MEMORY_PAXOS SKIP_PHASE_1_AGAIN", 50),
+          entry("PROTECTED_MEMORY_PAXOS FORGET_EARLIER_RUNS", 60),
+          entry("PROTECTED_MEMORY_PAXOS PROMISE_ALONE", 3_000),
+          entry("ALIGNED_PAXOS SKIP_PHASE_1", 1_000),
+          entry("ALIGNED_PAXOS DECIDE_ON_MINORITY", 500),
+          entry("ALIGNED_PAXOS KEEP_OWN_VALUE", 50),
+          entry("ALIGNED_PAXOS READ_BEFORE_PERMISSION", 4_000),
+          entry("ALIGNED_PAXOS ACCEPT_UNPREPARED", 30_000),
+          entry("ALIGNED_PAXOS SKIP_PHASE_1_AGAIN", 150),
+          entry("ALIGNED_PAXOS FORGET_EARLIER_RUNS", 400),
+          entry("ALIGNED_PAXOS PROMISE_ALONE", 7_000),
+          entry("ALIGNED_PAXOS VOTE_AGAIN", 15_000));
 
   /**
    * Rules without which random schedules show no disagreement in this time. Tests below and the
@@ -92,13 +93,13 @@ class MutationTest {
     return rules;
   }
 
-  /** A seed from 1 up to the limit finds a disagreement with each mutation. */
+  /** About one in so many seeds finds a disagreement with each mutation. */
   @ParameterizedTest(name = "{0} {1}")
   @MethodSource("rules")
   void isCaught(CrashAlgorithm algorithm, Mutation mutation) {
     hunt(
         Hunt.of(algorithm.commandName()).breaking(mutation),
-        LIMITS.getOrDefault(algorithm + " " + mutation, UNMEASURED_LIMIT));
+        ONE_IN.getOrDefault(algorithm + " " + mutation, UNMEASURED));
   }
 
   /**
@@ -106,9 +107,9 @@ class MutationTest {
    * static permissions is 2-deciding [ABGMZ19, section 6].
    */
   @ParameterizedTest
-  @CsvSource({"PROTECTED_MEMORY_PAXOS, 1200", "ALIGNED_PAXOS, 4700"})
-  void aMemoryThatIgnoresPermissionsIsCaught(CrashAlgorithm algorithm, int limit) {
-    hunt(Hunt.of(algorithm.commandName()).ignoringPermissions(), limit);
+  @CsvSource({"PROTECTED_MEMORY_PAXOS, 400", "ALIGNED_PAXOS, 1500"})
+  void aMemoryThatIgnoresPermissionsIsCaught(CrashAlgorithm algorithm, int oneIn) {
+    hunt(Hunt.of(algorithm.commandName()).ignoringPermissions(), oneIn);
   }
 
   /** Disk Paxos 3x3, 150 adversarial events: a write outlives its attempt. */
@@ -118,7 +119,7 @@ class MutationTest {
         Hunt.of(CrashAlgorithm.DISK_PAXOS.commandName())
             .with(Given.size(3, 3, 150))
             .breaking(Mutation.FORGET_STRAGGLERS),
-        26_000);
+        20_000);
   }
 
   /** Disk Paxos with a block in one register loses its promise when the register tears. */
@@ -129,14 +130,15 @@ class MutationTest {
         seed ->
             hunt.deceive(
                 hunt.plan(seed).withTearing(SimWorld.Tearing.FRAMED), OneRegisterPerSlot::of),
-        24_000);
+        20_000);
   }
 
-  private static void hunt(Hunt hunt, int limit) {
-    hunt(seed -> hunt.run(hunt.plan(seed)), limit);
+  private static void hunt(Hunt hunt, int oneIn) {
+    hunt(seed -> hunt.run(hunt.plan(seed)), oneIn);
   }
 
-  private static void hunt(LongFunction<Execution> execution, int limit) {
+  private static void hunt(LongFunction<Execution> execution, int oneIn) {
+    long limit = Seeds.enoughFor(oneIn);
     long seed = 1;
     while (seed <= limit && execution.apply(seed).agreement()) {
       seed++;

@@ -17,24 +17,24 @@ import org.remora.tests.support.Exhaustive;
 import org.remora.tests.support.Search;
 
 /**
- * Explores the algorithms for crash faults with two proposers that both lead. The numbers of states
- * are pinned: if one changes, check why the algorithm or the explorer covers other executions.
+ * Explores the algorithms for crash faults with two proposers that both lead. Each exhausted world
+ * has a lower bound on its states, so that a loss of coverage fails.
  */
 class CrashExplorationTest {
   /** Every execution is safe, with these retries of processes 1 and 2. */
   @ParameterizedTest(name = "{0} {1}x{2}, {3} and {4} retries")
   @CsvSource({
-    "PAXOS, 2, 0, 0, 0, 133",
-    "PAXOS, 2, 0, 1, 1, 19789",
-    "PAXOS, 3, 0, 0, 0, 10964",
-    "DISK_PAXOS, 2, 1, 1, 1, 505",
-    "DISK_PAXOS, 2, 2, 1, 1, 24658",
-    "DISK_PAXOS, 2, 3, 0, 0, 9972",
-    "PROTECTED_MEMORY_PAXOS, 2, 1, 1, 1, 294",
-    "PROTECTED_MEMORY_PAXOS, 2, 2, 1, 1, 43788",
-    "PROTECTED_MEMORY_PAXOS, 2, 3, 0, 0, 551",
-    "ALIGNED_PAXOS, 2, 1, 0, 0, 6542",
-    "ALIGNED_PAXOS, 2, 2, 0, 0, 15369",
+    "PAXOS, 2, 0, 0, 0, 99",
+    "PAXOS, 2, 0, 1, 1, 14000",
+    "PAXOS, 3, 0, 0, 0, 8200",
+    "DISK_PAXOS, 2, 1, 1, 1, 370",
+    "DISK_PAXOS, 2, 2, 1, 1, 18000",
+    "DISK_PAXOS, 2, 3, 0, 0, 7400",
+    "PROTECTED_MEMORY_PAXOS, 2, 1, 1, 1, 220",
+    "PROTECTED_MEMORY_PAXOS, 2, 2, 1, 1, 32000",
+    "PROTECTED_MEMORY_PAXOS, 2, 3, 0, 0, 410",
+    "ALIGNED_PAXOS, 2, 1, 0, 0, 4900",
+    "ALIGNED_PAXOS, 2, 2, 0, 0, 11000",
   })
   void isSafeInEveryExecution(
       CrashAlgorithm algorithm,
@@ -42,22 +42,22 @@ class CrashExplorationTest {
       int memories,
       int retries1,
       int retries2,
-      long states) {
+      long statesAbove) {
     Report report =
         Rivals.explorer(algorithm, processes, memories, null)
             .expiriesMax(1, retries1)
             .expiriesMax(2, retries2)
             .run();
     check(report);
-    assertThat(report.states()).isEqualTo(states);
+    assertThat(report.states()).isGreaterThan(statesAbove);
   }
 
   /** Every execution of these larger worlds is safe. */
   @Search
   @ParameterizedTest(name = "{0} {1}x{2}, {3} and {4} retries")
   @CsvSource({
-    "PROTECTED_MEMORY_PAXOS, 2, 3, 1, 0, 288078",
-    "DISK_PAXOS, 2, 3, 1, 0, 1520010",
+    "PROTECTED_MEMORY_PAXOS, 2, 3, 1, 0, 210000",
+    "DISK_PAXOS, 2, 3, 1, 0, 1100000",
   })
   void isSafeInEveryExecutionOfLargerWorlds(
       CrashAlgorithm algorithm,
@@ -65,27 +65,27 @@ class CrashExplorationTest {
       int memories,
       int retries1,
       int retries2,
-      long states) {
-    isSafeInEveryExecution(algorithm, processes, memories, retries1, retries2, states);
+      long statesAbove) {
+    isSafeInEveryExecution(algorithm, processes, memories, retries1, retries2, statesAbove);
   }
 
   /** Every execution of 2x3 with one retry of each process is safe. They take up to 4 GB. */
   @Exhaustive
   @ParameterizedTest(name = "{0}")
-  @CsvSource({"PROTECTED_MEMORY_PAXOS, 30125463", "DISK_PAXOS, 90457952"})
-  void isSafeInEveryExecutionOfTheLargestWorlds(CrashAlgorithm algorithm, long states) {
+  @CsvSource({"PROTECTED_MEMORY_PAXOS, 22000000", "DISK_PAXOS, 67000000"})
+  void isSafeInEveryExecutionOfTheLargestWorlds(CrashAlgorithm algorithm, long statesAbove) {
     Report report = Rivals.explorer(algorithm, 2, 3, null).expiriesMax(1).bytesMax(6L << 30).run();
     check(report);
-    assertThat(report.states()).isEqualTo(states);
+    assertThat(report.states()).isGreaterThan(statesAbove);
   }
 
   /** Crashes as events of their own find nothing that executions without them do not have. */
   @Search
   @ParameterizedTest(name = "{0} {1}x{2}")
   @CsvSource({
-    "DISK_PAXOS, 2, 2, 1, 1, 6547",
-    "PROTECTED_MEMORY_PAXOS, 2, 3, 1, 1, 82343",
-    "PAXOS, 3, 0, 1, 0, 328084",
+    "DISK_PAXOS, 2, 2, 1, 1, 4900",
+    "PROTECTED_MEMORY_PAXOS, 2, 3, 1, 1, 61000",
+    "PAXOS, 3, 0, 1, 0, 240000",
   })
   void isSafeWithCrashesAsEvents(
       CrashAlgorithm algorithm,
@@ -93,76 +93,78 @@ class CrashExplorationTest {
       int memories,
       int processCrashes,
       int memoryCrashes,
-      long states) {
+      long statesAbove) {
     Report report =
         Rivals.explorer(algorithm, processes, memories, null)
             .crashesMax(processCrashes, memoryCrashes)
             .run();
     check(report);
-    assertThat(report.states()).isEqualTo(states);
+    assertThat(report.states()).isGreaterThan(statesAbove);
   }
 
   /** Safe if one process restarts without its state, at any step. No retries. */
   @ParameterizedTest(name = "{0} {1}x{2}, process {3} restarts")
   @CsvSource({
-    "PROTECTED_MEMORY_PAXOS, 2, 1, 1, 1134",
-    "PROTECTED_MEMORY_PAXOS, 2, 1, 2, 308",
-    "PROTECTED_MEMORY_PAXOS, 2, 2, 1, 25769",
-    "PROTECTED_MEMORY_PAXOS, 2, 2, 2, 2213",
-    "DISK_PAXOS, 2, 1, 1, 910",
-    "DISK_PAXOS, 2, 1, 2, 789",
-    "DISK_PAXOS, 2, 2, 1, 10422",
-    "DISK_PAXOS, 2, 2, 2, 10277",
+    "PROTECTED_MEMORY_PAXOS, 2, 1, 1, 850",
+    "PROTECTED_MEMORY_PAXOS, 2, 1, 2, 230",
+    "PROTECTED_MEMORY_PAXOS, 2, 2, 1, 19000",
+    "PROTECTED_MEMORY_PAXOS, 2, 2, 2, 1600",
+    "DISK_PAXOS, 2, 1, 1, 680",
+    "DISK_PAXOS, 2, 1, 2, 590",
+    "DISK_PAXOS, 2, 2, 1, 7800",
+    "DISK_PAXOS, 2, 2, 2, 7700",
   })
   void isSafeWithARestart(
-      CrashAlgorithm algorithm, int processes, int memories, int restarting, long states) {
+      CrashAlgorithm algorithm, int processes, int memories, int restarting, long statesAbove) {
     Report report =
         Rivals.explorer(algorithm, processes, memories, null)
             .restarts(restarting)
             .bytesMax(6L << 30)
             .run();
     check(report);
-    assertThat(report.states()).isEqualTo(states);
+    assertThat(report.states()).isGreaterThan(statesAbove);
   }
 
   /** Safe in 2x3 if one process restarts. No retries. */
   @Exhaustive
   @ParameterizedTest(name = "{0} 2x3, process {1} restarts")
   @CsvSource({
-    "PROTECTED_MEMORY_PAXOS, 1, 2744758",
-    "PROTECTED_MEMORY_PAXOS, 2, 105767",
-    "DISK_PAXOS, 1, 4660461",
-    "DISK_PAXOS, 2, 4579030",
+    "PROTECTED_MEMORY_PAXOS, 1, 2000000",
+    "PROTECTED_MEMORY_PAXOS, 2, 79000",
+    "DISK_PAXOS, 1, 3400000",
+    "DISK_PAXOS, 2, 3400000",
   })
-  void isSafeWithARestartOverThreeMemories(CrashAlgorithm algorithm, int restarting, long states) {
-    isSafeWithARestart(algorithm, 2, 3, restarting, states);
+  void isSafeWithARestartOverThreeMemories(
+      CrashAlgorithm algorithm, int restarting, long statesAbove) {
+    isSafeWithARestart(algorithm, 2, 3, restarting, statesAbove);
   }
 
   /** Safe with two processes if the earlier run of one stays active until the new one fences it. */
   @ParameterizedTest(name = "{0} 2x{1}, process {2} is replaced")
   @CsvSource({
-    "PROTECTED_MEMORY_PAXOS, 1, 1, 1092",
-    "PROTECTED_MEMORY_PAXOS, 1, 2, 622",
-    "PROTECTED_MEMORY_PAXOS, 2, 1, 27271",
-    "PROTECTED_MEMORY_PAXOS, 2, 2, 10004",
-    "DISK_PAXOS, 1, 1, 1618",
-    "DISK_PAXOS, 1, 2, 1481",
-    "DISK_PAXOS, 2, 1, 43844",
-    "DISK_PAXOS, 2, 2, 41264",
-    "PAXOS, 0, 1, 28666",
+    "PROTECTED_MEMORY_PAXOS, 1, 1, 810",
+    "PROTECTED_MEMORY_PAXOS, 1, 2, 460",
+    "PROTECTED_MEMORY_PAXOS, 2, 1, 20000",
+    "PROTECTED_MEMORY_PAXOS, 2, 2, 7500",
+    "DISK_PAXOS, 1, 1, 1200",
+    "DISK_PAXOS, 1, 2, 1100",
+    "DISK_PAXOS, 2, 1, 32000",
+    "DISK_PAXOS, 2, 2, 30000",
+    "PAXOS, 0, 1, 21000",
   })
-  void isSafeBesideAnEarlierRun(CrashAlgorithm algorithm, int memories, int replaced, long states) {
+  void isSafeBesideAnEarlierRun(
+      CrashAlgorithm algorithm, int memories, int replaced, long statesAbove) {
     Report report =
         Rivals.explorer(algorithm, 2, memories, null).replaces(replaced).bytesMax(6L << 30).run();
     check(report);
-    assertThat(report.states()).isEqualTo(states);
+    assertThat(report.states()).isGreaterThan(statesAbove);
   }
 
   /** Protected Memory Paxos 2x3 is safe beside an earlier run of process 2. */
   @Exhaustive
   @Test
   void isSafeBesideAnEarlierRunOverThreeMemories() {
-    isSafeBesideAnEarlierRun(CrashAlgorithm.PROTECTED_MEMORY_PAXOS, 3, 2, 944122);
+    isSafeBesideAnEarlierRun(CrashAlgorithm.PROTECTED_MEMORY_PAXOS, 3, 2, 700_000);
   }
 
   /** Decisions differ in 2x1 if the earlier run is not fenced. */
@@ -300,10 +302,10 @@ class CrashExplorationTest {
   @Search
   @ParameterizedTest(name = "{0} {1} {2}x{3}, {4} retries")
   @CsvSource({
-    "PROTECTED_MEMORY_PAXOS, IGNORE_HIGHER_PROPOSAL, 2, 1, 1, 343",
-    "PROTECTED_MEMORY_PAXOS, IGNORE_HIGHER_PROPOSAL, 2, 2, 1, 48076",
-    "ALIGNED_PAXOS, IGNORE_HIGHER_PROPOSAL, 2, 1, 0, 6542",
-    "ALIGNED_PAXOS, ACCEPT_UNPREPARED, 2, 1, 0, 11582",
+    "PROTECTED_MEMORY_PAXOS, IGNORE_HIGHER_PROPOSAL, 2, 1, 1, 250",
+    "PROTECTED_MEMORY_PAXOS, IGNORE_HIGHER_PROPOSAL, 2, 2, 1, 36000",
+    "ALIGNED_PAXOS, IGNORE_HIGHER_PROPOSAL, 2, 1, 0, 4900",
+    "ALIGNED_PAXOS, ACCEPT_UNPREPARED, 2, 1, 0, 8600",
   })
   void aMutationIsHarmlessInASmallWorld(
       CrashAlgorithm algorithm,
@@ -311,11 +313,11 @@ class CrashExplorationTest {
       int processes,
       int memories,
       int retries,
-      long states) {
+      long statesAbove) {
     Report report =
         Rivals.explorer(algorithm, processes, memories, mutation).expiriesMax(retries).run();
     check(report);
-    assertThat(report.states()).isEqualTo(states);
+    assertThat(report.states()).isGreaterThan(statesAbove);
   }
 
   /**

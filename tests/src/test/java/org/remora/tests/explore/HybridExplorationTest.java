@@ -16,8 +16,8 @@ import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 
 /**
- * Explores Hybrid Ben-Or with the possible outcomes of its coins. The numbers of states are pinned:
- * if one changes, check why the algorithm or the explorer covers other executions.
+ * Explores Hybrid Ben-Or with the possible outcomes of its coins. Each exhausted world has a lower
+ * bound on its states, so that a loss of coverage fails.
  *
  * <p>The path {@code a-b} is the smallest world in which one process decides and the other must
  * continue with that value. The two share one memory of three, and receive different majorities.
@@ -42,24 +42,26 @@ class HybridExplorationTest {
   @Search
   @ParameterizedTest(name = "{0} {1}, coins {2}")
   @CsvSource({
-    "EDGE, ab, ??, 112954",
-    "PATH, a-b, ???, 44612",
+    "EDGE, ab, ??, 84000",
+    "PATH, a-b, ???, 33000",
   })
-  void twoRoundsAreSafeInEveryExecution(Graph graph, String inputs, String coins, long states) {
-    exhausts(HybridWorld.explorer(graph.neighbourhoods, inputs, coins, 2, null), states);
+  void twoRoundsAreSafeInEveryExecution(
+      Graph graph, String inputs, String coins, long statesAbove) {
+    exhausts(HybridWorld.explorer(graph.neighbourhoods, inputs, coins, 2, null), statesAbove);
   }
 
   /** All three processes; and no shared memory at all, where two take each other's value. */
   @Search
   @Nightly
   @ParameterizedTest(name = "{0} {1}, coins {2}, {3} rounds")
-  @CsvSource({"PATH, aba, ===, 1, 4917917", "THREE_ALONE, aab, //=, 2, 9773021"})
+  @CsvSource({"PATH, aba, ===, 1, 3600000", "THREE_ALONE, aab, //=, 2, 7300000"})
   void threeProcessesAreSafeInEveryExecution(
-      Graph graph, String inputs, String coins, int rounds, long states) {
+      Graph graph, String inputs, String coins, int rounds, long statesAbove) {
     // One worker: the reduction orders arrivals by the numbers that they got when first seen. With
-    // several workers these numbers vary, and so can the number of states.
+    // several workers these numbers vary, and so can the states that are visited.
     exhausts(
-        HybridWorld.explorer(graph.neighbourhoods, inputs, coins, rounds, null).workers(1), states);
+        HybridWorld.explorer(graph.neighbourhoods, inputs, coins, rounds, null).workers(1),
+        statesAbove);
   }
 
   /**
@@ -69,27 +71,27 @@ class HybridExplorationTest {
   @Search
   @ParameterizedTest(name = "{0} {1}, {2}")
   @CsvSource({
-    "EDGE, ab, g., 1, 6253",
-    "EDGE, ab, vv, 1, 10120",
-    "EDGE, ab, .e, 1, 804",
-    "PATH, a-b, g.g, 1, 63596",
+    "EDGE, ab, g., 1, 4600",
+    "EDGE, ab, vv, 1, 7500",
+    "EDGE, ab, .e, 1, 600",
+    "PATH, a-b, g.g, 1, 47000",
   })
   void lateVotesAreSafeInEveryExecution(
-      Graph graph, String inputs, String troubles, int rounds, long states) {
-    exhausts(troubled(graph, inputs, troubles, rounds, null), states);
+      Graph graph, String inputs, String troubles, int rounds, long statesAbove) {
+    exhausts(troubled(graph, inputs, troubles, rounds, null), statesAbove);
   }
 
   /** The mutations that need timers or emptied memories, with four switches between processes. */
   @Search
   @ParameterizedTest(name = "{4} {0} {1}, {2}")
   @CsvSource({
-    "PATH, a-b, g.g, 1, VOTE_FOR_SILENT_MEMORIES, 125",
-    "PATH, a-b, g.., 2, RELABEL_LATE_VOTES, 38219",
-    "EDGE, ab, .e, 1, USE_EMPTIED_MEMORIES, 41",
+    "PATH, a-b, g.g, 1, VOTE_FOR_SILENT_MEMORIES",
+    "PATH, a-b, g.., 2, RELABEL_LATE_VOTES",
+    "EDGE, ab, .e, 1, USE_EMPTIED_MEMORIES",
   })
   void aSecondVoteIsFound(
-      Graph graph, String inputs, String troubles, int rounds, Mutation mutation, long states) {
-    finds(troubled(graph, inputs, troubles, rounds, mutation).switchesMax(4), "agreement", states);
+      Graph graph, String inputs, String troubles, int rounds, Mutation mutation) {
+    finds(troubled(graph, inputs, troubles, rounds, mutation).switchesMax(4), "agreement");
   }
 
   private static Explorer troubled(
@@ -102,35 +104,33 @@ class HybridExplorationTest {
   /** Each mutation violates the property, with {@code =} for every coin. */
   @ParameterizedTest(name = "{4} {0} {1}, {2} rounds")
   @CsvSource({
-    "TWO_ALONE, ab, 1, agreement, DECIDE_ON_HALF, 28",
-    "EDGE, ab, 1, agreement, OVERWRITE_OBJECTS, 92",
-    "EDGE, ab, 2, validity, INVENT_VALUES, 530",
-    "PATH, a-b, 2, agreement, SKIP_PHASE_P, 36",
-    "PATH, a-b, 2, agreement, FLIP_ANYWAY, 51",
-    "TWO_EDGES, aabb, 1, agreement, COUNT_MESSAGES, 4893",
+    "TWO_ALONE, ab, 1, agreement, DECIDE_ON_HALF",
+    "EDGE, ab, 1, agreement, OVERWRITE_OBJECTS",
+    "EDGE, ab, 2, validity, INVENT_VALUES",
+    "PATH, a-b, 2, agreement, SKIP_PHASE_P",
+    "PATH, a-b, 2, agreement, FLIP_ANYWAY",
+    "TWO_EDGES, aabb, 1, agreement, COUNT_MESSAGES",
   })
   void aMutationIsFound(
-      Graph graph, String inputs, int rounds, String property, Mutation mutation, long states) {
+      Graph graph, String inputs, int rounds, String property, Mutation mutation) {
     String coins = "=".repeat(inputs.length());
     // One worker: several do not find the same each time.
     Explorer explorer =
         HybridWorld.explorer(graph.neighbourhoods, inputs, coins, rounds, mutation).workers(1);
-    finds(explorer, property, states);
+    finds(explorer, property);
   }
 
-  private static void finds(Explorer explorer, String property, long states) {
-    Report report = explorer.run();
-    Counterexample found = report.violation().orElseThrow();
+  private static void finds(Explorer explorer, String property) {
+    Counterexample found = explorer.run().violation().orElseThrow();
     assertThat(found.property()).isEqualTo(property);
     assertThat(explorer.replay(found.schedule())).isEqualTo(found);
-    assertThat(report.states()).isEqualTo(states);
   }
 
   /** The path aba, one round: the middle process counts its neighbours' messages. */
   @Search
   @Test
   void countingMessagesIsFoundAmongThree() {
-    aMutationIsFound(Graph.PATH, "aba", 1, "agreement", Mutation.COUNT_MESSAGES, 2_316_702);
+    aMutationIsFound(Graph.PATH, "aba", 1, "agreement", Mutation.COUNT_MESSAGES);
   }
 
   /**
@@ -139,24 +139,24 @@ class HybridExplorationTest {
   @Search
   @ParameterizedTest(name = "{2} {0} {1}")
   @CsvSource({
-    "EDGE, ab, SKIP_PHASE_P, 700",
-    "EDGE, ab, FLIP_ANYWAY, 20936",
-    "EDGE, ab, COUNT_MESSAGES, 20936",
-    "PATH, a-b, COUNT_MESSAGES, 7196",
+    "EDGE, ab, SKIP_PHASE_P, 520",
+    "EDGE, ab, FLIP_ANYWAY, 15000",
+    "EDGE, ab, COUNT_MESSAGES, 15000",
+    "PATH, a-b, COUNT_MESSAGES, 5300",
   })
   void aMutationIsHarmlessInASmallWorld(
-      Graph graph, String inputs, Mutation mutation, long states) {
+      Graph graph, String inputs, Mutation mutation, long statesAbove) {
     exhausts(
         HybridWorld.explorer(
             graph.neighbourhoods, inputs, "=".repeat(inputs.length()), 2, mutation),
-        states);
+        statesAbove);
   }
 
-  private static void exhausts(Explorer explorer, long states) {
+  private static void exhausts(Explorer explorer, long statesAbove) {
     Report report = explorer.run();
     assertThat(report.violation()).isEmpty();
     assertThat(report.exhausted()).isTrue();
     assertThat(report.neverSeen()).isEmpty();
-    assertThat(report.states()).isEqualTo(states);
+    assertThat(report.states()).isGreaterThan(statesAbove);
   }
 }

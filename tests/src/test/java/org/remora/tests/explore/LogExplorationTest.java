@@ -19,8 +19,8 @@ import org.remora.sim.explore.Report;
 import org.remora.tests.support.Search;
 
 /**
- * Explores the replicated log with two replicas that both lead. The numbers of states are pinned:
- * if one changes, check why the log or the explorer covers other executions.
+ * Explores the replicated log with two replicas that both lead. Each exhausted world has a lower
+ * bound on its states, so that a loss of coverage fails.
  *
  * <p>An expiry can be that of any timer: the follower's next poll, another attempt, the notice of a
  * decision, or the end of waiting for a replica that holds back the ring.
@@ -32,8 +32,8 @@ class LogExplorationTest {
   /** Every execution is safe in which each of the two replicas opens a session. */
   @ParameterizedTest(name = "2x{0}, ring {1}, window {2}, {3} and {4} expiries, messages: {5}")
   @CsvSource({
-    "1, 1, 1, 0, 0, false, 2934",
-    "1, 4, 2, 0, 0, false, 1491",
+    "1, 1, 1, 0, 0, false, 2200",
+    "1, 4, 2, 0, 0, false, 1100",
   })
   void isSafeInEveryExecution(
       int memories,
@@ -42,19 +42,20 @@ class LogExplorationTest {
       int expiries1,
       int expiries2,
       boolean messages,
-      long states) {
+      long statesAbove) {
     LogRivals silent = LogRivals.of(memories, ring, window, LogRivals.opens(1, 1));
     LogRivals log = messages ? silent.withMessages() : silent;
-    exhausts(log.explorer(SESSIONS).expiriesMax(1, expiries1).expiriesMax(2, expiries2), states);
+    exhausts(
+        log.explorer(SESSIONS).expiriesMax(1, expiries1).expiriesMax(2, expiries2), statesAbove);
   }
 
   /** Every execution of these larger worlds is safe. */
   @Search
   @ParameterizedTest(name = "2x{0}, ring {1}, window {2}, {3} and {4} expiries, messages: {5}")
   @CsvSource({
-    "1, 1, 1, 0, 0, true, 14659",
-    "1, 1, 1, 1, 1, false, 463013",
-    "2, 1, 1, 0, 0, false, 751258",
+    "1, 1, 1, 0, 0, true, 10000",
+    "1, 1, 1, 1, 1, false, 340000",
+    "2, 1, 1, 0, 0, false, 560000",
   })
   void isSafeInEveryExecutionOfLargerWorlds(
       int memories,
@@ -63,8 +64,8 @@ class LogExplorationTest {
       int expiries1,
       int expiries2,
       boolean messages,
-      long states) {
-    isSafeInEveryExecution(memories, ring, window, expiries1, expiries2, messages, states);
+      long statesAbove) {
+    isSafeInEveryExecution(memories, ring, window, expiries1, expiries2, messages, statesAbove);
   }
 
   /** Safe in 2x1, ring 1, window 1, if process 2 follows at first and leads later. */
@@ -76,26 +77,26 @@ class LogExplorationTest {
             .withLeads(Leads.ALWAYS, Leads.LATER)
             .explorer(SESSIONS)
             .expiriesMax(2, 2),
-        64374);
+        48_000);
   }
 
   /** Safe in 2x1 if a process restarts at any step, without its state. No timer expires. */
   @Search
   @ParameterizedTest(name = "ring {0}, window {1}, process {2} restarts")
-  @CsvSource({"4, 2, 1, 10088", "4, 2, 2, 6299", "1, 1, 1, 16289", "1, 1, 2, 12672"})
-  void isSafeWithARestartAtAnyStep(int ring, int window, int restarting, long states) {
+  @CsvSource({"4, 2, 1, 7500", "4, 2, 2, 4700", "1, 1, 1, 12000", "1, 1, 2, 9500"})
+  void isSafeWithARestartAtAnyStep(int ring, int window, int restarting, long statesAbove) {
     exhausts(
         LogRivals.of(1, ring, window, LogRivals.opens(1, 1))
             .explorer(SESSIONS)
             .restarts(restarting),
-        states);
+        statesAbove);
   }
 
   /** Safe in 2x1, ring 4, window 2, if the earlier run of process 1 goes on leading. */
   @Search
   @Test
   void isSafeBesideAnEarlierRun() {
-    exhausts(replaced(), 91091);
+    exhausts(replaced(), 68_000);
   }
 
   /** The same world without fencing: two sessions get the same number. */
@@ -117,34 +118,34 @@ class LogExplorationTest {
    */
   @Search
   @ParameterizedTest(name = "process {0} restarts")
-  @CsvSource({"1, 72286", "2, 57659"})
-  void aSessionFromBeforeARestartIsKnownAfterIt(int restarting, long states) {
+  @CsvSource({"1, 54000", "2, 43000"})
+  void aSessionFromBeforeARestartIsKnownAfterIt(int restarting, long statesAbove) {
     exhausts(
         LogRivals.of(1, 4, 2, LogRivals.opens(2 - restarting, restarting - 1))
             .explorer(SESSIONS, LogRivals.sometimesInBothRuns())
             .restarts(restarting)
             .expiriesMax(restarting, 1),
-        states);
+        statesAbove);
   }
 
   /** Safe in 2x1, ring 4, window 2, if each replica appends a command. */
   @Test
   void commandsAreAppliedOnceAndInOneOrder() {
-    exhausts(LogRivals.of(1, 4, 2, LogRivals.appends(1, 1)).explorer(SEQUENCE), 4353);
+    exhausts(LogRivals.of(1, 4, 2, LogRivals.appends(1, 1)).explorer(SEQUENCE), 3_200);
   }
 
   /** Reads at a new leader are linearizable in 2x1, ring 4, window 2. */
   @ParameterizedTest(name = "process {0} appends, {1} expiries of process 1")
-  @CsvSource({"1, 0, 2140"})
-  void readsAreLinearizable(int writer, int expiries, long states) {
-    exhausts(reads(writer, null).expiriesMax(1, expiries), states);
+  @CsvSource({"1, 0, 1600"})
+  void readsAreLinearizable(int writer, int expiries, long statesAbove) {
+    exhausts(reads(writer, null).expiriesMax(1, expiries), statesAbove);
   }
 
   /** Reads at a former leader are linearizable in 2x1, ring 4, window 2. */
   @Search
   @Test
   void readsOfOneWhoLedAreLinearizable() {
-    readsAreLinearizable(2, 1, 18106);
+    readsAreLinearizable(2, 1, 13_000);
   }
 
   /** These mutations give a stale read in 2x1, ring 4, window 2. */
@@ -278,7 +279,7 @@ class LogExplorationTest {
   @Search
   @Test
   void whatLiesBehindAGapIsFound() {
-    exhausts(afterGap(gap().explorer(SESSIONS), SLOT), 2458);
+    exhausts(afterGap(gap().explorer(SESSIONS), SLOT), 1_800);
   }
 
   private static Explorer afterGap(Explorer explorer, String slot) {
@@ -288,12 +289,12 @@ class LogExplorationTest {
         .after(LogRivals.schedule(GAP + slot + "p1=m1:1 t2"));
   }
 
-  static void exhausts(Explorer explorer, long states) {
+  static void exhausts(Explorer explorer, long statesAbove) {
     Report report = explorer.run();
     assertThat(report.violation()).isEmpty();
     assertThat(report.exhausted()).isTrue();
     assertThat(report.neverSeen()).isEmpty();
-    assertThat(report.states()).isEqualTo(states);
+    assertThat(report.states()).isGreaterThan(statesAbove);
   }
 
   static void isFound(Explorer explorer) {

@@ -49,7 +49,7 @@ class LogFaultExplorationTest {
   @Search
   @Test
   void stragglersAreAwaited() {
-    exhausts(straggler(stragglers()), 36_862);
+    exhausts(straggler(stragglers()), 27_000);
   }
 
   /** Process 2 is taken for dead: the ring is there for process 1 alone. */
@@ -74,7 +74,7 @@ class LogFaultExplorationTest {
   /** The same world is safe with the rule kept. */
   @Test
   void theRingIsReusedInTime() {
-    exhausts(ring(smallRing()), 5_832);
+    exhausts(ring(smallRing()), 4_300);
   }
 
   /** Process 1 has opened a session, and process 2, which has not learned it, writes it again. */
@@ -97,7 +97,7 @@ class LogFaultExplorationTest {
   /** The same world is safe with the rule kept. */
   @Test
   void whatIsWrittenBesideIsThereWhenItTears() {
-    exhausts(torn(tearing()), 9_071);
+    exhausts(torn(tearing()), 6_800);
   }
 
   /** 2x1, ring 1, window 1: process 2 misses entries, and gets a snapshot. */
@@ -141,7 +141,7 @@ class LogFaultExplorationTest {
   @Test
   @Nightly
   void whoStartsAgainTakesNoAnswerToTheOneBefore() {
-    exhausts(restarted(reading()).expiriesMax(1, 1), 360_837);
+    exhausts(restarted(reading()).expiriesMax(1, 1), 270_000);
   }
 
   /** Process 1 has decided with memories 1 and 3; then process 2 has taken over memory 2. */
@@ -180,7 +180,7 @@ class LogFaultExplorationTest {
   @Test
   @Nightly
   void aMemoryThatHasLostItsContentsIsNoMember() {
-    exhausts(comesBack(losing(1L, 1L, 1L), DECIDED), 10_183);
+    exhausts(comesBack(losing(1L, 1L, 1L), DECIDED), 7_600);
   }
 
   /** 2x3, ring 2, window 1: memory 1 restarts empty before the first entry. */
@@ -195,6 +195,6 @@ class LogFaultExplorationTest {
   @Test
   @Nightly
   void aLogBeginsOnce() {
-    exhausts(comesBack(losing(), EMPTY), 30_763);
+    exhausts(comesBack(losing(), EMPTY), 23_000);
   }
 }

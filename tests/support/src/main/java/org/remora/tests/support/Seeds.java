@@ -15,4 +15,14 @@ public final class Seeds {
   public static final long SEED = Long.parseLong(System.getProperty(PROPERTY, "1"));
 
   private Seeds() {}
+
+  /**
+   * The number of seeds that a search may try, if about one seed in {@code oneIn} is a hit.
+   *
+   * <p>Almost every change of the code gives the seeds other executions. The search then misses by
+   * chance once in 20,000 times, but in a third of the cases if hits have become ten times rarer.
+   */
+  public static long enoughFor(long oneIn) {
+    return 10 * oneIn;
+  }
 }
