@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicatedLog;
@@ -26,7 +27,9 @@ import org.remora.group.config.GroupFile;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Outcome;
 import org.remora.memory.Value;
+import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.disk.StartFile;
+import org.remora.socket.Durability;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
@@ -40,9 +43,24 @@ class EarlierFilesTest {
   @TempDir private Path directory;
 
   @ParameterizedTest
-  @CsvSource({"2, clean", "2, unclean", "3, clean", "3, unclean", "3, compacted"})
-  void aJournalKeepsItsRegistersPermissionsAndEpochs(int format, String end) throws Exception {
-    Records.unpack("files-7143f597/journals", directory);
+  @CsvSource({
+    "7143f597, 2, clean",
+    "7143f597, 2, unclean",
+    "7143f597, 3, clean",
+    "7143f597, 3, unclean",
+    "7143f597, 3, compacted",
+    "8c2d4b42, 2, clean",
+    "8c2d4b42, 2, unclean",
+    "8c2d4b42, 3, clean",
+    "8c2d4b42, 3, unclean",
+    "8c2d4b42, 3, compacted",
+    "8c2d4b42, 4, clean",
+    "8c2d4b42, 4, unclean",
+    "8c2d4b42, 5, unclean"
+  })
+  void aJournalKeepsItsRegistersPermissionsAndEpochs(String release, int format, String end)
+      throws Exception {
+    Records.unpack("files-" + release + "/journals", directory);
     Path journal = directory.resolve(format + "-" + end + ".journal");
     Path started = directory.resolve("memory.started");
     assertThat(ByteBuffer.wrap(Files.readAllBytes(journal)).getInt(8)).isEqualTo(format);
@@ -56,7 +74,7 @@ class EarlierFilesTest {
       // Process 2 has taken the permission from process 1.
       assertThat(memory.write(1, 0, more)).isEqualTo(Outcome.NAK);
       assertThat(memory.write(2, 0, more)).isEqualTo(Outcome.ACK);
-      if (format == 3) {
+      if (format >= 3) {
         checkFence(memory);
       }
     }
@@ -77,9 +95,21 @@ class EarlierFilesTest {
     assertThat(memory.writeFenced(2, 9, Value.of("epoch 9"))).isEqualTo(Outcome.ACK);
   }
 
+  /** Its memory answered from RAM and crashed, so the journal may lack acknowledged writes. */
   @Test
-  void theRecordsOfFirstStartsAreRecognised() throws Exception {
-    Records.unpack("files-7143f597/journals", directory);
+  void anIncompleteJournalIsKeptAndNotUsed() throws Exception {
+    Records.unpack("files-8c2d4b42/journals", directory);
+    Path journal = directory.resolve("4-incomplete.journal");
+    try (MemoryStore store = new Durability(journal, Durability.Policy.EACH).open(1, false, null)) {
+      assertThat(store.regions()).isEmpty();
+    }
+    assertThat(Path.of(journal + ".outdated")).isNotEmptyFile();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"7143f597", "8c2d4b42"})
+  void theRecordsOfFirstStartsAreRecognised(String release) throws Exception {
+    Records.unpack("files-" + release + "/journals", directory);
     assertThat(StartFile.record(directory.resolve("process.started"))).isEqualTo(EarlierRuns.SOME);
     assertThatThrownBy(
             () ->

@@ -31,6 +31,7 @@ class EarlierProgramsTest {
   private static final String OF_01 = "programs-0.1";
   private static final String OF_7143F597 = "programs-7143f597";
   private static final String OF_45A2114B = "programs-45a2114b";
+  private static final String OF_8C2D4B42 = "programs-8c2d4b42";
 
   @TempDir private Path directory;
   private Jvms jvms;
@@ -55,7 +56,7 @@ class EarlierProgramsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {OF_01, OF_7143F597, OF_45A2114B})
+  @ValueSource(strings = {OF_01, OF_7143F597, OF_45A2114B, OF_8C2D4B42})
   void theSourcesCompile(String programs) throws Exception {
     List<String> arguments = new ArrayList<>(List.of("-proc:none", "-d", directory.toString()));
     arguments.addAll(List.of("-cp", System.getProperty("java.class.path")));
@@ -152,6 +153,13 @@ class EarlierProgramsTest {
   @Test
   void checkATypedServiceWithTheTestingKit() throws Exception {
     assertThat(run(OF_45A2114B, "ShopTrials")).isEqualTo("1 orders [tea] [1, 0] [1]");
+  }
+
+  /** {@link EarlierServicesTest} runs the other programs of that commit, on their files. */
+  @Test
+  void checkExistingCodeAndAnUpgradeWithTheTestingKit() throws Exception {
+    assertThat(run(OF_8C2D4B42, "BankTrials"))
+        .isEqualTo("once: breaks termination\nremoved: true 1\n{ann=5} holds [] migrations [2]");
   }
 
   @Test

@@ -2,11 +2,13 @@ package org.remora.tests.upgrade;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 import static org.remora.tests.upgrade.GroupDirectory.remora;
 
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -19,20 +21,31 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.admin.ServiceHost;
+import org.remora.group.Divergence;
 import org.remora.group.Group;
 import org.remora.group.Service;
+import org.remora.group.StateLimit;
 import org.remora.group.StoreReport;
+import org.remora.memory.disk.StateFile;
 import org.remora.socket.Endpoint;
 import org.remora.tests.fabric.DemoChannel;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 import org.remora.tests.upgrade.Jvms.Jvm;
 
-/** Today's code continues every service that commit {@code 45a2114b} ran, on both logs. */
+/** Today's code continues every service that releases 0.3 and 0.4 ran, on both logs. */
 @Integration
 class EarlierServicesTest {
+  private static final String OF_03 = "45a2114b";
+  private static final String OF_04 = "8c2d4b42";
+
+  /** Records whose log holds addresses have ports below this one, which must stay. */
+  private static final int FIXED_PORTS_END = 10_000;
+
   private static final Map<String, String> KEYS = Map.of("snapshot", "größer", "records", "größer");
   private static final Pattern PORT = Pattern.compile("(?<=127\\.0\\.0\\.1:|clients: \")\\d+");
 
@@ -51,11 +64,16 @@ class EarlierServicesTest {
     jvms.close();
   }
 
+  static Stream<Arguments> releasesAndLogs() {
+    return Stream.of(OF_03, OF_04)
+        .flatMap(release -> Stream.of("crash", "byzantine").map(log -> Arguments.of(release, log)));
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"crash", "byzantine"})
-  void theStoreHasItsKeysAndTakesMore(String log) throws Exception {
-    unpack("store-" + log);
-    List<String> stores = intactStores(6);
+  @MethodSource("releasesAndLogs")
+  void theStoreHasItsKeysAndTakesMore(String release, String log) throws Exception {
+    unpack(release, "store-" + log);
+    List<String> stores = intactStores(2);
     Jvm up = jvms.remora("up .");
     up.readLine();
     Records.Store store = Records.Store.ofBackup(group.backup("today.backup"));
@@ -64,24 +82,25 @@ class EarlierServicesTest {
     group.client("cas", "snapshot", "größer", "again");
     assertThat(group.client("get", "snapshot")).isEqualTo("again");
     up.stop();
-    assertThat(intactStores(6)).isEqualTo(stores);
+    assertThat(intactStores(2)).isEqualTo(stores);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"crash", "byzantine"})
-  void theCoordinationServiceHasItsNodesAndSessionAndTakesMore(String log) throws Exception {
-    unpack("coordination-" + log);
-    List<String> stores = intactStores(6);
+  @MethodSource("releasesAndLogs")
+  void theCoordinationServiceHasItsNodesAndSessionAndTakesMore(String release, String log)
+      throws Exception {
+    unpack(release, "coordination-" + log);
+    List<String> stores = intactStores(2);
     Jvm up = jvms.remora("up .");
     continueSession(up.awaitClientAddress());
     up.stop();
-    assertThat(intactStores(6)).isEqualTo(stores);
+    assertThat(intactStores(2)).isEqualTo(stores);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"crash", "byzantine"})
-  void aBackupFillsANewCoordinationService(String log) throws Exception {
-    unpack("coordination-" + log);
+  @MethodSource("releasesAndLogs")
+  void aBackupFillsANewCoordinationService(String release, String log) throws Exception {
+    unpack(release, "coordination-" + log);
     remora("init", directory.resolve("new").toString(), "--service=coordination", "--members=1");
     jvms.remora(
             "coordination --group new/group.yaml --number 1 --with-memory"
@@ -104,10 +123,10 @@ class EarlierServicesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"crash", "byzantine"})
-  void theOrderingServiceExtendsItsChain(String log) throws Exception {
-    unpack("ordering-" + log);
-    List<String> stores = intactStores(9);
+  @MethodSource("releasesAndLogs")
+  void theOrderingServiceExtendsItsChain(String release, String log) throws Exception {
+    unpack(release, "ordering-" + log);
+    List<String> stores = intactStores(3);
     List<String> recorded = Files.readAllLines(directory.resolve("blocks.txt"));
     Jvm up = jvms.remora("up .");
     up.readLine();
@@ -115,26 +134,150 @@ class EarlierServicesTest {
         .startsWith(recorded.toArray(String[]::new))
         .hasSizeGreaterThan(recorded.size());
     up.stop();
-    assertThat(intactStores(9)).isEqualTo(stores);
+    assertThat(intactStores(3)).isEqualTo(stores);
   }
 
   /** Each run ends as in a crash. The second one reads files that both releases have written. */
   @ParameterizedTest
-  @ValueSource(strings = {"crash", "byzantine"})
-  void aTypedServiceHasItsStateAndTakesMore(String log) throws Exception {
-    unpack("typed-" + log);
-    List<String> stores = intactStores(6);
-    assertThat(run("Shop", "group.yaml", "tea", "20"))
+  @MethodSource("releasesAndLogs")
+  void aTypedServiceHasItsStateAndTakesMore(String release, String log) throws Exception {
+    unpack(release, "typed-" + log);
+    List<String> stores = intactStores(2);
+    assertThat(run(OF_03, "Shop", "group.yaml", "tea", "20"))
         .isEqualTo(Collections.nCopies(3, "3 orders [tea, coffee] [2, 1] [60, 3]"));
-    assertThat(run("Shop", "group.yaml", "milk", "1"))
+    assertThat(run(OF_03, "Shop", "group.yaml", "milk", "1"))
         .isEqualTo(Collections.nCopies(3, "4 orders [tea, milk, coffee] [2, 2] [60, 3, 1]"));
-    assertThat(intactStores(6)).isEqualTo(stores);
+    assertThat(intactStores(2)).isEqualTo(stores);
+  }
+
+  /** The first timer was pending when the record ended, and is due now. The second one is not. */
+  @ParameterizedTest
+  @ValueSource(strings = {"crash", "byzantine"})
+  void aServiceKeepsItsVersionTimersAndEventsAndIsUpgraded(String log) throws Exception {
+    unpack(OF_04, "versioned-" + log);
+    List<String> stores = intactStores(2);
+    List<String> events =
+        List.of(
+            "1 Opened[name=ann, version=1]",
+            "2 Opened[name=bob, version=2]",
+            "3 Released[name=ann]",
+            "4 Opened[name=cy, version=3]");
+    assertThat(run(OF_04, "Bank", "group.yaml", "2", "ann", "1"))
+        .containsExactlyElementsOf(
+            concat(
+                atEachMember("{ann=200, bob=100} holds [bob, ann] migrations [2] since 2025"),
+                events.subList(0, 3)));
+    assertThat(run(OF_04, "Bank", "group.yaml", "3", "cy", "1"))
+        .containsExactlyElementsOf(
+            concat(
+                atEachMember(
+                    "{ann=200, bob=100, cy=100} holds [bob, ann, cy] migrations [2, 3] since 2025"),
+                events));
+    assertThat(intactStores(2)).isEqualTo(stores);
+  }
+
+  /** The record has the ids and the proposers of a and d. */
+  @ParameterizedTest
+  @ValueSource(strings = {"crash", "byzantine"})
+  void decisionsStandUnlessTheyWereForgotten(String log) throws Exception {
+    unpack(OF_04, "decisions-" + log);
+    List<String> stores = intactStores(2);
+    List<String> decided =
+        run(OF_04, "Owners", "group.yaml", "stop", "blue", "a", "d", "c", "forgotten", "new");
+    assertThat(decided)
+        .startsWith(Files.readAllLines(directory.resolve("decisions.txt")).toArray(String[]::new))
+        .map(line -> line.split(" ", 2)[0])
+        .containsExactly("a=red", "d=green", "c=red", "forgotten=blue", "new=blue");
+    assertThat(intactStores(2)).isEqualTo(stores);
+  }
+
+  /** Member 2 has lost its database, and so needs the recorded snapshot. */
+  @ParameterizedTest
+  @ValueSource(strings = {"crash", "byzantine"})
+  void aDatabaseContinuesAtItsPosition(String log) throws Exception {
+    unpack(OF_04, "database-" + log);
+    List<String> stores = intactStores(2);
+    Files.delete(directory.resolve("stock-2.txt"));
+    assertThat(run(OF_04, "Stock", "group.yaml", "tea", "20"))
+        .containsExactlyElementsOf(
+            concat(List.of("SoldOut"), atEachMember("{coffee=3, tea=60} at 66")));
+    assertThat(intactStores(2)).isEqualTo(stores);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"crash", "byzantine"})
+  void aReplicaThatDifferedStaysBarredUntilItFollows(String log) throws Exception {
+    unpack(OF_04, "diverged-" + log);
+    Path store = directory.resolve("data/member-3/replica");
+    assertThat(StoreReport.of(store).state()).isEqualTo(StoreReport.State.BARRED);
+    // The first choice only shows that the saved state is readable.
+    remora("resolve", store.toString(), "--take", Divergence.savedState(store).toString());
+    remora("resolve", store.toString(), "--follow");
+    assertThat(run(OF_04, "Dice", "group.yaml", "fair")).isEqualTo(atEachMember("80"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"crash", "byzantine"})
+  void theVotesOfABackupGiveALimit(String log) throws Exception {
+    unpack(OF_04, "store-" + log);
+    StateLimit limit = new StateLimit();
+    try (StateFile.Parts parts = StateFile.open(directory.resolve("recorded.backup")).parts()) {
+      limit.restore(parts.next());
+    }
+    assertThat(limit.bytes()).isPresent();
+  }
+
+  @Test
+  void aGroupThatHasLostItsDataKnowsThatItWasFounded() throws Exception {
+    unpack(OF_04, "store-crash");
+    Files.move(directory.resolve("data"), directory.resolve("lost"));
+    Jvm up = jvms.remora("up .");
+    await("a warning").until(up::errors, errors -> errors.contains("was founded before"));
+  }
+
+  @Test
+  void killedMembersContinueWithJournalsOfFormat5() throws Exception {
+    unpack(OF_04, "killed-crash");
+    for (int member = 1; member <= 3; member++) {
+      Path journal = directory.resolve("data/member-" + member + "/memory");
+      assertThat(ByteBuffer.wrap(Files.readAllBytes(journal)).getInt(8)).isEqualTo(5);
+    }
+    List<String> stores = intactStores(2);
+    Jvm up = up();
+    assertThat(Records.Store.ofBackup(group.backup("today.backup")).keys()).isEqualTo(KEYS);
+    group.client("cas", "records", "größer", "again");
+    up.stop();
+    assertThat(intactStores(2)).isEqualTo(stores);
+  }
+
+  /** One machine was added, machine 3 was moved, and machine 2 was removed. */
+  @ParameterizedTest
+  @ValueSource(strings = {"crash", "byzantine"})
+  void aGroupKeepsItsChangedMachines(String log) throws Exception {
+    unpack(OF_04, "machines-" + log);
+    remora("inspect", directory.resolve("data").toString());
+    for (int number : log.equals("crash") ? List.of(1, 3, 4) : List.of(1, 3, 4, 5)) {
+      jvms.remora("replica --group group.yaml --auto-memory --number " + number);
+    }
+    group.client("status", "--wait-ready");
+    assertThat(group.client("machine", "list"))
+        .isEqualTo(Files.readString(directory.resolve("machines.txt")));
+    assertThat(Records.Store.ofBackup(group.backup("today.backup")).keys()).isEqualTo(KEYS);
+    group.client("cas", "records", "größer", "again");
+  }
+
+  private List<String> atEachMember(String line) {
+    return Collections.nCopies(Group.read(group.file()).replicas().size(), line);
+  }
+
+  private static List<String> concat(List<String> first, List<String> second) {
+    return Stream.concat(first.stream(), second.stream()).toList();
   }
 
   /** The second move has a predecessor and replaced members to carry along. */
   @Test
   void theStoreMovesToFourMachines() throws Exception {
-    unpack("store-byzantine");
+    unpack(OF_03, "store-byzantine");
     Jvm up = up();
     move(up::stop);
     up = up();
@@ -155,14 +298,14 @@ class EarlierServicesTest {
 
   @Test
   void theCoordinationServiceMovesToFourMachines() throws Exception {
-    unpack("coordination-byzantine");
+    unpack(OF_03, "coordination-byzantine");
     move(up()::stop);
     continueSession(jvms.remora("up .").awaitClientAddress());
   }
 
   @Test
   void theOrderingServiceMovesToFourMachines() throws Exception {
-    unpack("ordering-byzantine");
+    unpack(OF_03, "ordering-byzantine");
     List<String> recorded = Files.readAllLines(directory.resolve("blocks.txt"));
     move(up()::stop);
     up();
@@ -174,12 +317,12 @@ class EarlierServicesTest {
   /** The hand-over needs admin ports, which a host opens. The program itself runs on unchanged. */
   @Test
   void aTypedServiceMovesToFourMachines() throws Exception {
-    unpack("typed-byzantine");
+    unpack(OF_03, "typed-byzantine");
     Jvm hosts = jvms.start(Records.path("programs-45a2114b"), HostedShop.class.getName());
     hosts.readLine();
     move(hosts::stop);
     jvms.remora("memory --group group.yaml --number 4").readLine();
-    assertThat(run("Shop", "group.yaml", "tea", "20"))
+    assertThat(run(OF_03, "Shop", "group.yaml", "tea", "20"))
         .isEqualTo(Collections.nCopies(3, "3 orders [tea, coffee] [2, 1] [60, 3]"));
   }
 
@@ -211,16 +354,32 @@ class EarlierServicesTest {
     assertThat(Group.read(group.file()).lyingMemories()).isOne();
   }
 
-  @Test
-  void sparseNodesKeepTheirDecisionAndMakeAnother() throws Exception {
-    unpack("sparse");
-    assertThat(run("Nodes", "plan.json", "green", "blue"))
+  @ParameterizedTest
+  @ValueSource(strings = {OF_03, OF_04})
+  void sparseNodesKeepTheirDecisionAndMakeAnother(String release) throws Exception {
+    unpack(release, "sparse");
+    assertThat(run(OF_03, "Nodes", "plan.json", "green", "blue"))
         .containsExactly("[red, red, red, red]", "[blue, blue, blue, blue]");
   }
 
   @Test
-  void theAuthorityRenewsTheCertificates() throws Exception {
-    unpack("store-crash");
+  void aSparseClusterContinuesItsSequenceUnderItsSecondPlan() throws Exception {
+    unpack(OF_04, "sequence");
+    assertThat(run(OF_04, "Sequence", "plan.json", "blue"))
+        .hasSize(6)
+        .containsOnly("generation 1", "[red, a plan, green, blue]");
+
+    // Only its file in plan.started shows that this node has run, because no other one runs.
+    Files.move(directory.resolve("plan.data/node-5"), directory.resolve("lost"));
+    Jvm node = jvms.remora("node --plan plan.json --number 5");
+    node.awaitExit(2);
+    assertThat(node.errors()).contains("has run before");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {OF_03, OF_04})
+  void theAuthorityRenewsTheCertificates(String release) throws Exception {
+    unpack(release, "store-crash");
     Path certificate = directory.resolve("certificates/client.crt");
     String recorded = Files.readString(certificate);
     jvms.remora("up .").readLine();
@@ -229,8 +388,8 @@ class EarlierServicesTest {
     assertThat(group.client("get", "records")).isEqualTo("größer");
   }
 
-  private List<String> run(String main, String... arguments) throws Exception {
-    Jvm program = jvms.start(Records.path("programs-45a2114b"), main, arguments);
+  private List<String> run(String release, String main, String... arguments) throws Exception {
+    Jvm program = jvms.start(Records.path("programs-" + release), main, arguments);
     return program.awaitExit(0).lines().toList();
   }
 
@@ -238,17 +397,19 @@ class EarlierServicesTest {
    * The path and the log of each store. A member that cannot read its files sets them aside and
    * recovers from the others, which a client would not notice.
    */
-  private List<String> intactStores(int count) throws IOException {
+  private List<String> intactStores(int perMachine) throws IOException {
     remora("inspect", directory.resolve("data").toString());
     List<StoreReport> reports =
         StoreReport.find(directory.resolve("data")).stream().map(StoreReport::of).toList();
-    assertThat(reports).hasSize(count).allMatch(store -> store.keptAside().isEmpty());
+    assertThat(reports)
+        .hasSize(perMachine * Group.read(group.file()).replicas().size())
+        .allMatch(store -> store.keptAside().isEmpty());
     return reports.stream().map(store -> store.path() + " " + store.log()).toList();
   }
 
   /** Unpacks a record, and gives it free ports. */
-  private void unpack(String name) throws Exception {
-    Path archive = Records.path("files-45a2114b/" + name + ".tar.gz");
+  private void unpack(String release, String name) throws Exception {
+    Path archive = Records.path("files-" + release + "/" + name + ".tar.gz");
     Process tar =
         new ProcessBuilder("tar", "-xzf", archive.toString(), "-C", directory.toString())
             .redirectErrorStream(true)
@@ -269,7 +430,8 @@ class EarlierServicesTest {
         .replaceAll(
             match -> {
               int port = Integer.parseInt(match.group());
-              return Integer.toString(fixed.contains(port) ? port : Ports.reserve());
+              boolean stays = port < FIXED_PORTS_END || fixed.contains(port);
+              return Integer.toString(stays ? port : Ports.reserve());
             });
   }
 }

@@ -22,7 +22,7 @@ import org.remora.socket.SocketProcess;
 
 /** A memory host with a journal and an incarnation file, and three processes that use it. */
 final class JournalledMemory implements AutoCloseable {
-  // The regions of the recorded journals. Only those of format 3 have FENCED.
+  // The regions of the recorded journals. Those of format 2 lack FENCED.
   static final Region SLOTS =
       Region.of(
           3, "slots", 64, 64, Permission.soleWriter(1, 3), new LegalChange.SoleWriterForOneself(3));

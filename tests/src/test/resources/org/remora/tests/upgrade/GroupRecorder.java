@@ -5,9 +5,14 @@ import static org.remora.tests.upgrade.GroupDirectory.remora;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import org.remora.ordering.network.Organization;
 import org.remora.tests.fabric.DemoChannel;
 import org.remora.tests.upgrade.Jvms.Jvm;
@@ -21,14 +26,19 @@ import org.remora.tests.upgrade.Jvms.Jvm;
  */
 final class GroupRecorder {
   private static final int DAYS = 7_300;
+  private static final int FIXED_PORTS = 9_600;
   private static final List<String> RUNS = List.of("snapshot", "records");
 
   private GroupRecorder() {}
 
-  /** Arguments: the compiled programs, a directory, and the names of the records to write there. */
+  /**
+   * Arguments: the folder of this file, a directory, and the names of the records to write there.
+   * The property {@code machines} gives the size of the Byzantine groups.
+   */
   public static void main(String[] args) throws Exception {
     prolongFabricCertificates();
-    Path programs = Path.of(args[0]).toAbsolutePath();
+    Path programs = Path.of(args[0], "programs-45a2114b").toAbsolutePath();
+    Path later = programs.resolveSibling("programs-8c2d4b42");
     for (String name : List.of(args).subList(2, args.length)) {
       Path in = Files.createDirectories(Path.of(args[1], name).toAbsolutePath());
       try (Jvms jvms = new Jvms(in)) {
@@ -45,6 +55,29 @@ final class GroupRecorder {
             remora("plan", "--nodes=4", "--degree=2", "--output=" + in.resolve("plan.json"));
             remora("plan", "deploy", in.resolve("plan.json").toString());
             jvms.start(programs, "Nodes", "plan.json", "red").awaitExit(0);
+          }
+          case "killed" -> killed(jvms, init(in, "store"));
+          case "machines" -> machines(jvms, init(in, "store"));
+          case "sequence" -> sequence(jvms, in, later);
+          case "versioned" -> {
+            init(in, "store");
+            jvms.start(later, "Bank", "group.yaml", "1", "ann", "30").awaitExit(0);
+            jvms.start(later, "Bank", "group.yaml", "2", "bob", "36500").awaitExit(0);
+          }
+          case "decisions" -> {
+            init(in, "store");
+            jvms.start(later, "Owners", "group.yaml crash red a b c forgotten".split(" ")).awaitExit(0);
+            Jvm second = jvms.start(later, "Owners", "group.yaml stop green a d".split(" "));
+            Files.writeString(in.resolve("decisions.txt"), second.awaitExit(0));
+          }
+          case "database" -> {
+            init(in, "store");
+            jvms.start(later, "Stock", "group.yaml", "tea", "40").awaitExit(0);
+            jvms.start(later, "Stock", "group.yaml", "coffee", "3").awaitExit(0);
+          }
+          case "diverged" -> {
+            init(in, "store");
+            jvms.start(later, "Dice", "group.yaml", "biased").awaitExit(0);
           }
           default -> throw new IllegalArgumentException("no such record: " + name);
         }
@@ -63,7 +96,9 @@ final class GroupRecorder {
   private static GroupDirectory init(Path in, String service) throws Exception {
     List<String> init = new ArrayList<>(List.of("init", in.toString(), "--service=" + service));
     if (in.toString().endsWith("-byzantine")) {
-      init.addAll(List.of("--byzantine", "--days=" + DAYS));
+      // The program Shop runs three members.
+      int members = in.endsWith("typed-byzantine") ? 3 : Integer.getInteger("machines", 3);
+      init.addAll(List.of("--byzantine", "--days=" + DAYS, "--members=" + members));
     } else if (in.endsWith("store-crash")) {
       init.addAll(List.of("--tls", "--days=" + DAYS));
     }
@@ -79,7 +114,7 @@ final class GroupRecorder {
     return group;
   }
 
-  private static void end(Jvm up, String run) {
+  private static void end(Jvm up, String run) throws InterruptedException {
     if (run.equals("snapshot")) {
       up.kill();
     } else {
@@ -106,6 +141,85 @@ final class GroupRecorder {
       }
       end(up, run);
     }
+  }
+
+  /** The members are killed when their journals overwrite outdated records. */
+  private static void killed(Jvms jvms, GroupDirectory group) throws Exception {
+    Files.writeString(group.file(), "log: {ring: 16, window: 4}\n", StandardOpenOption.APPEND);
+    Jvm up = jvms.remora("up .");
+    up.readLine();
+    group.client("put", "snapshot", "größer");
+    for (int i = 0; i < 500; i++) {
+      group.client("put", "deleted", "x".repeat(30_000));
+    }
+    group.client("delete", "deleted");
+    group.client("put", "records", "größer");
+    up.kill();
+  }
+
+  /**
+   * Adds a machine, gives machine 3 another address, and removes machine 2. The log holds addresses
+   * then, so the tests cannot replace these ports.
+   */
+  private static void machines(Jvms jvms, GroupDirectory group) throws Exception {
+    boolean byzantine = group.path().endsWith("machines-byzantine");
+    int first = byzantine ? FIXED_PORTS + 100 : FIXED_PORTS;
+    AtomicInteger port = new AtomicInteger(first);
+    Files.writeString(
+        group.file(),
+        Pattern.compile("(?<=127\\.0\\.0\\.1:)\\d+")
+            .matcher(Files.readString(group.file()))
+            .replaceAll(any -> "" + port.getAndIncrement()));
+    String member = "replica --group group.yaml --auto-memory --number ";
+    String change = "client --group group.yaml --patience 120 machine ";
+    Map<Integer, Jvm> members = new TreeMap<>();
+    int added = byzantine ? 5 : 4;
+    for (int number = 1; number < added; number++) {
+      members.put(number, jvms.remora(member + number));
+    }
+    group.client("status", "--wait-ready");
+    group.client("put", "snapshot", "größer");
+
+    String add = change + "add 127.0.0.1 --first-port " + (first + 20);
+    jvms.remora(add + " --wait 0").awaitExit(1);
+    members.put(added, jvms.remora(member + added));
+    jvms.remora(add).awaitExit(0);
+
+    String move = change + "move 3 127.0.0.1 --first-port " + (first + 30);
+    jvms.remora(move + " --wait 0").process().waitFor();
+    members.get(3).stop();
+    members.put(3, jvms.remora(member + 3));
+    jvms.remora(move).awaitExit(0);
+
+    group.client("status", "--wait-ready");
+    group.client("machine", "remove", "2");
+    group.client("put", "records", "größer");
+    group.client("status", "--wait-ready");
+    Files.writeString(group.path().resolve("machines.txt"), group.client("machine", "list"));
+    for (Jvm each : members.values()) {
+      each.stop();
+    }
+    if (byzantine) {
+      // The certificates of new machines last two years.
+      String in = group.path().toString();
+      remora("certificates", "--days=" + DAYS, in, "process-3", "memory-3", "process-5", "memory-5");
+    }
+  }
+
+  /** Decides a value, a change from four nodes to five, and another value. */
+  private static void sequence(Jvms jvms, Path in, Path programs) throws Exception {
+    String plan = in.resolve("plan.json").toString();
+    String next = in.resolve("next.json").toString();
+    String listen = "--listen=tcp:127.0.0.1:" + (FIXED_PORTS + 200);
+    remora("plan", "--nodes=4", "--degree=2", "--output=" + plan);
+    remora("plan", "deploy", plan, listen);
+    jvms.start(programs, "Sequence", "plan.json", "red").awaitExit(0);
+    remora("plan", "grow", plan, "--add=5", "--output=" + next);
+    Jvm nodes = jvms.remora("node --plan plan.json --number 1-4");
+    nodes.readLine();
+    remora("cluster", "--plan=" + plan, "--timeout=120", "change", next, listen);
+    nodes.stop();
+    jvms.start(programs, "Sequence", "plan.json", "green").awaitExit(0);
   }
 
   /** One session lasts through both runs, and stays open. */

@@ -41,10 +41,16 @@ final class Recorder {
   /** Arguments: a directory with the group files, and the directory of the test certificates. */
   public static void main(String[] args) throws Exception {
     Path top = Path.of(args[0]).toAbsolutePath();
-    journals(Files.createDirectory(top.resolve("journals")));
+    Path journals = Files.createDirectory(top.resolve("journals"));
+    compacted(journals(journals), journals);
     store(top.resolve("store"));
     coordination(top.resolve("coordination"));
     byzantine(top.resolve("byzantine"), Path.of(args[1]));
+    compress(top);
+  }
+
+  /** Compresses the journals and the files of stores, and deletes what is no record. */
+  static void compress(Path top) throws Exception {
     try (Stream<Path> files = Files.walk(top)) {
       for (Path file : files.filter(file -> !Files.isDirectory(file)).toList()) {
         if (!Files.isRegularFile(file) || file.toString().matches(".*(\\.stderr|lock)")) {
@@ -61,7 +67,7 @@ final class Recorder {
   }
 
   /** One memory passes through both formats. A copy of its open journal stands for a crash. */
-  private static void journals(Path in) throws Exception {
+  static Path journals(Path in) throws Exception {
     StartFile.record(in.resolve("process.started"));
     Path journal = Files.createTempDirectory("journal").resolve("journal");
     Path started = in.resolve("memory.started");
@@ -89,7 +95,11 @@ final class Recorder {
       Files.copy(journal, in.resolve("3-unclean.journal"));
     }
     Files.copy(journal, in.resolve("3-clean.journal"));
-    try (JournalledMemory memory = new JournalledMemory(journal, started)) {
+    return journal;
+  }
+
+  private static void compacted(Path journal, Path in) throws Exception {
+    try (JournalledMemory memory = new JournalledMemory(journal, in.resolve("memory.started"))) {
       // The host compacts a journal of more than 64 MiB, which gives it another file.
       Region filler = Region.of(6, "filler", 1, 1 << 16, Permission.open(3), LegalChange.NEVER);
       memory.define(filler);
