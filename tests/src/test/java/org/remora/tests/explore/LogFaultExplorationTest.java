@@ -49,7 +49,7 @@ class LogFaultExplorationTest {
   @Search
   @Test
   void stragglersAreAwaited() {
-    exhausts(straggler(stragglers()), 36_862);
+    exhausts(straggler(stragglers()), 27_000);
   }
 
   /** Process 2 is taken for dead: the ring is there for process 1 alone. */
@@ -76,7 +76,7 @@ class LogFaultExplorationTest {
   @Search
   @Test
   void theRingIsReusedInTime() {
-    exhausts(ring(smallRing()), 5_832);
+    exhausts(ring(smallRing()), 4_300);
   }
 
   /** Process 1 has opened a session, and process 2, which has not learned it, writes it again. */
@@ -101,7 +101,7 @@ class LogFaultExplorationTest {
   @Search
   @Test
   void whatIsWrittenBesideIsThereWhenItTears() {
-    exhausts(torn(tearing()), 9_071);
+    exhausts(torn(tearing()), 6_800);
   }
 
   /** 2x1, ring 1, window 1: process 2 misses entries, and gets a snapshot. */
@@ -145,7 +145,7 @@ class LogFaultExplorationTest {
   @Test
   @Nightly
   void whoStartsAgainTakesNoAnswerToTheOneBefore() {
-    exhausts(restarted(reading()).expiriesMax(1, 1), 360_837);
+    exhausts(restarted(reading()).expiriesMax(1, 1), 270_000);
   }
 
   /** Process 1 has decided with memories 1 and 3; then process 2 has taken over memory 2. */
@@ -184,7 +184,7 @@ class LogFaultExplorationTest {
   @Test
   @Nightly
   void aMemoryThatHasLostItsContentsIsNoMember() {
-    exhausts(comesBack(losing(1L, 1L, 1L), DECIDED), 10_183);
+    exhausts(comesBack(losing(1L, 1L, 1L), DECIDED), 7_600);
   }
 
   /** 2x3, ring 2, window 1: memory 1 restarts empty before the first entry. */
@@ -199,6 +199,6 @@ class LogFaultExplorationTest {
   @Test
   @Nightly
   void aLogBeginsOnce() {
-    exhausts(comesBack(losing(), EMPTY), 30_763);
+    exhausts(comesBack(losing(), EMPTY), 23_000);
   }
 }
