@@ -333,7 +333,7 @@ public final class MemberStarter {
     if (metrics != null) {
       listeners = metrics.and(listeners);
     }
-    LogSettings settings = group.settings();
+    LogSettings settings = group.settings(withMemory);
     if (forTests && archive instanceof FileArchive) {
       settings = settings.withTransfer(0, settings.chunkBytes());
     }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.crash.log.LogSettings.KeptBy;
 import org.remora.group.config.GroupFile;
 import org.remora.socket.Endpoint;
 
@@ -103,6 +104,42 @@ class GroupTest {
     assertThat(group.hasMemoryBeside(3)).isFalse();
     assertThatThrownBy(() -> group.member(3).withMemory(true)).hasMessageContaining("only 1..2");
     assertThatThrownBy(() -> group.member(0)).hasMessageContaining("only 1..3");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a b c, a b c, false, '', MAJORITY",
+    "a b c, C A B, false, '', MAJORITY",
+    "a b c, d e f, true, '', MAJORITY",
+    "a a a, a a a, true, '', MAJORITY",
+    "a a a, a a a, false, '', UNSTATED",
+    "a b c, d e f, false, '', UNSTATED",
+    "a b, a b c, true, '', UNSTATED",
+    "a b c, d e f, false, 'kept-by: majority', MAJORITY",
+    "a b c, a b c, true, 'kept-by: leader', LEADER",
+  })
+  void wholeMachinesKeepEntriesByAMajority(
+      String replicas, String memories, boolean hostsMemory, String setting, KeptBy expected)
+      throws IOException {
+    String text =
+        "key-file: group.key\nreplicas:\n%smemories:\n%s%s\n"
+            .formatted(entries(replicas, 7200), entries(memories, 7100), setting);
+    assertThat(read(text).settings(hostsMemory).keptBy()).isEqualTo(expected);
+  }
+
+  private static String entries(String hosts, int firstPort) {
+    StringBuilder text = new StringBuilder();
+    int port = firstPort;
+    for (String host : hosts.split(" ", -1)) {
+      text.append("  - listen: tcp:" + host + ".invalid:" + port++ + "\n");
+    }
+    return text.toString();
+  }
+
+  @Test
+  void anUnknownRuleForKeepingEntriesIsRefused() {
+    assertThatThrownBy(() -> read(FILE + "kept-by: all\n"))
+        .hasMessageContaining("must be majority or leader, not all");
   }
 
   @Test

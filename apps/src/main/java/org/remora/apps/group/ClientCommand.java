@@ -568,7 +568,10 @@ public final class ClientCommand implements Runnable {
 
   private int acceptLoss(AdminClient client, LossReport report, boolean yes)
       throws InterruptedException {
-    boolean waits = report.loss() == LossReport.Loss.UNREACHABLE;
+    boolean waits =
+        report.loss() == LossReport.Loss.UNREACHABLE
+            || (report.loss() == LossReport.Loss.ENTRIES
+                && !(report.silentReplicas().isEmpty() && report.silentMemories().isEmpty()));
     boolean lost = !waits && report.loss() != LossReport.Loss.NONE;
     if (!json) {
       out().print(LossText.of(report));

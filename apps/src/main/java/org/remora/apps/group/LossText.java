@@ -63,6 +63,21 @@ final class LossText {
                       + " one.\n");
         }
       }
+      case ENTRIES -> {
+        text.append(
+            "The memories have overwritten the entries after %d, and no replica that answers has"
+                    .formatted(report.newest())
+                + " them.\n");
+        members(report, text);
+        text.append("The log can be restored from replica " + report.source())
+            .append(", which has all acknowledged changes up to entry " + report.newest() + ".\n")
+            .append("All later changes would be lost.\n");
+        if (!report.silentReplicas().isEmpty() || !report.silentMemories().isEmpty()) {
+          text.append(
+              "The loss can be accepted only while all members answer, because they may have these"
+                  + " entries. Start them with their data, or empty if that is lost for good.\n");
+        }
+      }
     }
     return text.toString();
   }

@@ -140,7 +140,7 @@ record NewGroup(
   /** The number of machines that may fail, or lie. */
   int tolerated() {
     int memories = lyingMemories > 0 ? lyingMemories : (memoryHosts.size() - 1) / 2;
-    return Math.min(memories, isByzantine() ? (hosts.size() - 1) / 2 : hosts.size() - 1);
+    return Math.min(memories, (hosts.size() - 1) / 2);
   }
 
   String trusts() {
@@ -267,6 +267,9 @@ record NewGroup(
     }
     if (!isOrdering()) {
       text.append("state-limit: auto # follows the smallest heap; or a size such as 200MiB\n");
+    }
+    if (!isByzantine()) {
+      text.append("kept-by: majority # writes wait while most replicas are down or behind\n");
     }
     if (isOverRdma()) {
       text.append("transport: rdma # each 'listen' is on an RDMA card; clients use TCP\n");

@@ -30,6 +30,7 @@ import org.remora.crash.log.leader.StatusProbe;
 import org.remora.crash.log.recovery.Founding;
 import org.remora.crash.log.recovery.LossSurvey;
 import org.remora.crash.log.recovery.QuorumLossRecovery;
+import org.remora.crash.log.recovery.RingGap;
 import org.remora.crash.log.state.HistoryComparison;
 import org.remora.crash.log.state.LogRegion;
 import org.remora.crash.log.state.ReplicatedState;
@@ -55,7 +56,8 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link Leadership} begins and ends this replica's terms.
  *   <li>{@link Requests} holds the pending commands and reads.
  *   <li>{@link CatchUp} learns the decisions of other leaders.
- *   <li>{@link QuorumLossRecovery} continues the log after the loss of most memories.
+ *   <li>{@link QuorumLossRecovery} continues the log after the loss of most memories, and {@link
+ *       RingGap} after the loss of entries that the rings no longer have.
  * </ul>
  *
  * <p>A part calls those before it in this list directly, and those after it through this class.
@@ -90,6 +92,7 @@ final class LogCore
   final ChangeGuard guard;
   final LeadRequests leadRequests;
   final StatusProbe statusProbe;
+  private final RingGap gap;
   final LossSurvey lossSurvey;
   final HealthCheck health;
   private final DiskComparison disks;
@@ -140,7 +143,8 @@ final class LogCore
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
     disks = new DiskComparison(this, leadership, state.keeper());
     health = new HealthCheck(this, requests, leadership, state, () -> status().summary());
-    lossSurvey = new LossSurvey(this, requests, memories, recovery);
+    gap = new RingGap(this, state, leadership, this::installed);
+    lossSurvey = new LossSurvey(this, requests, memories, recovery, gap);
   }
 
   // ---- Start.
@@ -155,16 +159,30 @@ final class LogCore
     if (closed) {
       return; // the state machine threw on what the previous run had left
     }
+    warnOfSingleCopies();
     comparison.start();
     state.keeper().watchDisk(disks::look);
     messenger.onReceive(this::received);
-    messenger.onBreak(catchUp::broken);
+    messenger.onBreak(this::broken);
     leadership.start(catchUp::wake);
     catchUp.follow();
     catchUp.fetchNeededState();
     leadership.stand();
     recovery.begin(state.keeper().isWhole());
     leadership.advance();
+  }
+
+  private void warnOfSingleCopies() {
+    if (settings().keptBy() == LogSettings.KeptBy.UNSTATED
+        && state.keeper().hasStore()
+        && configuration().replicas().size() > 1) {
+      LOG.warn(
+          "replica {}: while the other replicas are down or behind, only the leader's store has the"
+              + " older entries, and its loss loses answered commands. Set 'kept-by: majority' in"
+              + " the group file to make commands wait instead, or 'kept-by: leader' to accept the"
+              + " risk. Without a group file, use LogSettings.withKeptBy",
+          process.self());
+    }
   }
 
   /** Leaves the call of {@link #start} to an {@link Admission}. May be called on any thread. */
@@ -445,6 +463,7 @@ final class LogCore
 
   @Override
   public void behind() {
+    gap.takeoverFailed();
     catchUp.behind();
   }
 
@@ -518,6 +537,12 @@ final class LogCore
     return new OverloadedException(why);
   }
 
+  /** As {@link LossRecovery#acceptLoss}. */
+  void acceptLoss(long entry) {
+    recovery.acceptLoss(entry);
+    gap.acceptLoss(entry, lossSurvey::ask);
+  }
+
   // ---- Messages.
 
   private void received(int from, Value value) {
@@ -554,6 +579,11 @@ final class LogCore
     } else if (!state.received(from, message)) {
       catchUp.received(from, message);
     }
+  }
+
+  private void broken(int from) {
+    leadership.progress().broken(from);
+    catchUp.broken(from);
   }
 
   // ---- Shutdown.

@@ -22,6 +22,8 @@ import org.remora.memory.ProcessContext;
  *       ({@code LogMutationTest}).
  *   <li>All replicas restart at once, after more entries than the ring holds: {@code REUSE_UNKEPT}
  *       ({@code LogMutationTest}).
+ *   <li>The leader's machine is lost, or a member is removed, while other replicas are behind:
+ *       {@code REUSE_KEPT_BY_ONE}, {@code CHANGE_BEFORE_STORED} ({@code KeptByMajorityTest}).
  *   <li>A majority of the memories loses its contents: {@code FOUND_ALONE} ({@code
  *       LogMutationTest}).
  *   <li>A memory is restored from an older copy: {@code TRUST_RESTARTED_MEMORY}, {@code
@@ -497,6 +499,22 @@ public enum LogMutation {
       new LogRules() {
         @Override
         public boolean followsBySnapshot() {
+          return false;
+        }
+      }),
+  /** A leader overwrites entries that only its own store has, whatever the settings say. */
+  REUSE_KEPT_BY_ONE(
+      new LogRules() {
+        @Override
+        public int stores(int replicas) {
+          return 1;
+        }
+      }),
+  /** A member leaves although the others lack entries that its store has. */
+  CHANGE_BEFORE_STORED(
+      new LogRules() {
+        @Override
+        public boolean storesBeforeChanges() {
           return false;
         }
       });

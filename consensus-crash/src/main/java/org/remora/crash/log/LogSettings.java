@@ -5,7 +5,8 @@ import java.util.function.Consumer;
 import org.remora.crash.log.format.Command;
 
 /**
- * The settings of a log. All its replicas must have the same settings, except for the timing.
+ * The settings of a log. All its replicas must have the same settings, except for the timing and
+ * {@code keptBy}.
  *
  * @param number the number of the log, from 1. No other log or consensus instance that uses the
  *     same processes and memories may have this number. The ids of the log's memory region and
@@ -35,6 +36,8 @@ import org.remora.crash.log.format.Command;
  * @param processes how many processes, counted from process 1, get space in the log's memory region
  *     from the start; 0 means all processes. Any other process gets space when it becomes a replica
  *     ({@link Replica#change}). Adding a replica does not change this setting
+ * @param keptBy whose stores must have an entry before the memories overwrite it. The leader's
+ *     value counts, so a rolling restart can change it
  */
 public record LogSettings(
     int number,
@@ -49,7 +52,28 @@ public record LogSettings(
     int chunkBytes,
     long snapshotBytesMax,
     Timing timing,
-    int processes) {
+    int processes,
+    KeptBy keptBy) {
+
+  /**
+   * The stores that must have an entry before the leader overwrites it in the memories' rings. A
+   * replica without a store counts once it has applied the entry.
+   */
+  public enum KeptBy {
+    /**
+     * The leader's store, and with it those of a majority of the replicas. No answered command is
+     * lost with a minority of the replicas. Commands wait while no majority keeps up.
+     */
+    MAJORITY,
+    /**
+     * The leader's store alone. One replica is enough to go on. While the others are down or more
+     * than a ring behind, the loss of its store loses answered commands.
+     */
+    LEADER,
+    /** As {@link #LEADER}, and a replica with a store warns of that risk when it starts. */
+    UNSTATED
+  }
+
   /**
    * Checks the numbers.
    *
@@ -57,6 +81,7 @@ public record LogSettings(
    */
   public LogSettings {
     Objects.requireNonNull(timing);
+    Objects.requireNonNull(keptBy);
     if (number < 1) {
       throw new IllegalArgumentException("logs are numbered from 1, not " + number);
     }
@@ -85,6 +110,38 @@ public record LogSettings(
     if (processes < 0) {
       throw new IllegalArgumentException("the number of processes must not be negative");
     }
+  }
+
+  /** Settings with {@link KeptBy#UNSTATED}. */
+  public LogSettings(
+      int number,
+      int ring,
+      int window,
+      int partialEntries,
+      int entryBytes,
+      int queueCommands,
+      int sessionCommands,
+      int sessions,
+      int tailBytes,
+      int chunkBytes,
+      long snapshotBytesMax,
+      Timing timing,
+      int processes) {
+    this(
+        number,
+        ring,
+        window,
+        partialEntries,
+        entryBytes,
+        queueCommands,
+        sessionCommands,
+        sessions,
+        tailBytes,
+        chunkBytes,
+        snapshotBytesMax,
+        timing,
+        processes,
+        KeptBy.UNSTATED);
   }
 
   /** Settings with a place for every process of the machine. */
@@ -119,7 +176,7 @@ public record LogSettings(
 
   /**
    * Log {@code number} with a ring of 1,024 entries of up to 64 KiB, a window of 64, snapshots of
-   * any size, and the default timing.
+   * any size, and the default timing. Replicas with stores should also state {@link #withKeptBy}.
    */
   public static LogSettings of(int number) {
     return new LogSettings(
@@ -202,6 +259,11 @@ public record LogSettings(
     return with(copy -> copy.processes = newProcesses);
   }
 
+  /** These settings with another rule for overwriting entries. */
+  public LogSettings withKeptBy(KeptBy newKeptBy) {
+    return with(copy -> copy.keptBy = newKeptBy);
+  }
+
   private LogSettings with(Consumer<Copy> change) {
     Copy copy = new Copy();
     change.accept(copy);
@@ -222,6 +284,7 @@ public record LogSettings(
     long snapshotBytesMax = snapshotBytesMax();
     Timing timing = timing();
     int processes = processes();
+    KeptBy keptBy = keptBy();
 
     LogSettings toSettings() {
       return new LogSettings(
@@ -237,7 +300,8 @@ public record LogSettings(
           chunkBytes,
           snapshotBytesMax,
           timing,
-          processes);
+          processes,
+          keptBy);
     }
   }
 
@@ -263,8 +327,8 @@ public record LogSettings(
    * @param silenceNanos how long a memory or a replica may leave a request unanswered before
    *     another one is asked, at first. Most waits then grow with the measured times
    * @param holdBackNanos how long a replica that does not report progress may keep the leader from
-   *     reusing the ring. Also the shortest time for which the entries after a snapshot are kept
-   *     for its receiver
+   *     reusing the ring, unless {@link KeptBy#MAJORITY} needs its store. Also the shortest time
+   *     for which the entries after a snapshot are kept for its receiver
    */
   public record Timing(
       long pollNanos,

@@ -17,8 +17,9 @@ public interface LossRecovery {
    * has lost its contents, the log waits until all replicas agree on the newest state. A replica
    * that has lost its state as well may have answered commands that no other one knows. This call
    * accepts their loss, and the log goes on from the newest state there is. It also lets an empty
-   * log begin if no memory knows the one that replicas were added to. To be called at every
-   * replica; without effect while the log can go on by itself.
+   * log begin if no memory knows the one that replicas were added to, and gives up {@linkplain
+   * LossReport.Loss#ENTRIES entries} that no member has, if all members answer. To be called at
+   * every replica; without effect while the log can go on by itself.
    *
    * @param entry only commands after this entry may be missing: {@link LossReport#newest}. If the
    *     state that was found is lost as well, before the log goes on, it waits for another call. An

@@ -45,7 +45,12 @@ public record LossReport(
      * The contents of most memories, and replicas have restarted or do not answer. The log can go
      * on from the newest state of a replica.
      */
-    MEMORIES
+    MEMORIES,
+    /**
+     * The entries after the newest state that was found. The memories have overwritten them, and
+     * later entries cannot be applied without them. The log can go on from that state.
+     */
+    ENTRIES
   }
 
   /** Copies the lists. */

@@ -356,7 +356,7 @@ public final class Replica
     if (entry < 0) {
       throw new IllegalArgumentException("the index of an entry must be at least 0, not " + entry);
     }
-    process.execute(() -> core.recovery.acceptLoss(entry));
+    process.execute(() -> core.acceptLoss(entry));
   }
 
   @Override

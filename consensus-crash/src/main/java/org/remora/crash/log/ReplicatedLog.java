@@ -33,9 +33,10 @@ import org.remora.memory.Value;
  *
  * <p>Safety depends neither on the leader detector nor on timing. The log makes progress while a
  * majority of the memories is alive and at least one live replica has not fallen too far behind to
- * catch up from the memories, which keep only recent entries. A process may restart after a crash
- * under its old process number; the memories then refuse its operations from before the restart.
- * The process's state is lost unless it has an archive, which keeps the state on disk.
+ * catch up from the memories, which keep only recent entries. Under {@link
+ * LogSettings.KeptBy#MAJORITY} a majority of the replicas must keep up. A process may restart after
+ * a crash under its old process number; the memories then refuse its operations from before the
+ * restart. The process's state is lost unless it has an archive, which keeps the state on disk.
  *
  * <p>A memory that restarts without its contents counts as a new <em>incarnation</em> of that
  * memory. The log can use such a memory again if the backend can tell incarnations apart ({@link

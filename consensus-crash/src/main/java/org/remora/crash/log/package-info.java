@@ -17,7 +17,7 @@
  *   <li>{@code leader}: taking over the memories and deciding entries
  *   <li>{@code client}: pending commands and reads
  *   <li>{@code catchup}: following a leader, and state transfer
- *   <li>{@code recovery}: going on after most memories have lost their contents
+ *   <li>{@code recovery}: going on after the loss of most memories, or of entries
  * </ol>
  *
  * <p>The paper leaves these decisions open:
@@ -52,10 +52,11 @@
  *       entries, is not a member, or has not heard from a majority of the memories for a while.
  *   <li><b>A change of membership ends the term.</b> The entries after it are decided by a
  *       different set of memories, which the next term acquires first.
- *   <li><b>A replica can be left behind for good.</b> The ring does not wait for a replica that has
- *       not reported progress for a while. If all replicas that have its missing entries then
- *       crash, that replica cannot continue. The leader reports by {@code
- *       ReplicaListener.leftBehind} that it stops waiting for a replica.
+ *   <li><b>A replica can be left behind.</b> The ring does not wait for a replica that has not
+ *       reported progress for a while, and the leader reports that by {@code
+ *       ReplicaListener.leftBehind}. {@code LogSettings.KeptBy} says how many stores must have an
+ *       entry before it is overwritten ({@code RingGuard}). If all of those are lost, the log goes
+ *       on only after an operator has accepted the loss ({@code RingGap}).
  * </ul>
  *
  * <p>An append is fast for these reasons:

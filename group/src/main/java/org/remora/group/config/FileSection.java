@@ -21,6 +21,10 @@ public enum FileSection {
       state-limit | `off` | `auto`, `off`, or a size such as `200MiB` or `2GiB` | The size beyond \
       which the state refuses to grow. `auto`, which `init` writes, follows the smallest heap of \
       the replicas, up and down, and is at least 1 MiB. With `off` the members only warn.
+      kept-by | `majority` if each machine has a replica and a memory, else `leader` with a warning | \
+      `majority` or `leader` | The stores that must have an entry before the crash log overwrites \
+      it in the memories. With `majority`, commands wait while most replicas are down or behind. \
+      With `leader` one replica is enough, but the loss of its store then loses answered commands.
       key-file | none | path | The shared key: at least 16 random bytes, in hexadecimal. Either \
       this or `tls` is required.
       tls | none | section | Certificates, in place of `key-file`. Only the crash log over RDMA has \

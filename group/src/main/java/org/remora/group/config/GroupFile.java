@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -518,7 +519,32 @@ public final class GroupFile implements Group {
 
   @Override
   public LogSettings settings() {
-    return log.settings();
+    return settings(false);
+  }
+
+  /**
+   * The settings for one member. Unless the file says otherwise, entries are kept by a majority if
+   * each machine has a replica and a memory: such a group needs a majority of its machines anyway.
+   *
+   * @param hostsMemory whether the member runs its memory. The addresses do not show that if all
+   *     have one host, or if a machine has two names
+   */
+  public LogSettings settings(boolean hostsMemory) {
+    List<String> hosts = hosts(members.replicas(), replicas);
+    boolean hasWholeMachines =
+        (hostsMemory && members.replicas().equals(members.memories()))
+            || (Set.copyOf(hosts).size() > 1 && hosts.equals(hosts(members.memories(), memories)));
+    return hasWholeMachines && log.settings().keptBy() == LogSettings.KeptBy.UNSTATED
+        ? log.settings().withKeptBy(LogSettings.KeptBy.MAJORITY)
+        : log.settings();
+  }
+
+  private static List<String> hosts(ProcessSet numbers, List<Endpoint> addresses) {
+    return numbers.stream()
+        .mapToObj(number -> String.valueOf(addresses.get(number - 1).host()))
+        .map(host -> host.toLowerCase(Locale.ROOT))
+        .sorted()
+        .toList();
   }
 
   /** The setting {@code state-limit}; off by default. */

@@ -2,6 +2,7 @@ package org.remora.group.config;
 
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.LogSettings.KeptBy;
 
 /** The section {@code log} of a group file: the settings of the crash log and its heartbeats. */
 record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats, boolean setsPeriod) {
@@ -35,7 +36,8 @@ record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats, bool
     LogSettings standard =
         LogSettings.of(1)
             .withTiming(transport == Transport.RDMA ? RDMA_TIMING : LogSettings.Timing.NETWORK)
-            .withProcesses(firstReplicas);
+            .withProcesses(firstReplicas)
+            .withKeptBy(keptBy(top));
     HeartbeatOmega.Settings heartbeats = HeartbeatOmega.Settings.NETWORK;
     if (!top.has("log")) {
       return new LogSection(standard, heartbeats, false);
@@ -51,6 +53,23 @@ record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats, bool
     long micros = log.number("heartbeat-micros", (int) (heartbeats.periodNanos() / 1000));
     return new LogSection(
         settings, heartbeats.withPeriod(1000 * micros), log.has("heartbeat-micros"));
+  }
+
+  private static KeptBy keptBy(YamlMap top) {
+    if (!top.has("kept-by")) {
+      return KeptBy.UNSTATED;
+    } else if (top.has("byzantine")) {
+      throw top.mistake("kept-by", "only for the crash log");
+    }
+    return top.value(
+        "kept-by",
+        text ->
+            switch (text) {
+              case "majority" -> KeptBy.MAJORITY;
+              case "leader" -> KeptBy.LEADER;
+              default ->
+                  throw new IllegalArgumentException("must be majority or leader, not " + text);
+            });
   }
 
   private static LogSettings ring(YamlMap log, LogSettings standard) {

@@ -570,7 +570,8 @@ final class Transfer {
                   + " existing data on disk, and check that they can reach this replica"
               : "no reachable replica has the next entries. Start all replicas with their existing"
                   + " data on disk. If no replica has these entries, the entries are lost:"
-                  + " create a new group from a backup ('remora replica --restore')");
+                  + " go on without them ('remora client accept-loss'), or create a new group from"
+                  + " a backup ('remora replica --restore')");
     }
   }
 

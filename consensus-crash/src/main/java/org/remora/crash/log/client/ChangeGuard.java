@@ -23,8 +23,9 @@ import org.remora.memory.Value;
  *
  * <p>The changes of this replica take turns. Each first waits, like a read, until this replica
  * knows the present members. Then the replica asks those that would remain. The change is appended
- * as soon as a majority of these memories, or one of these replicas, has answered. Only progress
- * depends on this check: a member may still fail a moment later.
+ * as soon as a majority of these memories, or one of these replicas, has answered. If entries must
+ * be {@linkplain LogContext#isKeptByMajority kept by a majority} of the replicas, so many must
+ * answer. Only progress depends on this check: a member may still fail a moment later.
  */
 public final class ChangeGuard {
   /** How often the members are asked, once in each {@code silenceNanos}. */
@@ -100,6 +101,7 @@ public final class ChangeGuard {
     private final Change change;
     private final CompletableFuture<Value> result;
     private final Runnable append;
+    private final boolean adds;
     private final boolean ofReplica;
     private final boolean isAbsence;
 
@@ -120,14 +122,16 @@ public final class ChangeGuard {
       this.result = result;
       this.append = append;
       change = request.change();
-      ofReplica = change.kind() == Change.Kind.REMOVE_REPLICA;
+      adds = change.kind() == Change.Kind.ADD_REPLICA || change.kind() == Change.Kind.ADD_MEMORY;
+      ofReplica =
+          change.kind() == Change.Kind.ADD_REPLICA || change.kind() == Change.Kind.REMOVE_REPLICA;
     }
 
     void begin() {
       if (requests.refuses(result)) {
         return;
       }
-      if (change.kind() == Change.Kind.ADD_REPLICA
+      if ((adds && ofReplica && !core.isKeptByMajority())
           || change.number() < 1
           || !core.rules().guardsChanges()) {
         append.run();
@@ -158,7 +162,9 @@ public final class ChangeGuard {
       }
       for (int member : remaining().without(live).stream().toArray()) {
         if (ofReplica) {
-          core.send(member, new LogMessage.Fetch(question, 0, 0));
+          if (member <= core.process().processes()) {
+            core.send(member, new LogMessage.Fetch(question, 0, 0));
+          }
         } else if (member <= core.process().memories()) {
           memories
               .connection(member)
@@ -197,7 +203,7 @@ public final class ChangeGuard {
       Configuration now = core.configuration();
       ProcessSet all = ofReplica ? now.replicas() : now.memories();
       return !request.appliesTo(now)
-          || (change.kind() == Change.Kind.ADD_MEMORY
+          || (adds
               ? all.contains(change.number())
               : !all.contains(change.number()) || (all.size() == 1 && !isAbsence));
     }
@@ -207,7 +213,7 @@ public final class ChangeGuard {
       Configuration now = core.configuration();
       ProcessSet all = ofReplica ? now.replicas() : now.deciding();
       ProcessSet one = ProcessSet.of(change.number());
-      return change.kind() == Change.Kind.ADD_MEMORY ? all.union(one) : all.without(one);
+      return adds ? all.union(one) : all.without(one);
     }
 
     private ProcessSet answering() {
@@ -218,7 +224,10 @@ public final class ChangeGuard {
       if (isAbsence) {
         return core.rules().quorum(core.configuration().deciding().size());
       }
-      return ofReplica || remaining().isEmpty() ? 1 : core.rules().quorum(remaining().size());
+      if (ofReplica) {
+        return core.isKeptByMajority() ? core.rules().stores(remaining().size()) : 1;
+      }
+      return remaining().isEmpty() ? 1 : core.rules().quorum(remaining().size());
     }
 
     private String refusal() {
@@ -229,13 +238,12 @@ public final class ChangeGuard {
                 + " answer. Start or add another machine first; nothing was changed",
             change.number(), needed(), answering().stream().boxed().toList());
       }
-      if (ofReplica) {
+      if (ofReplica && needed() == 1) {
         return String.format(
             "cannot remove replica %d: none of the remaining replicas %s answers. Start one of"
                 + " them first; nothing was changed",
             change.number(), silent);
       }
-      String verb = change.kind() == Change.Kind.ADD_MEMORY ? "add" : "remove";
       if (silent.isEmpty()) {
         return String.format(
             "cannot remove memory %d: the other memories have not been filled yet. Start them"
@@ -243,15 +251,17 @@ public final class ChangeGuard {
             change.number());
       }
       return String.format(
-          "cannot %s memory %d: the log would need %d of the memories %s, but %s do not answer"
+          "cannot %s %s %d: the log would need %d of the %s %s, but %s do not answer"
               + " replica %d. Start %s first; nothing was changed",
-          verb,
+          adds ? "add" : "remove",
+          ofReplica ? "replica" : "memory",
           change.number(),
           needed(),
+          ofReplica ? "replicas" : "memories",
           remaining().stream().boxed().toList(),
           silent,
           core.process().self(),
-          verb.equals("add") ? "them" : "or remove those");
+          adds ? "them" : "or remove those");
     }
   }
 }

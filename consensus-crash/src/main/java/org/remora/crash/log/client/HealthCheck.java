@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.leader.QuorumMonitor;
 import org.remora.crash.log.state.ReplicatedState;
@@ -75,6 +76,7 @@ public final class HealthCheck {
     waiting.add(answer);
     if (!known.get().health().serves()
         || !keeper.trouble().isEmpty()
+        || !awaitedStores().isEmpty()
         || core.process().clock().now() < believedUntil) {
       answerAll();
     } else if (pending == null) {
@@ -132,6 +134,11 @@ public final class HealthCheck {
 
   private boolean commandsWait() {
     return (requests.appends().isWaiting() && !core.hasBacklog()) || leadership.hasUndecided();
+  }
+
+  private String awaitedStores() {
+    LeaderTerm term = leadership.term();
+    return term == null ? "" : term.awaitedStores();
   }
 
   private boolean hasPassed() {
@@ -201,6 +208,10 @@ public final class HealthCheck {
     String disk = keeper.trouble();
     if (!disk.isEmpty()) {
       return with(status, Health.DISK_FAILS, disk);
+    }
+    String stores = awaitedStores();
+    if (status.health().serves() && !stores.isEmpty()) {
+      return with(status, Health.CUT_OFF, stores);
     }
     LogStatus found =
         trouble.isEmpty() || !status.health().serves()

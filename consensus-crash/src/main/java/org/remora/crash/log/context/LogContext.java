@@ -50,6 +50,11 @@ public interface LogContext {
   /** The members after the entry {@link #decided}. */
   Configuration configuration();
 
+  /** Whether entries stay in the rings until a majority of the replicas has stored them. */
+  default boolean isKeptByMajority() {
+    return settings().keptBy() == LogSettings.KeptBy.MAJORITY;
+  }
+
   /** The listener of the application. */
   ReplicaListener listener();
 

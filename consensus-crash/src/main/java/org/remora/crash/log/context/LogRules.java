@@ -1,6 +1,7 @@
 package org.remora.crash.log.context;
 
 import org.remora.crash.log.LogMutation;
+import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Quorum;
@@ -362,6 +363,24 @@ public class LogRules {
    */
   public boolean mayReuseRing(long next, long kept, int reach) {
     return next - kept <= reach;
+  }
+
+  /**
+   * How many stores must have an entry before it is overwritten, under {@link
+   * LogSettings.KeptBy#MAJORITY}. A memory acknowledges entries even if the replica on its machine
+   * is far behind. With fewer stores, a minority of the machines could hold the only copies.
+   */
+  public int stores(int replicas) {
+    return Quorum.majority(replicas);
+  }
+
+  /**
+   * Whether a change of the members waits until enough of the remaining stores have all earlier
+   * entries. Those entries were placed for the former members: a member that leaves may have one of
+   * only two copies.
+   */
+  public boolean storesBeforeChanges() {
+    return true;
   }
 
   /**

@@ -112,6 +112,10 @@ public final class CommandQueue {
     return queue.getFirst().isAlone();
   }
 
+  Command first() {
+    return queue.getFirst();
+  }
+
   Command removeFirst() {
     Command first = queue.removeFirst();
     if (runOf(first) != null) {

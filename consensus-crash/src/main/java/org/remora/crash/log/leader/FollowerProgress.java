@@ -7,8 +7,9 @@ import org.remora.crash.log.format.LogMessage;
 /**
  * Records how far the other replicas have applied the log, according to their reports. Before the
  * leader overwrites an entry in the memories' ring buffer, it waits until those replicas have
- * applied that entry. The leader may give up on a replica that makes no progress. This is safe,
- * because that replica can later catch up from another replica's snapshot.
+ * applied that entry. The leader may give up on a replica that makes no progress: that replica can
+ * later catch up from another replica's snapshot. {@link RingGuard} ensures that enough others have
+ * one, by the numbers of {@link #stored}.
  */
 public final class FollowerProgress {
   /** The part that owns this one. */
@@ -24,6 +25,9 @@ public final class FollowerProgress {
   private final Owner owner;
   private long[] reported;
 
+  /** See {@link #stored}. Unlike {@link #reported}, these numbers can fall. */
+  private long[] stored;
+
   /** Whether the ring is no longer kept for a replica. */
   private boolean[] dropped;
 
@@ -35,12 +39,31 @@ public final class FollowerProgress {
     this.core = core;
     this.owner = owner;
     reported = new long[core.process().processes() + 1];
+    stored = new long[reported.length];
     dropped = new boolean[core.process().processes() + 1];
   }
 
   /** The last entry that a replica is known to have applied. */
   public long of(int process) {
     return reported[process];
+  }
+
+  /**
+   * The last entry in a replica's store, by its latest report; 0 if unknown. A leader's claim does
+   * not count, because a leader applies entries before it stores them.
+   */
+  long stored(int process) {
+    if (process == core.process().self()) {
+      return owner.kept();
+    }
+    return process < stored.length ? stored[process] : 0;
+  }
+
+  /** The connection from a replica has ended. It may restart with less, or without its store. */
+  public void broken(int from) {
+    if (from < stored.length) {
+      stored[from] = 0;
+    }
   }
 
   /** The last entry applied by all replicas that the ring is kept for. */
@@ -60,7 +83,8 @@ public final class FollowerProgress {
 
   /** A replica has reported its progress. */
   void received(int from, LogMessage.Report report) {
-    reported[from] = Math.max(reported[from], Math.min(report.applied(), Long.MAX_VALUE / 2));
+    stored[from] = Math.min(report.applied(), Long.MAX_VALUE / 2);
+    reported[from] = Math.max(reported[from], stored[from]);
     if (reported[from] >= core.decided() - core.settings().ring()) {
       dropped[from] = false;
     }
@@ -128,6 +152,7 @@ public final class FollowerProgress {
   /** Makes room for added machines, and forgets which replicas keep up. */
   void grow() {
     reported = Arrays.copyOf(reported, core.process().processes() + 1);
+    stored = new long[reported.length]; // An empty machine may have taken an old number.
     dropped = Arrays.copyOf(dropped, core.process().processes() + 1);
     // Appends must not wait for a machine that is new, or has just stopped. The others report at
     // the beginning of the next term, and the ring is then kept for them again.

@@ -106,6 +106,9 @@ public final class LeaderTerm {
 
     /** The last entry that this replica would find again after a crash. */
     long kept();
+
+    /** Asks this replica's store to write its entries now. */
+    void hurry();
   }
 
   /** The number b, which no other term has. */
@@ -525,6 +528,7 @@ public final class LeaderTerm {
     long before = next;
     while (!over && next <= core.rules().limit(core.decided(), core.settings().window())) {
       if (next <= top) {
+        // The ring has room: an earlier leader has checked that before it proposed entry top.
         Value batch = Objects.requireNonNullElse(adopted.get(next), Value.EMPTY);
         propose(Entry.encode(next, proposal, core.decided(), batch), null);
       } else if (core.padding().isDue() && !isTransitional() && ring.mayWrite(next)) {
@@ -533,7 +537,7 @@ public final class LeaderTerm {
         break;
       } else if (queue.isFirstAlone()) {
         // A change cannot wait in a backlog, so it would block the event loop during a pause.
-        if (core.decided() < next - 1 || core.hasBacklog()) {
+        if (core.decided() < next - 1 || core.hasBacklog() || !ring.mayChange(queue.first())) {
           break;
         }
         change = next;
@@ -569,6 +573,7 @@ public final class LeaderTerm {
   }
 
   private void propose(Value entry, @Nullable List<Command> commands) {
+    ring.proposed();
     int at = layout.position(next);
     entries[at] = entry;
     core.padding().proposed(entry, layout, core.settings().entryBytes());
@@ -580,6 +585,11 @@ public final class LeaderTerm {
     }
     next++;
     announcer.announced(core.decided());
+  }
+
+  /** Names the replicas for whose stores commands have waited long; otherwise empty. */
+  public String awaitedStores() {
+    return ring.awaitedStores();
   }
 
   /** The first index that has no entry yet. */

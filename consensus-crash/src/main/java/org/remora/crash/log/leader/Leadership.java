@@ -498,6 +498,10 @@ public final class Leadership
     heard(from, notice.proposal());
     if (notice.wantsReport()) {
       core.send(from, new LogMessage.Report(kept()));
+      if (core.isKeptByMajority() && kept() < core.decided()) {
+        hurry(); // The leader may be waiting for this store.
+        progress.tell();
+      }
     }
   }
 
@@ -560,6 +564,11 @@ public final class Leadership
   @Override
   public long kept() {
     return state.keeper().kept();
+  }
+
+  @Override
+  public void hurry() {
+    state.keeper().hurry();
   }
 
   @Override

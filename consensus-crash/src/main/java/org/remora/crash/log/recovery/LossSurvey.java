@@ -34,6 +34,7 @@ public final class LossSurvey {
   private final RequestContext gate;
   private final Memories memories;
   private final QuorumLossRecovery recovery;
+  private final RingGap gap;
   private List<CompletableFuture<LossReport>> waiting = new ArrayList<>();
 
   /** The number of the round, from {@link StatusProbe#FAR}; 0 before the first one. */
@@ -54,11 +55,16 @@ public final class LossSurvey {
 
   /** Asks nobody before the first {@link #ask}. */
   public LossSurvey(
-      LogContext core, RequestContext gate, Memories memories, QuorumLossRecovery recovery) {
+      LogContext core,
+      RequestContext gate,
+      Memories memories,
+      QuorumLossRecovery recovery,
+      RingGap gap) {
     this.core = core;
     this.gate = gate;
     this.memories = memories;
     this.recovery = recovery;
+    this.gap = gap;
     entries = new long[core.process().processes() + 1];
     whole = new boolean[entries.length];
     answers = new boolean[core.process().memories() + 1];
@@ -185,7 +191,9 @@ public final class LossSurvey {
       }
     }
     LossReport.Loss loss = LossReport.Loss.NONE;
-    if (memories.isMajorityLost()) {
+    if (gap.follows(newest)) {
+      loss = LossReport.Loss.ENTRIES;
+    } else if (memories.isMajorityLost()) {
       if (!incomplete.isEmpty() || !silentReplicas().isEmpty()) {
         loss = LossReport.Loss.MEMORIES;
       }

@@ -568,6 +568,26 @@ public final class ReplicatedState implements StateKeeper.Owner {
     return true;
   }
 
+  /**
+   * Makes the present state that of a later entry, as if all entries up to there were empty. Other
+   * replicas can get it only as a snapshot.
+   *
+   * @return false if nothing was skipped, or this replica has stopped
+   */
+  public boolean skipTo(long index) {
+    if (keeper.isResolving() || core.isDisputed() || !backlog.finish()) {
+      return false;
+    }
+    SnapshotCodec.Decoded present = decode(frame());
+    replace(index, present, present.state());
+    if (core.isClosed()) {
+      return false;
+    }
+    keeper.restored(index);
+    divergence.advanced();
+    return true;
+  }
+
   @Override
   public void recover(long index, Value frame, Iterator<Value> state) {
     SnapshotCodec.Decoded decoded;

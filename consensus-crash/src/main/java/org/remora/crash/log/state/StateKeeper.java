@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
  * earlier entries would be lost if all replicas stopped at once. So a leader overwrites an entry in
  * the ring only after that entry, or a snapshot that includes it, is in the leader's own archive
  * ({@link LogRules#mayReuseRing}). When the replicas start again, the last leader's archive and the
- * memories together hold every entry.
+ * memories together hold every entry. To survive the loss of that archive too, the leader also
+ * waits for those of other replicas ({@code RingGuard}).
  */
 public final class StateKeeper {
   /** The part that owns this one. */
@@ -188,7 +189,8 @@ public final class StateKeeper {
             .formatted(core.decided() + 1, replacedUpTo);
   }
 
-  boolean hasStore() {
+  /** Whether this replica has an archive that stores anything. */
+  public boolean hasStore() {
     return archive != Archive.NONE;
   }
 
@@ -479,6 +481,11 @@ public final class StateKeeper {
   /** The last entry that this replica would find again after a crash. */
   public long kept() {
     return Math.min(core.decided(), archive.kept());
+  }
+
+  /** As {@link Archive#hurry}. */
+  public void hurry() {
+    archive.hurry();
   }
 
   /** Whether the leader may overwrite an old entry. If not, it asks again soon. */

@@ -138,6 +138,9 @@ class LeaderPartsTest {
     public void rest(long nanos) {}
 
     @Override
+    public void hurry() {}
+
+    @Override
     public void checked() {}
 
     @Override
