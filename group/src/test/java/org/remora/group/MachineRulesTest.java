@@ -49,6 +49,10 @@ class MachineRulesTest {
     check(
         3,
         fleet -> {
+          // Only this setting lets one replica have the last copy.
+          fleet.written.set("kept-by", "leader");
+          fleet.machine(1).kill();
+          fleet.start(1);
           for (int number : List.of(2, 3)) {
             fleet.machine(number).kill();
             fleet.machine(number).run(() -> fleet.groupOn(number).startMemory(number));

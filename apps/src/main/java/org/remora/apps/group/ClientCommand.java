@@ -525,7 +525,7 @@ public final class ClientCommand implements Runnable {
       name = "accept-loss",
       description = {
         "Resumes a log that is blocked because at least half of the memories have lost their"
-            + " contents. Prints"
+            + " contents, or because no member has entries that they have overwritten. Prints"
             + " what the replicas still have, and what could be missing. Changes nothing without"
             + " --yes.",
         "Exits with 1 if too few memories are reachable, or if data was lost and the loss has not"

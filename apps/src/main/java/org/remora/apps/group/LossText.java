@@ -64,10 +64,8 @@ final class LossText {
         }
       }
       case ENTRIES -> {
-        text.append(
-            "The memories have overwritten the entries after %d, and no replica that answers has"
-                    .formatted(report.newest())
-                + " them.\n");
+        text.append("The memories have overwritten the entries after " + report.newest())
+            .append(", and no replica that answers has them.\n");
         members(report, text);
         text.append("The log can be restored from replica " + report.source())
             .append(", which has all acknowledged changes up to entry " + report.newest() + ".\n")

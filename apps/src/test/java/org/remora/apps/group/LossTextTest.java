@@ -57,4 +57,19 @@ class LossTextTest {
             with its 'store' directory if it has one.
             """);
   }
+
+  @Test
+  void overwrittenEntriesNeedAllMembers() {
+    LossReport report =
+        new LossReport(
+            LossReport.Loss.ENTRIES,
+            List.of(1, 2, 3),
+            List.of(-1L, 812L, 790L),
+            List.of(),
+            List.of(),
+            List.of(1));
+    assertThat(LossText.of(report))
+        .startsWith("The memories have overwritten the entries after 812,")
+        .contains("* replica 1: no answer", "from replica 2", "only while all members answer");
+  }
 }

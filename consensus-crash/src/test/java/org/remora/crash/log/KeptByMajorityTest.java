@@ -107,6 +107,21 @@ class KeptByMajorityTest {
         .isTrue();
   }
 
+  @Test
+  void aNewReplicaStandsInForTheLostOneOfTwo() {
+    LogWorld log =
+        new LogWorld(
+            SimWorld.of(3, 3).faults(List.of(new Fault.ProcessCrash(2, 0))),
+            SETTINGS,
+            LogWorld.scripted(0, 0, 0),
+            new Configuration(0, ProcessSet.all(2), ProcessSet.all(3)),
+            null);
+    log.appendNow(1, MANY + 1);
+    assertThat(log.await(log.replicas.get(0).change(new Change(Change.Kind.ADD_REPLICA, 3))))
+        .isTrue();
+    assertThat(appendUntil(log, 10_000)).isEqualTo(MANY);
+  }
+
   private static String refusal(LogWorld log, Change change) {
     return log.await(log.replicas.get(0).change(change).handle((done, why) -> String.valueOf(why)));
   }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.LossRecovery;
 import org.remora.crash.log.LossReport;
 import org.remora.group.Member;
@@ -16,6 +17,8 @@ import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 import org.remora.sim.disk.SimDisk;
 import org.remora.tests.log.Sum;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /** Three whole members of the crash log, whose followers lack what the rings are to overwrite. */
 class KeptEntriesTest {
@@ -168,6 +171,27 @@ class KeptEntriesTest {
       long before = three.answered;
       assertThat(three.appendsMany()).isFalse();
       assertThat(three.answered).isEqualTo(before);
+    }
+  }
+
+  @Search
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theSecondStoreCostsNoSpeed(boolean isOneDown) throws Exception {
+    assertThat(secondsForTwoRings("leader", isOneDown) / secondsForTwoRings("majority", isOneDown))
+        .isGreaterThan(0.95);
+  }
+
+  private static double secondsForTwoRings(String keptBy, boolean isOneDown) throws Exception {
+    try (Three three = new Three(three(Seeds.SEED).productionSizes().set("kept-by", keptBy))) {
+      if (isOneDown) {
+        three.group.kill(three.third);
+      }
+      Duration start = three.group.simulation().elapsed();
+      while (three.answered < 4_096) {
+        assertThat(three.appendsMany()).isTrue();
+      }
+      return three.group.simulation().elapsed().minus(start).toNanos() / 1e9;
     }
   }
 

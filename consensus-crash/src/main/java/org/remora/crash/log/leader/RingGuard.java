@@ -1,10 +1,13 @@
 package org.remora.crash.log.leader;
 
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration.Change;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.format.Command;
+import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
 import org.remora.memory.ProcessSet;
 import org.slf4j.Logger;
@@ -33,10 +36,11 @@ final class RingGuard {
   private boolean waitsForDisk;
   private boolean askSet;
 
-  /** The next entry waits until enough of these replicas have stored {@link #awaitedEntry}. */
-  private ProcessSet awaited = ProcessSet.none();
+  /** The next entry waits until so many of these replicas have stored an earlier one. */
+  private record Wait(long entry, ProcessSet replicas, int needed) {}
 
-  private long awaitedEntry;
+  /** Null if the leader has not waited since its last entry. */
+  private @Nullable Wait pending;
 
   /** How often the replicas were asked since the last entry, up to {@link QuorumMonitor#LOOKS}. */
   private int asks;
@@ -75,7 +79,9 @@ final class RingGuard {
             }
           });
     }
-    return isStored(next - reach, core.configuration().replicas()) && behind <= reach;
+    ProcessSet replicas = core.configuration().replicas();
+    return isStored(next - reach, replicas, core.rules().stores(replicas.size()))
+        && behind <= reach;
   }
 
   /**
@@ -87,18 +93,19 @@ final class RingGuard {
       return true;
     }
     Change change = Membership.Request.decode(command.payload()).change();
-    ProcessSet remaining = core.configuration().replicas();
-    if (change.kind() == Change.Kind.REMOVE_REPLICA
-        && remaining.size() > 1
-        && remaining.contains(change.number())) {
-      remaining = remaining.without(ProcessSet.of(change.number()));
-    }
-    boolean wasWaiting = !awaited.isEmpty();
-    if (isStored(core.decided(), remaining)) {
+    ProcessSet before = core.configuration().replicas();
+    ProcessSet after =
+        Membership.after(core.configuration(), change, term.next(), core.process().processes())
+            .replicas();
+    // With one more replica, the former majority is still more than the group may lose. The new
+    // replica counts, so that it can stand in for one that is lost.
+    int needed = core.rules().stores(Math.min(before.size(), after.size()));
+    boolean wasWaiting = pending != null;
+    if (isStored(core.decided(), after, needed)) {
       return true;
     }
     if (!wasWaiting) {
-      term.notice(true); // Replicas do not report so few entries by themselves.
+      askForReports(); // Replicas do not report so few entries by themselves.
     }
     if (owner.kept() < core.decided()) {
       owner.hurry();
@@ -107,37 +114,51 @@ final class RingGuard {
     return false;
   }
 
-  /** Whether enough of these replicas have stored an entry. If not, the wait for them begins. */
-  private boolean isStored(long entry, ProcessSet replicas) {
-    if (!core.isKeptByMajority() || lacking(entry, replicas) <= 0) {
+  /** Whether so many of these replicas have stored an entry. If not, the wait for them begins. */
+  private boolean isStored(long entry, ProcessSet replicas, int needed) {
+    if (!core.isKeptByMajority() || having(entry, replicas) >= needed) {
       return true;
     }
-    awaited = replicas;
-    awaitedEntry = entry;
+    pending = new Wait(entry, replicas, needed);
     if (!askSet) {
       askSet = true;
-      core.after(core.settings().timing().silenceNanos(), this::ask);
+      core.after(core.settings().timing().silenceNanos(), this::askAgain);
     }
     return false;
   }
 
-  /** How many more of these replicas must store an entry. */
-  private int lacking(long entry, ProcessSet replicas) {
-    int lacking = core.rules().stores(replicas.size());
+  /** How many of these replicas have stored an entry. It allocates nothing. */
+  private int having(long entry, ProcessSet replicas) {
+    int count = 0;
     for (int p = 1; p <= core.process().processes(); p++) {
-      lacking -= replicas.contains(p) && progress.stored(p) >= entry ? 1 : 0;
+      count += replicas.contains(p) && progress.stored(p) >= entry ? 1 : 0;
     }
-    return lacking;
+    return count;
   }
 
-  private void ask() {
-    if (!term.isOver() && !awaited.isEmpty()) {
-      term.notice(true);
-      if (asks < QuorumMonitor.LOOKS && ++asks == QuorumMonitor.LOOKS && isWaitingLong()) {
-        LOG.warn("replica {}: {}", core.process().self(), awaitedStores());
+  /** The replicas that could end the wait; none if it is over. */
+  private List<Integer> awaited() {
+    Wait now = pending;
+    if (now == null || term.isOver() || having(now.entry, now.replicas) >= now.needed) {
+      return List.of();
+    }
+    return now.replicas.stream().filter(p -> progress.stored(p) < now.entry).boxed().toList();
+  }
+
+  private void askForReports() {
+    for (int replica : awaited()) {
+      if (replica != core.process().self() && replica <= core.process().processes()) {
+        core.send(replica, new LogMessage.Notice(term.proposal, core.decided(), true));
       }
     }
+  }
+
+  private void askAgain() {
     askSet = false;
+    askForReports();
+    if (!awaited().isEmpty() && asks < QuorumMonitor.LOOKS && ++asks == QuorumMonitor.LOOKS) {
+      LOG.warn("replica {}: {}", core.process().self(), awaitedStores());
+    }
     term.fill();
   }
 
@@ -146,26 +167,20 @@ final class RingGuard {
     if (asks == QuorumMonitor.LOOKS) {
       LOG.info("replica {}: enough stores have caught up; commands go on", core.process().self());
     }
-    awaited = ProcessSet.none();
+    pending = null;
     asks = 0;
-  }
-
-  private boolean isWaitingLong() {
-    return asks == QuorumMonitor.LOOKS && lacking(awaitedEntry, awaited) > 0;
   }
 
   /** As {@link LeaderTerm#awaitedStores}. */
   String awaitedStores() {
-    if (term.isOver() || !isWaitingLong()) {
+    Wait now = pending;
+    if (now == null || asks < QuorumMonitor.LOOKS || awaited().isEmpty()) {
       return "";
     }
     return ("commands wait until %d of the replicas %s can store entry %d, so that no answered"
             + " command depends on a minority. Start these replicas, let them catch up, or check"
             + " their disks")
-        .formatted(
-            lacking(awaitedEntry, awaited),
-            awaited.stream().filter(p -> progress.stored(p) < awaitedEntry).boxed().toList(),
-            awaitedEntry);
+        .formatted(now.needed - having(now.entry, now.replicas), awaited(), now.entry);
   }
 
   private void waitForDisk() {
