@@ -44,6 +44,11 @@ final class History {
     return applied.get((int) position - 1).command.slice(0, Long.BYTES).word();
   }
 
+  /** The index of the entry with the command at this position. */
+  long entryAt(long position) {
+    return applied.get((int) position - 1).index;
+  }
+
   /** The state of a service that has applied everything, and has never restarted. */
   Value expectedState() {
     StateMachine service = workload.machine();

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.remora.group.Member;
@@ -29,9 +31,12 @@ import org.remora.sim.disk.SimDisk;
 
 /**
  * One random life of a group of whole members, from its founding. Machines lose power, are killed,
- * stop and restart at any step, alone or together, and are slow, full or cut off. In the end all is
- * repaired. Then each member must answer, and have the one history with all answered commands. In
- * some runs one machine is then slow, and the others must answer within a bound meanwhile.
+ * stop and restart at any step, alone or together, and are slow, full or cut off. In some runs one
+ * machine is then slow, and the others must answer within a bound meanwhile.
+ *
+ * <p>At every step, each answered command must be on more disks than the group may lose. In the end
+ * so many disks are lost, and all else is repaired. The others must go on alone. Then each member
+ * must answer, and have the one history with all answered commands.
  */
 final class MemberRun {
   /** So many of the first faults end a member. They are drawn more often. */
@@ -46,6 +51,10 @@ final class MemberRun {
   /** The members, and after them a machine with only a memory, if there is one. */
   private final int machines;
 
+  /** How many disks the group may still lose. */
+  private int tolerated;
+
+  private final List<Copies> copies = new ArrayList<>();
   private final History history;
   private final Workload workload;
   private final TestGroup<Member> group;
@@ -62,7 +71,13 @@ final class MemberRun {
   /** The member whose snapshots and restores take two seconds; 0 for none. */
   private int slowAtSnapshots;
 
-  private long commands;
+  /** Until when the store of each machine hangs, while its journal works. */
+  private final Map<Integer, Instant> storesHangUntil = new TreeMap<>();
+
+  /** No disk or store hangs after this time. */
+  private Instant hangsEnd = Instant.EPOCH;
+
+  private int commands;
   private long answered;
 
   private enum Fault {
@@ -75,6 +90,7 @@ final class MemberRun {
     THIN_LINK,
     SLOW_DISK,
     HANGING_DISK,
+    HANGING_STORE,
     FULL_DISK,
     FAILING_DISK,
     PAUSE,
@@ -95,6 +111,11 @@ final class MemberRun {
   }
 
   MemberRun(long seed, boolean byzantine) throws IOException {
+    this(seed, byzantine, Map.of());
+  }
+
+  /** A run with further settings of the group file. */
+  MemberRun(long seed, boolean byzantine, Map<String, Object> settings) throws IOException {
     random = new Random(new SplittableRandom(seed).nextLong());
     int layout = random.nextInt(16);
     boolean untrusted = byzantine && layout >= 8;
@@ -106,6 +127,7 @@ final class MemberRun {
           default -> 3;
         };
     machines = untrusted ? 4 : size;
+    tolerated = untrusted ? 1 : (size - 1) / 2;
     workload = Workload.draw(random, size, byzantine);
     history = new History(workload);
     var builder = TestGroup.of(size, () -> made).seed(seed);
@@ -116,9 +138,21 @@ final class MemberRun {
     if (random.nextInt(3) == 0) {
       builder.productionSizes();
       story.add("production sizes");
+    } else if (random.nextBoolean()) {
+      int ring = 2 + random.nextInt(3);
+      builder.set(byzantine ? "byzantine.ring" : "log.ring", ring);
+      if (!byzantine) {
+        builder.set("log.window", 1 + random.nextInt(ring));
+      }
+      story.add("a ring of " + ring);
     }
+    settings.forEach(builder::set);
     group = builder.build();
     cluster = group.simulation();
+    for (int number : all()) {
+      copies.add(new Copies(cluster.machine(number).disk(), number, byzantine));
+      onDisk(number, (operation, path) -> {});
+    }
   }
 
   void play() {
@@ -127,27 +161,56 @@ final class MemberRun {
       if (random.nextInt(3) > 0) {
         await("the founding", submit(1));
       }
-      for (int faults = 2 + random.nextInt(6); faults > 0; faults--) {
-        work();
-        Fault fault =
-            Fault.values()[random.nextInt(random.nextBoolean() ? STOPS : Fault.values().length)];
-        (random.nextInt(3) == 0 ? all() : List.of(any())).forEach(number -> inject(fault, number));
-        work();
-        all().stream().filter(number -> random.nextInt(4) > 0).forEach(this::start);
-        if (random.nextInt(3) == 0) {
-          repair();
-        }
-      }
-      check();
+      suffer(2 + random.nextInt(6));
       if (size > 1 && random.nextInt(4) == 0) {
+        check();
         workBesideSlowMachine();
         check();
+        suffer(1);
       }
+      loseDisks();
+      check();
     } catch (Exception | AssertionError e) {
       throw new AssertionError(
           e.getMessage() + "\n" + history.violations + " after\n  " + String.join("\n  ", story),
           e);
     }
+  }
+
+  private void suffer(int faults) {
+    for (int left = faults; left > 0; left--) {
+      if (random.nextInt(4) == 0) {
+        lagBehind(any());
+      }
+      work();
+      Fault fault =
+          Fault.values()[random.nextInt(random.nextBoolean() ? STOPS : Fault.values().length)];
+      (random.nextInt(3) == 0 ? all() : List.of(any())).forEach(number -> inject(fault, number));
+      work();
+      all().stream().filter(number -> random.nextInt(4) > 0).forEach(this::start);
+      if (random.nextInt(3) == 0) {
+        repair();
+      }
+    }
+  }
+
+  /** Makes all stores hang but one. Single faults rarely leave so many behind for long. */
+  private void lagBehind(int fast) {
+    Instant end = hang();
+    note("all stores but " + fast + " hang for " + Duration.between(now(), end));
+    all().stream().filter(number -> number != fast).forEach(slow -> storesHangUntil.put(slow, end));
+  }
+
+  /** The end of a random hang that begins now. */
+  private Instant hang() {
+    Instant end = now().plus(upTo(10_000));
+    hangsEnd = end.isAfter(hangsEnd) ? end : hangsEnd;
+    return end;
+  }
+
+  /** The time of the running step. No fault sets the clock of a machine outside the group. */
+  private Instant now() {
+    return cluster.machine(machines + 1).wallClock();
   }
 
   private List<Integer> all() {
@@ -211,10 +274,10 @@ final class MemberRun {
     note(fault + " " + number);
     SimMachine machine = cluster.machine(number);
     switch (fault) {
-      case POWER_CUT -> machine.powerCut();
-      case POWER_CUT_AT_DISK -> atDisk(machine, machine::powerCut);
+      case POWER_CUT -> powerCut(number);
+      case POWER_CUT_AT_DISK -> atDisk(number, () -> powerCut(number));
       case KILL -> machine.kill();
-      case KILL_AT_DISK -> atDisk(machine, machine::kill);
+      case KILL_AT_DISK -> atDisk(number, machine::kill);
       case STOP -> {
         if (number <= size && machine.isRunning() && stopping.add(number)) {
           // On the event loop it returns at once, so later faults can meet the stop half way.
@@ -225,7 +288,8 @@ final class MemberRun {
       case ISOLATE -> group.isolate(number);
       case THIN_LINK -> machine.links(100_000L << random.nextInt(8), upTo(100));
       case SLOW_DISK -> machine.forceTime(upTo(500));
-      case HANGING_DISK -> machine.hangDisk(upTo(10_000));
+      case HANGING_DISK -> machine.hangDisk(Duration.between(now(), hang()));
+      case HANGING_STORE -> storesHangUntil.put(number, hang());
       case FULL_DISK -> {
         badDisks.add(number);
         machine.disk().capacity(machine.disk().usedBytes() + random.nextInt(2_000));
@@ -243,22 +307,102 @@ final class MemberRun {
   }
 
   /** Crashes before one of the next changes of the disk, which may be part of a start or a stop. */
-  private void atDisk(SimMachine machine, Runnable crash) {
+  private void atDisk(int number, Runnable crash) {
     AtomicInteger left = new AtomicInteger(random.nextInt(40));
     boolean sparesJournal = random.nextBoolean(); // Most operations are the journal's.
-    machine.onDisk(
+    onDisk(
+        number,
         (operation, path) -> {
           if (operation != SimDisk.Operation.READ
               && !(sparesJournal && path.toString().endsWith("memory"))
               && left.getAndDecrement() == 0) {
-            note(machine + " crashes before " + operation + " " + path);
+            note("machine " + number + " crashes before " + operation + " " + path);
             crash.run();
           }
         });
   }
 
+  private void powerCut(int number) {
+    cluster.machine(number).powerCut();
+    copies.get(number - 1).mayHaveChanged();
+  }
+
+  /**
+   * Replaces the fault that runs before each operation of a disk. The copies are counted before
+   * each change of a disk and with each answer, because nothing else can make them too few.
+   */
+  private void onDisk(int number, SimDisk.Hook fault) {
+    cluster
+        .machine(number)
+        .onDisk(
+            (operation, path) -> {
+              if (path.toString().contains("/replica")) {
+                cluster.spend(Duration.between(now(), storesHangUntil.getOrDefault(number, now())));
+              }
+              fault.before(operation, path);
+              if (operation != SimDisk.Operation.READ) {
+                countCopies();
+                copies.get(number - 1).changed(operation, path);
+              }
+            });
+  }
+
+  /** Requires that no tolerated set of disks has all copies of an answered command. */
+  private void countCopies() {
+    for (long position = 1; position <= answered && history.violations.isEmpty(); position++) {
+      int command = (int) history.numberAt(position);
+      long entry = history.entryAt(position);
+      // The cheapest evidence comes first.
+      if (!hasEnough(disk -> disk.isKnownToStore(command, entry))
+          && !hasEnough(disk -> disk.isKnownToStore(command, entry) || disk.hasInRegister(command))
+          && !hasEnough(disk -> disk.hasInRegister(command) || disk.stores(command, entry))) {
+        note("too few copies");
+        history.require(
+            false, "the command of entry " + entry + " is on at most " + tolerated + " disks");
+      }
+    }
+  }
+
+  private boolean hasEnough(Predicate<Copies> holds) {
+    int found = 0;
+    for (int i = 0; i < copies.size() && found <= tolerated; i++) {
+      found += holds.test(copies.get(i)) ? 1 : 0;
+    }
+    return found > tolerated;
+  }
+
+  /** Wipes as many machines as the group tolerates. The others must go on without them. */
+  private void loseDisks() throws IOException, InterruptedException {
+    work();
+    countCopies();
+    List<Integer> others = new ArrayList<>(all());
+    while (tolerated > 0) {
+      int lost = others.remove(random.nextInt(others.size()));
+      note("the disk of " + lost + " is lost");
+      tolerated--;
+      powerCut(lost);
+      cluster.machine(lost).onDisk((operation, path) -> {});
+      Copies.wipe(cluster.machine(lost).disk(), lost);
+    }
+    if (random.nextBoolean()) {
+      others.forEach(number -> inject(Fault.POWER_CUT, number));
+    }
+    endFaults();
+    // The founding needs all machines.
+    if (answered > 0) {
+      others.forEach(this::start);
+      await("a command without the lost disks", submit(others.get(0)));
+    }
+  }
+
+  private void endFaults() {
+    repair();
+    all().forEach(number -> onDisk(number, (operation, path) -> {}));
+  }
+
   private void repair() {
     note("repair");
+    storesHangUntil.clear();
     group.heal();
     snapshotTime = Duration.ofMillis(1);
     for (int number : all()) {
@@ -287,9 +431,8 @@ final class MemberRun {
   }
 
   private void workBesideSlowMachine() throws InterruptedException {
-    for (int number : all()) {
-      cluster.machine(number).hangDisk(Duration.ZERO);
-    }
+    // An operation that hangs cannot be called back, and its machine would be a second slow one.
+    cluster.runFor(Duration.between(now(), hangsEnd));
     group.await(
         "a whole group",
         () ->
@@ -337,7 +480,7 @@ final class MemberRun {
   }
 
   private CompletableFuture<?> submit(int number) {
-    long own = ++commands;
+    long own = Copies.wordOf(++commands);
     Value command = workload.command(number, cluster.machine(number).wallClock(), random);
     return observed(
         group
@@ -364,6 +507,7 @@ final class MemberRun {
               history.require(
                   position.word() >= before, "answered " + position.word() + " after " + before);
               answered = Math.max(answered, position.word());
+              countCopies();
             });
     requests.add(checked);
     return checked;
@@ -375,8 +519,7 @@ final class MemberRun {
   }
 
   private void check() throws InterruptedException, IOException {
-    repair();
-    all().forEach(number -> cluster.machine(number).onDisk((operation, path) -> {}));
+    endFaults();
     all().forEach(this::start);
     for (int number : members()) {
       await("a command at member " + number, submit(number));
@@ -385,6 +528,7 @@ final class MemberRun {
     for (int number : members()) {
       await("a read at member " + number, read(number));
     }
+    countCopies();
     assertThat(history.violations).isEmpty();
     Value expected = history.expectedState();
     for (int number : members()) {

@@ -5,13 +5,23 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.group.Member;
+import org.remora.group.TestGroup;
+import org.remora.log.Log;
+import org.remora.log.LogStatus;
+import org.remora.memory.Value;
+import org.remora.sim.cluster.SimMachine;
+import org.remora.sim.disk.SimDisk;
+import org.remora.tests.log.Sum;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
@@ -42,12 +52,37 @@ class MemberRunsTest {
     assertThat(found).as("a run that loses a command").isNotNull();
   }
 
-  /** In these runs a snapshot fails, and the log is idle after the repair of the disk. */
+  /** Without this test, the runs could pass because the stores never lag behind a ring. */
   @Search
-  @ParameterizedTest
-  @ValueSource(longs = {332, 747})
-  void aMemberIsHealthyAgainAfterAFailedSnapshot(long seed) throws IOException {
-    new MemberRun(seed, false).play();
+  @Test
+  void entriesThatOnlyTheLeaderKeepsAreFound() throws IOException {
+    Throwable found = null;
+    for (long seed = Seeds.SEED; found == null && seed < Seeds.SEED + 1_000; seed++) {
+      found = catchThrowable(new MemberRun(seed, false, Map.of("kept-by", "leader"))::play);
+    }
+    assertThat(found).as("a run with too few copies").hasMessageContaining("is on at most");
+  }
+
+  /** The log is idle from the failure on, so no later entry brings another snapshot. */
+  @Test
+  void aMemberIsHealthyAgainAfterAFailedSnapshot() throws Exception {
+    try (TestGroup<Member> group = TestGroup.of(1, Sum::new).seed(Seeds.SEED).start()) {
+      Log log = group.member(1).log();
+      SimMachine machine = group.simulation().machine(1);
+      machine.onDisk(
+          (operation, path) -> {
+            if (operation == SimDisk.Operation.WRITE && path.toString().contains("snapshot")) {
+              throw new IOException("No space left on device");
+            }
+          });
+      for (int i = 0; i < 100 && log.summary().join().health().serves(); i++) {
+        log.append(Value.ofWord(1)).join();
+        group.simulation().runFor(Duration.ofMillis(200));
+      }
+      assertThat(log.summary().join().health()).isEqualTo(LogStatus.Health.DISK_FAILS);
+      machine.onDisk((operation, path) -> {});
+      group.await("a healthy member", () -> log.summary().join().health().serves());
+    }
   }
 
   private static List<String> trace(long seed, boolean byzantine) throws IOException {
