@@ -525,7 +525,7 @@ public final class ClientCommand implements Runnable {
       name = "accept-loss",
       description = {
         "Resumes a log that is blocked because at least half of the memories have lost their"
-            + " contents. Prints"
+            + " contents, or because no member has entries that they have overwritten. Prints"
             + " what the replicas still have, and what could be missing. Changes nothing without"
             + " --yes.",
         "Exits with 1 if too few memories are reachable, or if data was lost and the loss has not"
@@ -568,7 +568,10 @@ public final class ClientCommand implements Runnable {
 
   private int acceptLoss(AdminClient client, LossReport report, boolean yes)
       throws InterruptedException {
-    boolean waits = report.loss() == LossReport.Loss.UNREACHABLE;
+    boolean waits =
+        report.loss() == LossReport.Loss.UNREACHABLE
+            || (report.loss() == LossReport.Loss.ENTRIES
+                && !(report.silentReplicas().isEmpty() && report.silentMemories().isEmpty()));
     boolean lost = !waits && report.loss() != LossReport.Loss.NONE;
     if (!json) {
       out().print(LossText.of(report));
