@@ -3,6 +3,7 @@ package org.remora.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.memory.Value;
@@ -34,6 +36,21 @@ final class Site {
 
   Path path(int machine, String name) {
     return cluster.machine(machine).disk().path("/" + name);
+  }
+
+  /** Copies a directory, also to another machine. */
+  static void copy(Path from, Path to) throws IOException {
+    Files.createDirectories(to.getParent());
+    try (Stream<Path> all = Files.walk(from)) {
+      for (Path each : all.toList()) {
+        Path target = to.resolve(from.relativize(each).toString());
+        if (Files.isDirectory(each)) {
+          Files.createDirectories(target);
+        } else {
+          Files.write(target, Files.readAllBytes(each));
+        }
+      }
+    }
   }
 
   Endpoint address(int machine, int port) {

@@ -212,6 +212,22 @@ public interface Archive extends AutoCloseable {
   }
 
   /**
+   * Records for later runs that the contents differ from those of another process, and that it is
+   * open which are right. By default the call is ignored.
+   *
+   * @param note the result of {@link #tie} from now on; empty if the tie has ended
+   * @return why that could not be recorded; else empty
+   */
+  default String noteTie(String note) {
+    return "";
+  }
+
+  /** The last {@link #noteTie} of any run, or why it is unreadable; empty if there is none. */
+  default String tie() {
+    return "";
+  }
+
+  /**
    * Saves the state of a process that differs from others beside the contents, so that an operator
    * can choose it. Another thread takes the parts, and {@link #close} waits for it. By default
    * nothing is saved.

@@ -71,7 +71,7 @@ final class Refounding {
                 backup + " is intact. The former list of machines is kept as " + kept + ".",
                 "Copy "
                     + file
-                    + " to these machines, move their stores away, and start them, one with --restore:"));
+                    + " to these machines, move their stores to a safe place, and start them, one with --restore:"));
     numbers.forEach(
         number ->
             lines.add(

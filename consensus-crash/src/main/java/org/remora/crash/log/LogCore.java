@@ -35,6 +35,7 @@ import org.remora.crash.log.state.LogRegion;
 import org.remora.crash.log.state.ReplicatedState;
 import org.remora.crash.log.state.Sessions;
 import org.remora.log.LeadershipListener.Reason;
+import org.remora.log.LogStatus;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Clock;
@@ -51,7 +52,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>{@link ReplicatedState} applies the decided entries.
- *   <li>{@link HistoryComparison} stops the replica if its entries are not those of the others.
+ *   <li>{@link HistoryComparison} holds or stops the replica if its entries differ from others'.
  *   <li>{@link Leadership} begins and ends this replica's terms.
  *   <li>{@link Requests} holds the pending commands and reads.
  *   <li>{@link CatchUp} learns the decisions of other leaders.
@@ -139,7 +140,7 @@ final class LogCore
     leadRequests = new LeadRequests(this, requests, leadership);
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
     disks = new DiskComparison(this, leadership, state.keeper());
-    health = new HealthCheck(this, requests, leadership, state, () -> status().summary());
+    health = new HealthCheck(this, requests, leadership, state, this::summary);
     lossSurvey = new LossSurvey(this, requests, memories, recovery);
   }
 
@@ -253,7 +254,12 @@ final class LogCore
 
   @Override
   public String dispute() {
-    return state.divergence().dispute();
+    return isTied() ? comparison.tie() : state.divergence().dispute();
+  }
+
+  @Override
+  public boolean isTied() {
+    return !comparison.tie().isEmpty();
   }
 
   @Override
@@ -392,6 +398,18 @@ final class LogCore
     requests.resume();
   }
 
+  @Override
+  public void tieChanged() {
+    listener.disputed(dispute());
+    after(
+        0,
+        () -> {
+          leadership.stand();
+          leadership.advance();
+          requests.resume();
+        });
+  }
+
   private void membersChanged() {
     if (state.keeper().isRecovering()) {
       // The members of an old entry may be gone, and looking at them would open connections to lost
@@ -410,6 +428,7 @@ final class LogCore
   @Override
   public boolean isAdmitted() {
     return !state.keeper().needsState()
+        && !isTied() // A leader would overwrite the rings with what may be the wrong history.
         && (admission == null || admission.mayLead(configuration().deciding()));
   }
 
@@ -481,11 +500,6 @@ final class LogCore
   }
 
   @Override
-  public int leader() {
-    return leadership.leader();
-  }
-
-  @Override
   public boolean mayFound(long proposal) {
     return recovery.mayFound(proposal);
   }
@@ -524,7 +538,7 @@ final class LogCore
     LogMessage message = closed ? null : messenger.decode(from, value);
     if (message instanceof LogMessage.History history) {
       comparison.received(from, history);
-    } else if (message == null || comparison.ignores(from)) {
+    } else if (message == null || comparison.ignores(from, message)) {
       return;
     } else if (message instanceof LogMessage.Forward forward) {
       leadership.received(from, forward);
@@ -646,6 +660,12 @@ final class LogCore
   /** The status as far as it is known without asking anybody. */
   ReplicaStatus status() {
     return status(null);
+  }
+
+  private LogStatus summary() {
+    LogStatus known = status().summary();
+    String refusal = known.health() == LogStatus.Health.NO_LEADER ? recovery.refusal() : "";
+    return refusal.isEmpty() ? known : HealthCheck.with(known, known.health(), "it " + refusal);
   }
 
   private ReplicaStatus status(@Nullable StatusProbe asked) {

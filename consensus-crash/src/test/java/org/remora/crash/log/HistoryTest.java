@@ -247,12 +247,17 @@ class HistoryTest {
   }
 
   @Test
-  void replicasThatAllDifferAllStop() {
+  void replicasThatAllDifferAllWait() {
     Group group = new Group(1, null, 2, 3).start().append(COMMANDS, 1);
     group.disks.put(2, changedAt(9, 1_000, group.stored(2)));
     group.disks.put(3, changedAt(9, 2_000, group.stored(3)));
 
-    assertThat(group.restart().ended).containsOnlyKeys(1, 2, 3);
+    assertThat(group.restart().ended).isEmpty();
+    for (int p = 1; p <= 3; p++) {
+      assertThat(group.status(p).leads()).isFalse();
+      assertThat(group.await(group.replica(p).summary()).detail())
+          .contains("from entry 9 on", "no majority agrees");
+    }
   }
 
   /** Without the rule in {@link LogRules#comparesHistories} a read gets a wrong answer. */

@@ -40,7 +40,7 @@ final class RunFile {
         if (Long.parseLong(last.group(1)) < Run.firstEpochOf(since)) {
           throw new GroupException(
               store
-                  + " is of a machine that was replaced or removed. Switch this one off; if it is the new one, move its stores away");
+                  + " is of a machine that was replaced or removed. Switch this one off; if it is the new one, move its stores to a safe place");
         }
         epoch = Math.max(epoch, Long.parseLong(last.group(1)) + 1);
       }

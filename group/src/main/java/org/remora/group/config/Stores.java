@@ -129,7 +129,7 @@ final class Stores {
                   directory == null
                       ? "set 'directory: data' to use it, or 'directory: none'"
                       : store == null
-                          ? "remove 'store: none', or delete the data"
+                          ? "remove 'store: none', or move the data to a safe place"
                           : "move it to " + store));
     }
   }

@@ -330,7 +330,7 @@ public final class DatabaseMachine implements StateMachine {
     return new RefusedException(
         "the database is refused, and kept: "
             + why
-            + ". Name the right database, or move this one away: the member then fills a new one");
+            + ". Name the right database, or move this one to a safe place: the member then fills a new one");
   }
 
   // ---- Snapshots.
@@ -475,7 +475,7 @@ public final class DatabaseMachine implements StateMachine {
             + why
             + ". It is ahead of the log, and its data cannot be saved first: "
             + trouble
-            + ", or move the database away: the member then fills a new one");
+            + ", or move the database to a safe place: the member then fills a new one");
   }
 
   private Backlog backlog() {

@@ -24,7 +24,7 @@ final class KeptViews {
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
   private static final Pattern NAME = Pattern.compile("database-(\\d{1,18})-([0-9a-f]{16})");
   private static final String ADVICE =
-      "docs/DATABASE.md says how to read it. Delete it if you do not need that data";
+      "docs/DATABASE.md says how to read it. Keep it unless you know that you do not need that data";
 
   private record Kept(Path file, long count, long hash) {}
 

@@ -124,7 +124,7 @@ final class Notes {
       in.end();
     } catch (MalformedValueException e) {
       throw new RefusedException(
-          "the database's note 0 is damaged. Move the database away: the member fills a new one");
+          "the database's note 0 is damaged. Move the database to a safe place: the member fills a new one");
     }
   }
 

@@ -341,7 +341,8 @@ final class ArchiveFiles {
     return Optional.of(
         why.startsWith(DivergedFiles.BAR)
             ? new DivergedFiles(directory).refusal(why)
-            : "the store %s is barred: %s. Move the store away, or delete %s to use it anyway"
+            : ("the store %s is barred: %s. It may hold the only copy of answered commands. To join"
+                    + " the others, move it to a safe place. To use it anyway, delete %s")
                 .formatted(directory, why, note));
   }
 

@@ -455,6 +455,16 @@ public final class FileArchive implements Archive {
   }
 
   @Override
+  public String noteTie(String note) {
+    return TieFile.write(directory, note);
+  }
+
+  @Override
+  public String tie() {
+    return TieFile.read(directory);
+  }
+
+  @Override
   public synchronized String liftBar() {
     if (closed || !hasDiverged) {
       return "";
@@ -561,8 +571,8 @@ public final class FileArchive implements Archive {
       throw new UncheckedIOException(
           "the replica's state in "
               + directory
-              + " is invalid, and marking it for deletion failed: delete the directory"
-              + " by hand",
+              + " is invalid, and marking it for deletion failed: move the directory"
+              + " to a safe place",
           e);
     }
   }

@@ -81,7 +81,7 @@ public final class IdentityFile {
     if (recorded.isPresent()) {
       if (!recorded.get().equals(log)) {
         throw new IOException(
-            "the store %s belongs to log %s, not to log %s. It is unchanged: move it away"
+            "the store %s belongs to log %s, not to log %s. It is unchanged: move it to a safe place"
                 .formatted(directory, recorded.get(), log));
       }
       DirectorySync.force(directory); // The writer may have been killed before it did so.

@@ -36,7 +36,7 @@ public final class Recovery {
       if (group != null && loaded.log() != 0 && LogIdentity.group(loaded.log()) != group) {
         loaded.close();
         throw new IOException(
-            "the store %s belongs to %s, but memory %d to %s. Move it away, or name another store"
+            "the store %s belongs to %s, but memory %d to %s. Name another store, or move this one to a safe place"
                 .formatted(
                     durability.file(),
                     LogIdentity.describe(loaded.log()),

@@ -17,7 +17,7 @@ public final class DamagedJournalException extends IOException {
     super(
         finding
             + ": data that the memory has acknowledged is missing. To start with an empty memory,"
-            + " move the file away");
+            + " move the file to a safe place");
     this.finding = finding;
   }
 

@@ -174,7 +174,7 @@ public final class Disk {
                   + context.self()
                   + " cannot be used: "
                   + unusable.getMessage()
-                  + ". Start the replica with the right store, or move this one aside: the replica"
+                  + ". Start the replica with the right store, or move this one to a safe place: the replica"
                   + " then fetches the state from the others",
               unusable));
     }

@@ -184,7 +184,7 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
 
   @Override
   public boolean install(int from, long index, Value snapshot, @Nullable Iterator<Value> parts) {
-    if (core.isDisputed()) {
+    if (!state.divergence().dispute().isEmpty()) { // At a tie, admitsSnapshot decides.
       transfer.noSnapshot("its state is in dispute, and is not replaced");
       return false;
     }

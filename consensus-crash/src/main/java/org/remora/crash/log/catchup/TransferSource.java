@@ -116,7 +116,8 @@ final class TransferSource {
     }
     boolean needsSnapshot =
         fetch.next() < cache.first() || fetch.snapshot() == LogMessage.Fetch.ONLY_SNAPSHOT;
-    if (needsSnapshot && refusesInDispute(from)) {
+    boolean needsTiedEntries = core.isTied() && fetch.next() <= core.decided();
+    if ((needsSnapshot || needsTiedEntries) && refusesInDispute(from)) {
       return;
     }
     boolean isOfTransfer = fetch.next() <= core.decided() + 1 || Marker.TRANSFER.is(fetch);

@@ -222,7 +222,8 @@ public final class HealthCheck {
         : found;
   }
 
-  private static LogStatus with(LogStatus of, Health health, String detail) {
+  /** A status with another health and detail. */
+  public static LogStatus with(LogStatus of, Health health, String detail) {
     return new LogStatus(
         of.process(), of.leads(), of.leader(), of.term(), of.applied(), health, detail);
   }

@@ -72,6 +72,11 @@ public interface LogContext {
     return !dispute().isEmpty();
   }
 
+  /** Whether the dispute is about the entries themselves, and not about their effects. */
+  default boolean isTied() {
+    return false;
+  }
+
   /** Whether the replica has stopped. */
   boolean isClosed();
 

@@ -348,6 +348,14 @@ public class LogRules {
   }
 
   /**
+   * Whether a replica holds back its answers and its history while that differs from another one,
+   * and no majority agrees. It may lack answered commands, and a copy would vote for its history.
+   */
+  public boolean waitsAtTie() {
+    return comparesBeforeInstalling();
+  }
+
+  /**
    * Whether all replicas are asked before the log goes on after the loss of a majority of the
    * memories. A replica that is not asked may have answered a command that no other one knows.
    */

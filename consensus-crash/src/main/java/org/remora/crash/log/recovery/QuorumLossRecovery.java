@@ -17,6 +17,7 @@ import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.leader.StatusProbe;
 import org.remora.crash.log.state.StateKeeper;
 import org.remora.memory.Clock;
+import org.remora.memory.Forgettable;
 import org.remora.memory.ProcessSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -121,6 +122,9 @@ public final class QuorumLossRecovery {
   /** The time since which this replica has waited for others to report the log; 0 if it has not. */
   private long leavesSince;
 
+  /** The last reason for which {@link #mayBegin} has refused. */
+  @Forgettable private String obstacle = "";
+
   private boolean looksForNews;
 
   /** The last entry of each replica that has answered this replica's attempt; −1 for the others. */
@@ -210,12 +214,22 @@ public final class QuorumLossRecovery {
     return leavesSince != 0 && !acceptsBeginning && !Membership.isNamed(core.configuration());
   }
 
+  /** The predicate of a sentence on why this replica {@link #waitsToBegin}; otherwise empty. */
+  public String refusal() {
+    return waitsToBegin() && !obstacle.isEmpty()
+        ? "cannot find this group's log, and begins no new log: "
+            + obstacle
+            + ". Start the members that still have their data on disk, or restore a backup. For a"
+            + " new group, or to begin an empty log, run: remora client accept-loss"
+        : "";
+  }
+
   /**
    * Whether this replica may begin the log after it has found none in all member memories. If not,
    * it yields the leadership: another replica may have the log, or be allowed to begin it.
    */
   public boolean mayBegin() {
-    String obstacle = acceptsBeginning ? "" : founding.obstacle();
+    obstacle = acceptsBeginning ? "" : founding.obstacle();
     if (obstacle.isEmpty()) {
       return true;
     }
@@ -225,12 +239,7 @@ public final class QuorumLossRecovery {
       core.process().execute(leadership::stand);
     } else if (!told && now - leavesSince >= WHOLE_NANOS) {
       told = true;
-      LOG.warn(
-          "replica {} cannot find this group's log, and begins no new log: {}. Start the"
-              + " members that still have their data on disk, or restore a backup. To begin an"
-              + " empty log instead, run: remora client accept-loss",
-          core.process().self(),
-          obstacle);
+      LOG.warn("replica {} {}", core.process().self(), refusal());
     }
     return false;
   }

@@ -264,7 +264,7 @@ public final class DivergenceDetector implements Ballots.Owner {
 
   @Override
   public void disputeChanged() {
-    core.listener().disputed(dispute());
+    core.listener().disputed(core.dispute());
     if (dispute().isEmpty()) {
       if (barred) {
         barred = false;

@@ -3,6 +3,7 @@ package org.remora.crash.log.state;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.context.LogContext;
@@ -22,23 +23,27 @@ import org.remora.memory.Value;
  *   if it names another log: ignore its sender from now on
  *   else compare the hashes, now or when this replica has applied that entry
  *   if they differ: exchange all kept hashes to find the entry, and ask all replicas
- * stop if most replicas differ from this one
- * after a wait for the answers, also stop if those that differ outnumber those that agree,
- *   or are as many and include the leader
+ * while the history differs from a member's:
+ *   if a majority of the members has this history: go on
+ *   else if a majority has one other history: bar the store, and stop
+ *   else it is a tie: answer no client, do not lead, hand no entry or state to anybody, and ask
+ *     again; note the tie in the store, so that it outlasts a restart
  * on a fetched snapshot, with its sender's hash after this replica's last entry if known:
  *   if the hashes are equal: install it
  *   if they differ, or the wait for the answers is not over: do not
  *   else install it, and keep the replaced files for the operator
  * </pre>
  *
- * <p>So one wrong replica does not stop two that agree, even if it leads. A replica does not take
- * back the answers that it gave before it stopped, and keeps its store for the operator.
+ * <p>So one wrong replica does not stop two that agree, even if it leads. The leadership proves
+ * nothing: the leader may be the replica that has missed answered commands. At a tie a replica
+ * still follows the log, because hashes are comparable only at the same entry. A replica does not
+ * take back the answers that it gave before it found the difference.
  */
 public final class HistoryComparison {
   /** The replica, as far as this part needs it. */
   public interface Owner {
-    /** The last known leader; 0 for none. */
-    int leader();
+    /** {@link HistoryComparison#tie} has changed, perhaps in the middle of an entry. */
+    void tieChanged();
 
     /** Stops this replica, and logs the reason and the cure. */
     void refuse(String why, String cure);
@@ -66,6 +71,11 @@ public final class HistoryComparison {
   /** For how many periods a difference has been known. */
   private int disputed;
 
+  private String tie = "";
+
+  /** The store's note of the tie: {@code replica:entry} for each opponent, with spaces between. */
+  private String note = "";
+
   /** The results of the comparisons with one other replica. */
   private static final class Peer {
     final int number;
@@ -79,6 +89,16 @@ public final class HistoryComparison {
     /** Whether they are equal just before that entry. */
     boolean exact;
 
+    /**
+     * Its hash less this replica's, at the last comparison that found a difference; 0 if unknown.
+     * The hash is a sum, so replicas with one history have one distance, even at different entries
+     * after the last one that differs.
+     */
+    long distance;
+
+    /** Whether a majority has confirmed this history against it. New members do not undo that. */
+    boolean outvoted;
+
     /** Its newest report. */
     LogMessage.@Nullable History last;
 
@@ -90,6 +110,16 @@ public final class HistoryComparison {
 
     Peer(int number) {
       this.number = number;
+    }
+
+    boolean isDifferent() {
+      return differs != NEVER;
+    }
+
+    void forgetDifference() {
+      differs = NEVER;
+      distance = 0;
+      outvoted = false;
     }
   }
 
@@ -111,11 +141,35 @@ public final class HistoryComparison {
 
   /** Compares the stored state, before this replica sends any other message. */
   public void start() {
+    note = state.keeper().tie();
     if (isOn()) {
+      resumeTie();
       reported = core.decided();
-      core.broadcast(report(true, false));
+      core.broadcast(report(true));
       later();
     }
+    weigh();
+  }
+
+  /** Without this, a restarted replica would serve until it met its opponent again. */
+  private void resumeTie() {
+    boolean isIntact = note.matches("(\\d{1,4}:\\d{1,18}( |$))*");
+    for (Peer peer : others()) {
+      String prefix = peer.number + ":";
+      for (String word : note.split(" ", -1)) {
+        if (!isIntact) {
+          peer.differs = core.decided(); // Each replica that agrees refutes this.
+        } else if (word.startsWith(prefix)) {
+          // A crash may have cost this replica its last entries.
+          peer.differs = Math.min(core.decided(), Long.parseLong(word.substring(prefix.length())));
+        }
+      }
+    }
+  }
+
+  /** Why this replica must not serve or lead until more members agree with it; else empty. */
+  public String tie() {
+    return tie;
   }
 
   /** An entry was applied, or a snapshot installed. */
@@ -129,6 +183,7 @@ public final class HistoryComparison {
           compare(peer, report);
         }
       }
+      weigh();
     }
     if (history.isTimeToRetain()) {
       for (Peer peer : peers) {
@@ -146,21 +201,28 @@ public final class HistoryComparison {
    * @param theirs the history in that snapshot; empty if it has none
    */
   public boolean admitsSnapshot(int from, Value theirs) {
-    if (!isOn() || !core.rules().comparesBeforeInstalling() || history.leadsTo(theirs)) {
+    if (!isOn() || !core.rules().comparesBeforeInstalling()) {
       return true;
     }
+    boolean admits = compareSnapshot(peers.get(from - 1), theirs);
+    weigh();
+    return admits;
+  }
+
+  private boolean compareSnapshot(Peer sender, Value theirs) {
     History.Point point = History.pointIn(theirs);
-    History.Point own = point == null ? null : history.find(point.index());
-    if (own != null && !own.equals(point)) {
-      differs(peers.get(from - 1), own.index(), false);
+    if (point != null && !compareAt(sender, point)) {
       return false;
+    } else if (history.leadsTo(theirs)) {
+      return true;
     }
-    // The wait is bounded, because a replica that differs may have stopped for good.
-    if (count(peer -> peer.differs != NEVER) > 0 && disputed < PERIODS_TO_ANSWER) {
+    // The wait is bounded, because a replica that differs may have stopped for good. The snapshot
+    // of an opponent must not end a tie.
+    if (sender.isDifferent() || (count(Peer::isDifferent) > 0 && disputed < PERIODS_TO_ANSWER)) {
       return false;
     }
     // A verdict on the replaced history would bar a store that no longer has it.
-    peers.forEach(peer -> peer.differs = NEVER);
+    peers.forEach(Peer::forgetDifference);
     return true;
   }
 
@@ -170,13 +232,23 @@ public final class HistoryComparison {
     if (identity.isOutvoted() && core.rules().refusesOtherLogs()) {
       owner.refuse(
           "it belongs to " + LogIdentity.describe(identity.value()) + ", but " + identity.others(),
-          "Its store is unchanged. Check the addresses in the group file. To join the others,"
-              + " move this member's stores away, and start it again");
+          "Its store is unchanged. Check the addresses in the group file. Its stores may be the"
+              + " only copy of their log. To join the others, move them to a safe place, and start"
+              + " this member again");
     }
   }
 
-  /** Whether a replica's messages must have no effect, because it belongs to another log. */
-  public boolean ignores(int from) {
+  /** Whether a message must have no effect, because its sender has another log or history. */
+  public boolean ignores(int from, LogMessage message) {
+    if (peers.get(from - 1).isDifferent() && core.rules().waitsAtTie()) {
+      // Its entries do not fit this state, and its outcomes would look like a bug of the program.
+      // It may still fetch: a snapshot can be its only way to learn of the difference.
+      return !(message instanceof LogMessage.Fetch);
+    }
+    return isOfOtherLog(from);
+  }
+
+  private boolean isOfOtherLog(int from) {
     if (!state.identity().isForeign(from) || !core.rules().refusesOtherLogs()) {
       return false;
     }
@@ -230,7 +302,12 @@ public final class HistoryComparison {
     return Membership.isNamed(core.configuration());
   }
 
-  private LogMessage.History report(boolean asks, boolean all) {
+  private LogMessage.History report(boolean asks) {
+    return report(asks, core.decided());
+  }
+
+  /** A report with the hashes from a kept entry on. */
+  private LogMessage.History report(boolean asks, long from) {
     Configuration members = core.configuration();
     return new LogMessage.History(
         history.log(),
@@ -238,7 +315,7 @@ public final class HistoryComparison {
         members.index(),
         History.digest(members.incarnations()),
         asks,
-        history.isComplete() ? history.from(all ? history.first() : core.decided()) : List.of());
+        history.isComplete() ? history.from(from) : List.of());
   }
 
   private void later() {
@@ -250,21 +327,22 @@ public final class HistoryComparison {
 
   private void tick() {
     timerSet = false;
-    disputed = count(peer -> peer.differs != NEVER) == 0 ? 0 : disputed + 1;
+    disputed = count(Peer::isDifferent) == 0 ? 0 : disputed + 1;
     boolean asks = history.log() == 0 || !history.isComplete() || disputed > 0;
     if (asks || core.decided() > reported) {
       reported = core.decided();
-      core.broadcast(report(asks, false));
+      core.broadcast(report(asks));
     }
     for (Peer peer : peers) {
       if (peer.ignored) {
         peer.ignored = false;
-        core.send(peer.number, report(true, false));
+        core.send(peer.number, report(true));
       }
     }
     if (asks) {
       later();
     }
+    weigh();
     judge();
   }
 
@@ -273,14 +351,19 @@ public final class HistoryComparison {
     Peer peer = peers.get(from - 1);
     peer.last = report;
     if (report.last() < peer.differs) {
-      peer.differs = NEVER; // it has restarted without that history
+      peer.forgetDifference(); // it has restarted without that history
     }
     state.identity().metProcess(from, report.log(), core.process().clock().now());
     if (!core.isClosed() && !state.identity().isForeign(from)) {
       compare(peer, report);
     }
+    weigh();
     if (report.asks()) {
-      core.send(from, report(false, false));
+      // A replica that is behind can compare only at its own last entry, and at a tie it may stay
+      // there.
+      boolean isKept = report.last() > 0 && report.last() >= history.first();
+      core.send(
+          from, isKept ? report(false, Math.min(report.last(), core.decided())) : report(false));
       if (!state.identity().isForeign(from)) {
         state.divergence().failures.repeatFor(from); // A replica asks when it starts.
       }
@@ -296,6 +379,7 @@ public final class HistoryComparison {
       // Each has applied the other's last change of members. This needs no hash, so it also finds a
       // foreign store of an earlier release.
       differs(peer, Math.max(members.index(), report.members()), false);
+      peer.distance = report.incarnations() - History.digest(members.incarnations());
       return;
     }
     if (report.hashes().isEmpty()) {
@@ -309,6 +393,8 @@ public final class HistoryComparison {
     long from = Math.max(first, history.first());
     long to = Math.min(report.last(), core.decided());
     if (from > to) {
+      long hash = report.hashes().get(report.hashes().size() - 1);
+      var unused = compareAt(peer, new History.Point(report.last(), hash));
       return;
     }
     if (!history.isComplete()) {
@@ -318,57 +404,134 @@ public final class HistoryComparison {
     for (long index = from; index <= to; index++) {
       if (history.at(index) != report.hashes().get((int) (index - first))) {
         differs(peer, index, index > from);
+        peer.distance = report.hashes().get((int) (to - first)) - history.at(to);
         return;
       }
     }
-    peer.agrees = Math.max(peer.agrees, to);
-    if (to >= peer.differs) {
-      peer.differs = NEVER; // a snapshot has replaced one of the two histories
+    agrees(peer, to);
+  }
+
+  /** Compares one hash, if this replica has its own for that entry; false if they differ. */
+  private boolean compareAt(Peer peer, History.Point theirs) {
+    History.Point own = history.find(theirs.index());
+    if (own == null) {
+      return true;
+    } else if (own.equals(theirs)) {
+      agrees(peer, own.index());
+      return true;
+    }
+    differs(peer, own.index(), false);
+    peer.distance = theirs.hash() - own.hash();
+    return false;
+  }
+
+  private void agrees(Peer peer, long index) {
+    peer.agrees = Math.max(peer.agrees, index);
+    if (index >= peer.differs) {
+      peer.forgetDifference(); // a snapshot has replaced one of the two histories
     }
   }
 
   private void differs(Peer peer, long index, boolean exact) {
-    boolean known = peer.differs != NEVER;
+    boolean known = peer.isDifferent();
     if (index < peer.differs || (index == peer.differs && exact)) {
       peer.differs = index;
       peer.exact = exact || index == 1;
     }
     peer.agrees = Math.min(peer.agrees, index - 1);
     if (!known) {
-      core.send(peer.number, report(true, true));
-      core.broadcast(report(true, false));
+      core.send(peer.number, report(true, history.first()));
+      core.broadcast(report(true));
       later();
     }
   }
 
-  // ---- The verdict. It waits for a tick, so that the kept hashes can arrive and name the entry.
+  // ---- The verdict.
 
+  /** Begins or ends a tie. */
+  private void weigh() {
+    if (core.isClosed()
+        || !core.rules().waitsAtTie()
+        || (note.isEmpty() && peers.stream().noneMatch(Peer::isDifferent))) {
+      return;
+    }
+    List<Peer> opponents =
+        others().stream().filter(peer -> peer.isDifferent() && !peer.outvoted).toList();
+    long index = opponents.stream().mapToLong(peer -> peer.differs).max().orElse(0);
+    List<Peer> undecided =
+        others().stream().filter(peer -> !peer.isDifferent() && peer.agrees < index).toList();
+    int agreeing =
+        core.configuration().replicas().size() - count(Peer::isDifferent) - undecided.size();
+    if (isMajority(agreeing)) {
+      opponents.forEach(peer -> peer.outvoted = true);
+      opponents = List.of();
+    }
+    keepNote(
+        opponents.stream()
+            .map(peer -> peer.number + ":" + peer.differs)
+            .collect(Collectors.joining(" ")));
+    String before = tie;
+    tie =
+        opponents.isEmpty()
+            ? ""
+            : difference(opponents)
+                + ", and no majority agrees. "
+                + (undecided.isEmpty() ? "" : "Start replicas " + numbers(undecided) + ". ")
+                + "Keep all stores: each may hold the only copy of answered commands. To choose a"
+                + " history yourself, see docs/operate/identity.md";
+    if (!tie.equals(before)) {
+      owner.tieChanged();
+    }
+  }
+
+  private void keepNote(String next) {
+    if (!next.equals(note)) {
+      note = next;
+      state.keeper().noteTie(next);
+    }
+  }
+
+  /** Stops an outvoted replica. It waits a period, so that the kept hashes can name the entry. */
   private void judge() {
     if (disputed < 2 || !core.rules().comparesHistories()) {
       return;
     }
-    List<Peer> differing = others().stream().filter(peer -> peer.differs != NEVER).toList();
+    for (Peer peer : others()) {
+      // Safety: opponents that differ from each other too have no better claim than this replica.
+      List<Peer> side =
+          others().stream()
+              .filter(other -> other.distance != 0 && other.distance == peer.distance)
+              .toList();
+      if (isMajority(side.size())) {
+        String why = difference(side);
+        state.keeper().bar(why);
+        keepNote(""); // An operator who lifts the bar has chosen this history.
+        owner.refuse(
+            why,
+            "They are a majority, and go on. This store may hold the only copy of answered"
+                + " commands. To join the others, move it to a safe place, and start this replica"
+                + " again");
+        return;
+      }
+    }
+  }
+
+  private static String difference(List<Peer> differing) {
     Peer latest = differing.get(0);
     for (Peer peer : differing) {
       latest = peer.differs > latest.differs ? peer : latest;
     }
-    long index = latest.differs;
-    int agreeing = 1 + count(peer -> peer.differs == NEVER && peer.agrees >= index);
-    boolean withLeader = differing.stream().anyMatch(peer -> peer.number == owner.leader());
-    if (2 * differing.size() > core.configuration().replicas().size()
-        || (disputed >= PERIODS_TO_ANSWER && differing.size() + (withLeader ? 1 : 0) > agreeing)) {
-      String why =
-          "its history differs from that of replicas %s from entry %d on%s"
-              .formatted(
-                  ProcessSet.of(differing.stream().mapToInt(peer -> peer.number).toArray()),
-                  index,
-                  latest.exact ? "" : ", or from an earlier one");
-      state.keeper().bar(why);
-      owner.refuse(
-          why,
-          "Its store is kept, and may hold commands that the others have lost: keep it. To"
-              + " join the others, move the store away, and start this replica again");
-    }
+    return "its history differs from that of replicas %s from entry %d on%s"
+        .formatted(
+            numbers(differing), latest.differs, latest.exact ? "" : ", or from an earlier one");
+  }
+
+  private static ProcessSet numbers(List<Peer> some) {
+    return ProcessSet.of(some.stream().mapToInt(peer -> peer.number).toArray());
+  }
+
+  private boolean isMajority(int members) {
+    return 2 * members > core.configuration().replicas().size();
   }
 
   private boolean isSelf(Peer peer) {

@@ -305,9 +305,8 @@ public final class StateKeeper {
     if (!place.isEmpty()) {
       LOG.warn(
           "replica {} has fetched a state, and could not confirm that it includes its own entries"
-              + " up to {}. Their files are kept as {}. Delete those, unless members have gone back"
-              + " to older copies of their stores: then they may hold commands that the others have"
-              + " lost",
+              + " up to {}. Their files are kept as {}. If members have lost or damaged files, these"
+              + " may be the only copy of answered commands: copy them to a safe place",
           core.process().self(),
           last,
           place);
@@ -451,6 +450,18 @@ public final class StateKeeper {
     String failure = archive.bar(why);
     if (!failure.isEmpty()) {
       LOG.warn("replica {} cannot bar its store: {}", core.process().self(), failure);
+    }
+  }
+
+  /** As {@link Archive#tie}. */
+  String tie() {
+    return archive.tie();
+  }
+
+  void noteTie(String note) {
+    String failure = archive.noteTie(note);
+    if (!failure.isEmpty()) {
+      LOG.warn("replica {} cannot update the note of a tie: {}", core.process().self(), failure);
     }
   }
 

@@ -92,7 +92,7 @@ final class BlockStore implements Closeable {
     try {
       if (!records.owner.equals(owner)) {
         throw new UnusableException(
-            "%s belongs to %s, not to %s. It is unchanged: move its directory away"
+            "%s belongs to %s, not to %s. It is unchanged: move its directory to a safe place"
                 .formatted(path, records.owner, owner));
       }
       UninterruptibleFile out = UninterruptibleFile.writing(path);

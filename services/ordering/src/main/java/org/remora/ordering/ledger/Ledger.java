@@ -263,7 +263,7 @@ public final class Ledger {
   static UnusableException contradiction(long number) {
     return new UnusableException(
         ("block %s on the disk is not the one that the log has decided. The files are of another"
-                + " history and are unchanged: move the channel's directory away")
+                + " history and are unchanged: move the channel's directory to a safe place")
             .formatted(number));
   }
 
