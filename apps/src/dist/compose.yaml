@@ -2,7 +2,20 @@
 #
 #   bin/remora init group --hosts member-1,member-2,member-3 --data /var/lib/remora
 #   docker compose up --detach
+#   docker compose exec member-1 remora client --group /etc/remora/group.yaml accept-loss --yes
 #   docker compose exec member-1 remora client --group /etc/remora/group.yaml put colour red
+#
+# "accept-loss" founds the log. Run it once the members warn "begins no new log", and never from a script: the group's
+# folder is read-only, so they cannot tell a new group from one that has lost its volumes. If they warn so later, look
+# for the volumes first.
+#
+# For a fourth member, add its service and volume below. Then:
+#
+#   add="remora client --group /etc/remora/group.yaml machine add member-4"
+#   docker compose exec member-1 $add --wait 0
+#   docker compose cp member-1:/var/lib/remora/member-1/replica/.machines group/group.machines
+#   docker compose up --detach
+#   docker compose exec member-1 $add
 
 x-member: &member
   build:

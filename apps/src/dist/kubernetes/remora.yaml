@@ -4,6 +4,11 @@
 #   remora init group --data /var/lib/remora --bind 0.0.0.0 --hosts remora-0.$domain,remora-1.$domain,remora-2.$domain
 #   kubectl create secret generic remora-group --from-file group/group.yaml --from-file group/group.key
 #   kubectl apply --filename remora.yaml
+#   kubectl exec remora-0 -- remora client --group /etc/remora/group.yaml accept-loss --yes
+#
+# The last command founds the log. Run it once the pods warn "begins no new log", and never from a script: a Secret is
+# read-only, so the members cannot tell a new group from one that has lost its volumes. If they warn so later, look for
+# the volumes first.
 #
 # Use these full names: a pod finds its own in /etc/hosts, so it reaches its memory before DNS knows it.
 # "kubectl port-forward" needs --bind, because it connects to the loopback address of the pod.
@@ -14,6 +19,19 @@
 # Then there is no group.key. Create a second secret, and update it to renew the certificates:
 #
 #   kubectl create secret generic remora-certificates --from-file group/certificates
+#
+# To add a fourth pod, add its machine, and put the new list of machines into the Secret:
+#
+#   add="remora client --group /etc/remora/group.yaml machine add remora-3.$domain"
+#   kubectl exec remora-0 -- $add --wait 0
+#   kubectl exec remora-0 -- cat /var/lib/remora/member-1/replica/.machines >group/group.machines
+#   kubectl create secret generic remora-group --from-file group/group.yaml --from-file group/group.key \
+#     --from-file group/group.machines --dry-run=client --output yaml | kubectl apply --filename -
+#   kubectl scale statefulset remora --replicas 4
+#   kubectl exec remora-0 -- $add
+#
+# With TLS, leave out group.key, and before you scale, run "remora certificates group" and update the second secret.
+# Update group.machines after "machine remove" too.
 #
 # Not for a Byzantine group: every pod gets the keys of all, and runs a memory beside its replica.
 apiVersion: v1
@@ -59,7 +77,7 @@ metadata:
   name: remora
 spec:
   serviceName: remora-members
-  # The number of hosts in the group file. Scaling does not change the members.
+  # The number of machines. Scaling alone does not change the members: see above.
   replicas: 3
   # A new group begins only when all its memories run.
   podManagementPolicy: Parallel

@@ -21,6 +21,7 @@ import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.client.Reception;
 import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.FoundingSigns;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Ownership;
 import org.remora.group.config.Roster;
@@ -74,7 +75,7 @@ public final class MemberStarter {
           "machine %d of %s has only a memory: start it with Group.startMemory(%d) or 'remora memory'"
               .formatted(number, group, number));
     }
-    self = group.number("the number of the member", number, group.replicas().size());
+    self = Starts.ownNumber(group, "the number of the member", number, group.replicas().size());
     withMemory = group.hasMemoryBeside(self);
     heartbeatNanos = group.heartbeats().periodNanos();
   }
@@ -311,6 +312,10 @@ public final class MemberStarter {
       throws IOException {
     loadRoster();
     LogIdentity identity = Ownership.ofReplica(group, self, held::offload);
+    String signs =
+        restores || LogIdentity.isLog(identity.value())
+            ? ""
+            : FoundingSigns.ofCrashLog(group, self);
     // The store comes first. Its lock refuses a second start of this member, before that one's
     // connections make the memories refuse the first.
     Archive archive = openStore(held);
@@ -344,7 +349,7 @@ public final class MemberStarter {
             .members(group.members())
             .addresses(roster)
             .archive(archive)
-            .identity(identity, restores ? "" : Ownership.foundedBefore(group))
+            .identity(identity, signs)
             .listener(listener == null ? listeners : listeners.and(listener));
     Replica replica =
         (forTests || held.platform.isSimulated() ? starter : starter.rehearseTakeovers()).start();

@@ -189,8 +189,13 @@ public final class LogIdentity {
    * warning. Empty if one end is only about to learn its log, as at every start without a store.
    */
   public String refusal(long named, long theirs, long nowNanos) {
-    return admits(theirs, named) || (admits(named, theirs) && !isOverdue(nowNanos))
-        ? ""
+    if (admits(theirs, named)
+        || (admits(named, theirs) && (theirs == value || !isOverdue(nowNanos)))) {
+      return ""; // This process may also have learned the log since it named its identity.
+    }
+    return named != 0 && admits(named, theirs)
+        ? "belongs to %s of this group. This process joins it once most memories name it"
+            .formatted(describe(theirs))
         : "belongs to %s, but this process to %s. Check its address in the group file, and its store"
             .formatted(describe(theirs), describe(named));
   }

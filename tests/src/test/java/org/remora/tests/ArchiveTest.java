@@ -11,6 +11,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -115,13 +116,16 @@ class ArchiveTest {
 
   /**
    * Runs the command of the StatefulSet in three "pods". At first each knows only its own name, as
-   * when pods start in parallel. Their ports are this test's.
+   * when pods start in parallel. Their ports are this test's. The group's folder is read-only.
    */
   @ParameterizedTest
   @ValueSource(strings = {"store --tls", "coordination"})
   void podsStartBeforeTheNamesOfTheOthersResolve(String service) throws Exception {
-    output("remora init . --hosts remora-0.test,remora-1.test,remora-2.test --service " + service);
-    Path file = work.resolve("group.yaml");
+    output(
+        "remora init group --data ../volume --hosts remora-0.test,remora-1.test,remora-2.test"
+            + " --service "
+            + service);
+    Path file = work.resolve("group/group.yaml");
     Files.writeString(
         file,
         Pattern.compile("(?m):\\d+$")
@@ -130,7 +134,9 @@ class ArchiveTest {
     String set = Files.readString(home.resolve("kubernetes/remora.yaml"));
     String script =
         set.substring(set.indexOf("- |\n") + 4, set.indexOf("\n          ports:"))
-            .replace("/etc/remora/", "");
+            .replace("/etc/remora/", "group/");
+    String readOnly = makeReadOnly(work.resolve("group"));
+    environment.put("POD", script);
     // Java would remember a failed lookup for 10 seconds.
     Files.writeString(work.resolve("security"), "networkaddress.cache.negative.ttl=1\n");
     List<Process> pods = new ArrayList<>();
@@ -140,16 +146,24 @@ class ArchiveTest {
       environment.put(
           "REMORA_JAVA_OPTIONS",
           QUICK + " -Djava.security.properties=security -Djdk.net.hosts.file=hosts-" + pod);
-      pods.add(start("set -e\n" + script));
+      pods.add(start("exec " + readOnly + "bash -ec \"$POD\""));
     }
     for (Process pod : pods) {
       assertThat(pod.inputReader(UTF_8).readLine()).as("the line of a started member").isNotNull();
     }
     for (int pod = 0; pod < 3; pod++) {
       Files.writeString(
-          work.resolve("hosts-" + pod), "127.0.0.1 remora-0.test remora-1.test remora-2.test\n");
+          work.resolve("hosts-" + pod),
+          "127.0.0.1 remora-0.test remora-1.test remora-2.test\n127.0.0.2 remora-3.test\n");
     }
-    output("remora client --group group.yaml status --wait-ready --patience 120");
+    await("the refusal to found a log")
+        .until(
+            () -> run("remora client --group group/group.yaml status").out,
+            status -> status.contains("begins no new log"));
+    String founding = set.replaceAll("(?s).*?exec remora-0 -- (.*?)\n.*", "$1");
+    assertThat(output(founding.replace("/etc/remora/", "group/"))).contains("Accepted.");
+    output("remora client --group group/group.yaml status --wait-ready --patience 120");
+    assertThat(work.resolve("group").toFile().list()).noneMatch(name -> name.endsWith(".founded"));
     String port = Files.readString(file).replaceAll("(?s).*admin: \\S+:(\\d+).*", "$1");
     String path = set.replaceAll("(?s).*httpGet: \\{ path: (\\S+),.*", "$1");
     HttpRequest probe =
@@ -162,6 +176,26 @@ class ArchiveTest {
                 () -> kubelet.send(probe, BodyHandlers.discarding()).statusCode(),
                 seen -> seen != 503);
     assertThat(code).isEqualTo(200);
+    addFourthPod(readOnly);
+  }
+
+  /** Takes the steps in the comment of the StatefulSet. */
+  private void addFourthPod(String readOnly) throws Exception {
+    String add = readOnly + "remora client --group group/group.yaml machine add remora-3.test";
+    Ran added = run(add + " --wait 0");
+    assertThat(added.err).contains("warning: ", ".machines");
+    assertThat(added.out).contains("Machine 4 is remora-3.test");
+    environment.put("HOSTNAME", "remora-3");
+    String pod = "exec " + readOnly + "bash -ec \"$POD\"";
+    assertRefused(run(pod), "such as group/group.machines");
+
+    Path folder = work.resolve("group");
+    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
+    Files.copy(work.resolve("volume/member-1/replica/.machines"), folder.resolve("group.machines"));
+    makeReadOnly(folder);
+    start(pod);
+
+    assertThat(output(add)).contains("Machine 4 is ready.");
   }
 
   @Test
@@ -299,6 +333,14 @@ class ArchiveTest {
                 echo "${COMPREPLY[@]}"
                 """))
         .isEqualTo("--byzantine\n");
+  }
+
+  /** Returns the prefix for a command that cannot write to the folder, even as root. */
+  private static String makeReadOnly(Path folder) throws IOException {
+    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("r-x------"));
+    return Files.isWritable(folder)
+        ? "/usr/bin/setpriv --bounding-set=-dac_override --inh-caps=-dac_override "
+        : "";
   }
 
   private Process initAndPut(String option) throws Exception {

@@ -86,7 +86,7 @@ final class Arrival {
     PrintWriter notes = parent.notes();
     String host = MachineFiles.seats(group).get(number - 1).at().getHostString();
     if (!group.toleratesLies()) {
-      MachineFiles.save(group);
+      MachineFiles.saveOrWarn(group, parent.err());
     }
     for (String name : List.of("process-" + number, "memory-" + number)) {
       Path file = RosterFiles.certificate(group, name).orElse(null);

@@ -162,7 +162,7 @@ final class MachineAction implements Runnable {
           MachineClient client = client(group, certificates);
           client.remove(number);
           if (!group.toleratesLies()) {
-            MachineFiles.save(client.group());
+            MachineFiles.saveOrWarn(client.group(), parent.err());
           }
           return parent.print(
               object -> object.writeNumberField("removed", number),

@@ -1,9 +1,11 @@
 package org.remora.apps.group;
 
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import org.remora.admin.signed.Succession;
+import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.OutputFile;
 import org.remora.group.Group;
@@ -27,6 +29,22 @@ final class MachineFiles {
       return file;
     } catch (IOException e) {
       throw OutputFile.notWritable("the list of machines", file, OutputFile.reason(e));
+    }
+  }
+
+  /**
+   * As {@link #save}, after the log has decided a change. The change must be finished in a
+   * read-only folder too, so a failure is only a warning.
+   */
+  static void saveOrWarn(Group group, PrintWriter err) {
+    try {
+      save(group);
+    } catch (BadInputException e) {
+      err.println(
+          "warning: "
+              + e.getMessage()
+              + ". Put a copy there: each replica has the list in its store, as the file .machines");
+      err.flush();
     }
   }
 

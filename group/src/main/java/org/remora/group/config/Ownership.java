@@ -60,7 +60,8 @@ public final class Ownership {
     Optional<String> recorded = store == null ? Optional.empty() : IdentityFile.read(store);
     if (recorded.isPresent() && !recorded.get().startsWith("%08x-".formatted(file.id()))) {
       throw new IOException(
-          "the store %s belongs to log %s, but %s describes %s. Move it away, or name another store"
+          ("the store %s belongs to log %s, but %s describes %s. Name another store, or move this"
+                  + " one to a safe place")
               .formatted(
                   store,
                   recorded.get(),
@@ -160,18 +161,6 @@ public final class Ownership {
     return group.toleratesLies() ? ByzantineGroup.of(group).first().region().name() : nameOf(group);
   }
 
-  /** The evidence that a group with an id has had a log; empty if there is none. */
-  public static String foundedBefore(GroupFile file) {
-    return file.id() != 0 && Files.exists(founded(file))
-        ? founded(file) + " shows that the group was founded before"
-        : "";
-  }
-
-  /** It is next to the group file, so that it outlives the loss of the data's disk. */
-  private static Path founded(GroupFile file) {
-    return file.beside("group-%08x.founded".formatted(file.id())).toAbsolutePath();
-  }
-
   /** Records the founding once the replica knows its log. */
   private static final class Recorder {
     private final GroupFile file;
@@ -193,13 +182,12 @@ public final class Ownership {
 
     private void write() {
       try {
-        var unused = create(founded(file), "This group was founded. Keep this file.\n");
+        var unused = create(FoundingSigns.note(file), "This group was founded. Keep this file.\n");
       } catch (IOException e) {
         LoggerFactory.getLogger(Ownership.class)
-            .warn(
-                "cannot write {}, so this group would begin an empty log after the loss of all its"
-                    + " stores. Create that file; it may be empty ({})",
-                founded(file),
+            .info(
+                "cannot write {}. While that folder is read-only, a log begins only on request ({})",
+                FoundingSigns.note(file),
                 e.toString());
       }
     }

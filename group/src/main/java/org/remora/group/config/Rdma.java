@@ -57,6 +57,7 @@ public final class Rdma {
   private static Host byzantineMemory(
       GroupFile file, ByzantineGroup group, int number, MemorySettings given) throws IOException {
     int processes = file.firstReplicas();
+    MemoryStart first = MemoryStart.prepare(file, group, number, given);
     MemoryHost.Settings settings =
         settings(number, processes, processes, given, authentication(file, processes + number))
             .definers(ProcessSet.none())
@@ -68,7 +69,9 @@ public final class Rdma {
           earlier); // A log of protocol version 2 cannot take up an emptied memory.
     }
     try {
-      return start(settings, file, number, given, file.memories().size() > 2);
+      Host host = start(settings, file, number, given, file.memories().size() > 2);
+      first.started();
+      return host;
     } catch (RegionConflictException e) {
       throw Starts.ofAnotherLog(group, number, given, e);
     }

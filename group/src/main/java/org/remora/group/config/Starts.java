@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.memory.Archive;
 import org.remora.memory.Host;
@@ -46,6 +47,26 @@ public final class Starts {
   private static final long LINK_BYTES_MAX = 64L << 20;
 
   private Starts() {}
+
+  /**
+   * As {@link GroupFile#number}, for a member that is to start. The usual cause of a number that is
+   * too high is a new machine without its files.
+   */
+  public static int ownNumber(Group group, String name, int number, int most) {
+    try {
+      return group.number(name, number, most);
+    } catch (GroupException e) {
+      if (number < 1 || !GroupFile.of(group).hasFile()) {
+        throw e;
+      }
+      throw new GroupException(
+          e.getMessage()
+              + ". A new machine needs 'remora client machine add', and then the files that it names"
+              + (group.toleratesLies()
+                  ? ""
+                  : ", such as " + RosterFiles.beside(group).orElseThrow()));
+    }
+  }
 
   /** Refuses the start of a machine that was removed. */
   public static void requirePresent(GroupFile file, int number) {
@@ -138,17 +159,11 @@ public final class Starts {
     if (file.memories().size() > 2) {
       settings.replacesDamagedJournal(); // The others are a majority, and take the memory up again.
     }
-    Path record = besideMemory(file, given, group.firstStartFile(number));
-    Path fromCard = file.beside(group.firstStartFile(number));
-    // A journal without a record beside it comes from a card; see Rdma.startFile.
-    if (given.has("store")
-        && Files.exists(given.path("store"))
-        && !Files.exists(record)
-        && Files.exists(fromCard)) {
-      record = fromCard;
-    }
+    MemoryStart first = MemoryStart.prepare(file, group, number, given);
     try {
-      return settings.firstStartFile(record).start();
+      Host host = settings.firstStartFile(first.record()).start();
+      first.started();
+      return host;
     } catch (RegionConflictException e) {
       throw ofAnotherLog(group, number, given, e);
     }
