@@ -334,22 +334,41 @@ public final class AdminServer implements AutoCloseable {
     /** The status and the service's fields are of one moment, so that replicas can be compared. */
     private CompletableFuture<String> detailedStatus(DetailedStatus detailed, long stored) {
       Value asked = question;
+      if (asked == null) {
+        return statusWithoutFields(detailed, stored);
+      }
       CompletableFuture<Function<LogStatus, String>> json =
-          asked == null
-              ? detailed
-                  .status()
-                  .thenApply(
-                      now ->
+          detailed.status(
+              asked,
+              (now, answer) ->
+                  all ->
+                      StatusJson.of(
+                          now, stored, health(all, answer), withSize(fields.apply(answer))));
+      // A replica that differs from another one answers no question, but must still say so.
+      return json.thenCompose(with -> log.summary().thenApply(with))
+          .exceptionallyCompose(
+              failure ->
+                  log.summary()
+                      .thenCompose(
+                          all ->
+                              all.health() == LogStatus.Health.CUT_OFF
+                                  ? statusWithoutFields(detailed, stored)
+                                  : CompletableFuture.failedFuture(failure)));
+    }
+
+    private CompletableFuture<String> statusWithoutFields(DetailedStatus detailed, long stored) {
+      return detailed
+          .status()
+          .thenCompose(
+              now ->
+                  log.summary()
+                      .thenApply(
                           all ->
                               StatusJson.of(
-                                  now, stored, Health.of(all, waitsFor.get()), withSize(Map.of())))
-              : detailed.status(
-                  asked,
-                  (now, answer) ->
-                      all ->
-                          StatusJson.of(
-                              now, stored, health(all, answer), withSize(fields.apply(answer))));
-      return json.thenCompose(with -> log.summary().thenApply(with));
+                                  now,
+                                  stored,
+                                  Health.of(all, waitsFor.get()),
+                                  withSize(Map.of()))));
     }
   }
 }

@@ -49,7 +49,7 @@ class AdminServerTest {
   @TempDir private Path folder;
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
 
-  private static final class Counter implements StateMachine {
+  private static class Counter implements StateMachine {
     long count;
 
     @Override
@@ -146,6 +146,35 @@ class AdminServerTest {
 
     client.change("remove-replica", 3);
     assertThat(client.status(2).orElseThrow()).contains("\"replicas\":[1,2]");
+  }
+
+  @Test
+  void aReplicaThatDiffersStillHasAStatus() throws Exception {
+    Group group = group(3);
+    kept(group.startMemory(3));
+    Member member = kept(group.member(1).start(new Counter()));
+    kept(
+        group
+            .member(2)
+            .start(
+                new Counter() {
+                  @Override
+                  public Value apply(long index, Value command) {
+                    throw new IllegalStateException("only here");
+                  }
+                }));
+    InetSocketAddress at =
+        kept(AdminServer.of(member).status(Value.EMPTY, n -> Map.of("count", n.word())).start())
+            .address();
+    member.log().append(Value.EMPTY).get(60, SECONDS);
+
+    await("the dispute")
+        .until(() -> ask(at, "GET /ready", false), text -> text.contains("differs"));
+
+    assertThat(ask(at, "GET /status", true))
+        .startsWith("200")
+        .contains("CUT_OFF", "no majority agrees")
+        .doesNotContain("\"count\"");
   }
 
   @Test

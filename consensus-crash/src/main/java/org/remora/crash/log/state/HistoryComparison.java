@@ -232,7 +232,7 @@ public final class HistoryComparison {
     if (identity.isOutvoted() && core.rules().refusesOtherLogs()) {
       owner.refuse(
           "it belongs to " + LogIdentity.describe(identity.value()) + ", but " + identity.others(),
-          "Its store is unchanged. Check the addresses in the group file. Its stores may be the"
+          "Check the addresses in the group file. Its stores are unchanged, and may be the"
               + " only copy of their log. To join the others, move them to a safe place, and start"
               + " this member again");
     }
