@@ -27,6 +27,7 @@ import org.remora.memory.files.IoErrors;
  */
 public final class IncarnationFile {
   private static final int VERSION = 1;
+  private static final String HEAD = "remora incarnation " + VERSION + " ";
   private static final int BYTES_MAX = 64;
   private static final Pattern LINE = Pattern.compile("remora incarnation (\\d+) (\\S+)\\s*");
 
@@ -41,7 +42,7 @@ public final class IncarnationFile {
    *     written; the host must not serve then
    */
   public static void check(Path file, int memory, long incarnation) throws IOException {
-    if (!isFirst(file, memory, incarnation)) {
+    if (!names(file, recorded(file, memory, incarnation), incarnation)) {
       throw new IOException(
           "memory "
               + memory
@@ -60,7 +61,10 @@ public final class IncarnationFile {
    * @throws IOException if the file has other contents, or cannot be read or written
    */
   public static long reported(Path file, int memory, long incarnation) throws IOException {
-    return isFirst(file, memory, incarnation) ? incarnation : restarted(incarnation);
+    String text = recorded(file, memory, incarnation);
+    // A record that was cut or zeroed still shows that the memory ran before.
+    boolean hasLostNumber = HEAD.startsWith(text.replace("\0", ""));
+    return !hasLostNumber && names(file, text, incarnation) ? incarnation : restarted(incarnation);
   }
 
   /** The number that {@link #reported} gives to an incarnation that is not the first. */
@@ -68,22 +72,25 @@ public final class IncarnationFile {
     return 2 + Long.remainderUnsigned(incarnation, Memory.RESTARTED_MAX - 1);
   }
 
-  private static boolean isFirst(Path file, int memory, long incarnation) throws IOException {
-    String present = Long.toHexString(incarnation);
-    String text;
+  /** The text of the file. A missing or empty one gets this incarnation first. */
+  private static String recorded(Path file, int memory, long incarnation) throws IOException {
     try {
-      text = read(file);
+      String text = read(file);
       if (text.isEmpty()) {
-        write(file, "remora incarnation " + VERSION + " " + present + "\n");
-        return true;
+        text = HEAD + Long.toHexString(incarnation) + "\n";
+        write(file, text);
+      } else {
+        DurableFiles.forceName(file); // The writer may have been killed before it did so.
       }
-      DurableFiles.forceName(file); // The writer may have been killed before it did so.
-
+      return text;
     } catch (IOException e) {
       throw new IOException(
           "cannot record the start of memory " + memory + " in " + file + ": " + IoErrors.reason(e),
           e);
     }
+  }
+
+  private static boolean names(Path file, String text, long incarnation) throws IOException {
     Matcher line = LINE.matcher(text);
     if (!line.matches()) {
       throw new IOException(
@@ -95,7 +102,7 @@ public final class IncarnationFile {
       throw new IOException(
           file + " has format " + line.group(1) + "; this release knows format " + VERSION);
     }
-    return line.group(2).equals(present);
+    return line.group(2).equals(Long.toHexString(incarnation));
   }
 
   private static String read(Path file) throws IOException {

@@ -28,6 +28,19 @@ class IncarnationFileTest {
   }
 
   @Test
+  void aRecordThatHasLostItsEndReportsARestart() throws IOException {
+    Path file = directory.resolve("first");
+    IncarnationFile.reported(file, 1, -5);
+    String whole = Files.readString(file);
+    for (int kept = 1; kept < whole.length() - 1; kept++) {
+      for (int zeros : new int[] {0, whole.length() - kept}) {
+        Files.writeString(file, whole.substring(0, kept) + "\0".repeat(zeros));
+        assertThat(IncarnationFile.reported(file, 1, -5)).isEqualTo(IncarnationFile.restarted(-5));
+      }
+    }
+  }
+
+  @Test
   void onlyTheFirstIncarnationMayStart() throws IOException {
     Path file = directory.resolve("first");
     IncarnationFile.check(file, 2, -5);
