@@ -42,6 +42,7 @@ import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
+import org.remora.memory.files.JournalNote;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.SocketGuest;
@@ -452,6 +453,10 @@ public final class MemberStarter {
 
   private void startMemory(Resources held, Archive archive) throws IOException {
     if (withMemory) {
+      Path journal = group.journalOf(self);
+      if (journal != null && archive instanceof FileArchive files) {
+        held.add(JournalNote.keepCopy(journal, files.directory()));
+      }
       Host memory = held.add(Starts.memory(group, self, List.of()));
       if (archive instanceof FileArchive files) {
         files.alsoWatch(memory);

@@ -20,6 +20,7 @@ import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.disk.StoreCheck;
 import org.remora.memory.files.IoErrors;
+import org.remora.memory.files.JournalNote;
 import org.remora.socket.JournalCheck;
 
 /**
@@ -119,7 +120,10 @@ public record StoreReport(
       return;
     }
     if (!Files.isDirectory(path)) {
-      if (JournalCheck.isJournal(path)) {
+      Path noted = JournalNote.journalOf(path);
+      if (noted != null && Files.notExists(noted)) {
+        found.add(noted);
+      } else if (JournalCheck.isJournal(path)) {
         found.add(path);
       }
     } else if (hasBlocks(path) || StoreCheck.isStore(path)) {

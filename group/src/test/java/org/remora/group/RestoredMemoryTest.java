@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.log.LogStatus.Health;
 import org.remora.memory.Host;
 import org.remora.memory.Value;
+import org.remora.memory.files.JournalNote;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.OneThread;
@@ -58,6 +59,8 @@ class RestoredMemoryTest {
 
     second.close();
     Files.write(journal, copy);
+    // As on a machine that went back as a whole, no newer note lets the host notice.
+    Files.delete(JournalNote.beside(journal));
     second = machine.run(() -> group.startMemory(2));
     var next = first.log().append(Value.EMPTY);
     site.cluster.runFor(Duration.ofSeconds(3));

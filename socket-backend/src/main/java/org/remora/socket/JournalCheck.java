@@ -8,16 +8,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.files.JournalNote;
 import org.remora.socket.journal.DamagedJournalException;
 import org.remora.socket.journal.DamagedJournals;
 import org.remora.socket.journal.Journal;
 import org.remora.socket.journal.JournalLock;
 import org.remora.socket.journal.JournalReader;
+import org.remora.socket.journal.Reserve;
 import org.remora.socket.wire.Wire;
 
 /** The result of reading the whole journal of a {@link MemoryHost} that does not run. Immutable. */
@@ -40,12 +43,20 @@ public final class JournalCheck {
 
   private JournalCheck(Path file, Writes writes) throws IOException {
     keptAside = DamagedJournals.of(file);
+    if (isMissing(file)) {
+      damage = file + " is missing: its memory would start empty";
+      return;
+    }
     try (FileChannel channel = FileChannel.open(file)) {
       JournalReader reader = new JournalReader(channel, file, 0);
       memory = reader.number();
       closed = reader.isClean();
       outdated = reader.isOutdated();
-      torn = reader.isTornAt(reader.replay((type, id, at, value) -> take(type, id, value, writes)));
+      long end = reader.replay((type, id, at, value) -> take(type, id, value, writes));
+      for (Path copy : notesInStoresBeside(file)) {
+        reader.compare(end, copy);
+      }
+      torn = reader.isTornAt(end);
     } catch (DamagedJournalException e) {
       damage = e.finding();
     } catch (MalformedValueException e) {
@@ -53,14 +64,26 @@ public final class JournalCheck {
     }
   }
 
+  private static boolean isMissing(Path file) throws IOException {
+    return Files.notExists(file) && JournalNote.read(JournalNote.beside(file)) != null;
+  }
+
+  /** The notes of other journals do no harm, because they name other incarnations. */
+  private static List<Path> notesInStoresBeside(Path file) throws IOException {
+    try (Stream<Path> beside = Files.list(file.toAbsolutePath().resolveSibling(""))) {
+      return beside.map(JournalNote::in).filter(Files::isReadable).sorted().toList();
+    }
+  }
+
   /**
-   * Reads and verifies a journal. Changes nothing, and needs no permission to write.
+   * Reads and verifies a journal, and compares it with the notes of its end: the one beside it, and
+   * those in replicas' stores in its directory. Changes nothing, and needs no permission to write.
    *
    * @throws IOException if the file is in use, is no journal, has a format of a later release or
    *     cannot be read; the message is meant for users
    */
   public static JournalCheck of(Path file, Writes writes) throws IOException {
-    if (JournalLock.isHeld(file)) {
+    if (!isMissing(file) && JournalLock.isHeld(file)) {
       throw new IOException(file + " is in use: stop its memory first");
     }
     return new JournalCheck(file, writes);
@@ -79,7 +102,9 @@ public final class JournalCheck {
       return false;
     }
     try (FileChannel channel = FileChannel.open(file)) {
-      return JournalReader.isJournal(channel) && !file.toString().endsWith(".new");
+      return JournalReader.isJournal(channel)
+          && !file.toString().endsWith(".new")
+          && !Reserve.hasItsName(file);
     }
   }
 

@@ -18,6 +18,7 @@ import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.files.JournalNote;
 import org.remora.socket.journal.Journal;
 import org.remora.socket.wire.Wire;
 import org.remora.tests.support.Integration;
@@ -61,7 +62,13 @@ final class DamagedJournalTest {
             .isEqualTo((byte) Wire.ACK);
       }
     }
+    takeAsIntact();
+  }
+
+  /** Deletes the note, so that the journal is judged by its own bytes. */
+  private void takeAsIntact() throws IOException {
     intact = Files.readAllBytes(file);
+    Files.delete(JournalNote.beside(file));
   }
 
   private JournalCheck check(byte[] contents) throws IOException {
@@ -120,7 +127,7 @@ final class DamagedJournalTest {
       journal.inspect();
     }
     journal.close();
-    intact = Files.readAllBytes(file);
+    takeAsIntact();
   }
 
   /** The header is not forced, so it may still note the end of an empty file. */
@@ -144,7 +151,7 @@ final class DamagedJournalTest {
   void aLostSectorOfAFileThatWasWrittenAnewIsDamage() throws IOException {
     Files.write(file, afterPowerFailure());
     host().start().close();
-    intact = Files.readAllBytes(file);
+    takeAsIntact();
     assertEachLostSectorIsDamage(3 * SECTOR);
   }
 
@@ -193,6 +200,7 @@ final class DamagedJournalTest {
       try (MemoryHost host = host().start()) {
         assertThat(host.incarnation()).isEqualTo(incarnation);
       }
+      Files.delete(JournalNote.beside(file));
       System.arraycopy(intact, 0, torn, 0, RECORDS_AT);
       assertThat(check(torn).damage()).isPresent();
     }

@@ -134,7 +134,7 @@ final class FenceTest {
             .durable(new Durability(journal, Durability.Policy.NONE))
             .start()) {
       host.define(Region.of(1, "plain", 2, 8, Permission.open(3), LegalChange.NEVER));
-      assertThat(format(journal)).isEqualTo(1);
+      assertThat(format(journal)).as("with the number of the file").isEqualTo(2);
       RawClient.ready(host, 1, KEYS, new Run(1, 1)).close();
       assertThat(format(journal)).isEqualTo(2);
       host.define(FENCED);

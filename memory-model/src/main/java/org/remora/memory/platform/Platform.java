@@ -29,6 +29,7 @@ public class Platform {
   private static final ThreadLocal<@Nullable Platform> ENTERED = new ThreadLocal<>();
 
   private final Map<Path, Object> lockedFiles = new ConcurrentHashMap<>();
+  private final Map<Path, Path> noteCopies = new ConcurrentHashMap<>();
 
   /** For the simulator. */
   protected Platform() {}
@@ -78,6 +79,11 @@ public class Platform {
   /** The owners of the file locks of this process, which the system cannot tell apart. */
   public final Map<Path, Object> lockedFiles() {
     return lockedFiles;
+  }
+
+  /** The second place of the note of each journal that a member of this process hosts. */
+  public final Map<Path, Path> noteCopies() {
+    return noteCopies;
   }
 
   /** Starts a worker that does not keep the JVM running. */

@@ -1,9 +1,12 @@
 package org.remora.socket.host;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.LogIdentity;
+import org.remora.memory.files.JournalNote;
 import org.remora.socket.Durability;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.journal.DamagedJournalException;
@@ -30,6 +33,10 @@ public final class Recovery {
       boolean replacesDamaged,
       @Nullable Integer group)
       throws IOException {
+    Path file = durability.file();
+    if (Files.notExists(file) && JournalNote.read(JournalNote.beside(file)) != null) {
+      LOG.warn("memory {} starts empty: its journal {} was deleted or moved away", number, file);
+    }
     HostMemory loaded = empty.get();
     try {
       loaded.recover(durability, number);

@@ -30,6 +30,12 @@ final class Compactor {
   /** How much further it may grow for each byte that is copied. */
   private static final long OVERRUN_FACTOR = 4;
 
+  /** On a full disk, a compaction must free this much, and an eighth of the contents. */
+  private static final long FULL_GAIN_BYTES_MIN = 1L << 20;
+
+  /** The pause after an attempt to make room has failed. It may have written much. */
+  private static final long FULL_RETRY_NANOS = 5_000_000_000L;
+
   private final Platform platform = Platform.current();
   private final Journal journal;
   private final Path file;
@@ -40,6 +46,8 @@ final class Compactor {
 
   /** The position at which to look whether a compaction is due. */
   private long compactAt = compactionAfter(0);
+
+  private long fullRetryAt = platform.nanoTime();
 
   /** The file that is being filled; null between two compactions. */
   private @Nullable Replacement running;
@@ -88,8 +96,35 @@ final class Compactor {
       // The overrun counts from here. After a restart the file may be far beyond the first limit.
       compactAt = journal.bytes();
       platform.start("remora-memory-" + number + "-compact", () -> step(next));
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException | Error e) {
+      // Also if no thread can start. Writers would otherwise wait for a compaction without one.
       failed(e);
+    }
+  }
+
+  /**
+   * Compacts at once, because the disk is full. If that would free little, the journal gets the
+   * room of the reserve instead. Returns whether there may be more room now.
+   */
+  boolean makeRoom(Reserve reserve) {
+    if (platform.nanoTime() - fullRetryAt < 0) {
+      return false;
+    }
+    fullRetryAt = platform.nanoTime() + FULL_RETRY_NANOS;
+    try {
+      long contents = journal.contentBytes();
+      if (journal.bytes() - contents < Math.max(FULL_GAIN_BYTES_MIN, contents / 8)) {
+        abandon();
+        return reserve.release();
+      }
+      journal.replace();
+      journal.metrics.countCompaction();
+      fullRetryAt = platform.nanoTime();
+      return true;
+    } catch (IOException e) {
+      LOG.debug("compacting {} on a full disk failed", file, e); // the caller reports the full disk
+      fullRetryAt = platform.nanoTime() + FULL_RETRY_NANOS;
+      return false;
     }
   }
 

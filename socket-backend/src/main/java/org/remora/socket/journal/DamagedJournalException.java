@@ -13,7 +13,7 @@ public final class DamagedJournalException extends IOException {
     this(file + " is damaged " + (at == 0 ? "in its header" : "at byte " + at));
   }
 
-  private DamagedJournalException(String finding) {
+  DamagedJournalException(String finding) {
     super(
         finding
             + ": data that the memory has acknowledged is missing. To start with an empty memory,"

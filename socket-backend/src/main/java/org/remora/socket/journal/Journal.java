@@ -1,18 +1,17 @@
 package org.remora.socket.journal;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.JournalNote;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.OperatingSystem;
 import org.remora.memory.metrics.DiskMetrics;
@@ -37,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * rewritten from the contents in RAM after an error, and also after an unclean stop of the host,
  * which may have hidden an error. A file that has only grown large is replaced in the background,
  * while the memory goes on answering. If each write is forced, a {@link Recycler} mostly avoids
- * that.
+ * that. On a full disk the new file takes the room of a {@link Reserve}. Without one, a start
+ * rewrites the file {@linkplain InPlace in place}.
  *
  * <p>The file records the boot id, which changes each time the operating system starts. If the boot
  * id has changed and not all records were forced, the file may lack acknowledged writes. The host
@@ -128,6 +128,11 @@ public final class Journal {
   private @Nullable Recycler recycler;
   private final Compactor compactor;
   private final JournalWatch watch;
+  private final Reserve reserve;
+  final Upkeep upkeep;
+
+  /** The highest number that a file of this journal has got. */
+  private long fileNumber;
 
   /** The position up to which the file has been forced. */
   private long forced;
@@ -158,13 +163,16 @@ public final class Journal {
   private final LogThrottle throttle = new LogThrottle();
   private volatile boolean closed;
 
-  private Journal(
+  /** Has no file yet. New files get numbers above {@code fileNumber}. */
+  Journal(
       JournalLock lock,
       Durability durability,
       int number,
       long incarnation,
+      long fileNumber,
       Snapshot snapshot,
-      JournalRules rules) {
+      JournalRules rules)
+      throws IOException {
     this.rules = rules;
     this.lock = lock;
     file = lock.file;
@@ -172,9 +180,12 @@ public final class Journal {
     policy = durability.policy();
     this.number = number;
     this.incarnation = incarnation;
+    this.fileNumber = fileNumber;
     this.snapshot = snapshot;
     compactor = new Compactor(this, file, number);
     watch = new JournalWatch(file, number);
+    reserve = new Reserve(file);
+    upkeep = new Upkeep(this, reserve, file, JournalNote.copyOf(durability.file()), number);
   }
 
   /**
@@ -193,105 +204,20 @@ public final class Journal {
   static Journal open(
       Durability durability, int number, Contents contents, Snapshot snapshot, JournalRules rules)
       throws IOException {
-    if (OperatingSystem.isWindows()) {
-      throw new IOException(
-          "cannot use "
-              + durability.file()
-              + ": memories cannot keep a journal on Windows. Use Linux, for example under WSL");
-    }
-    JournalLock lock = JournalLock.ofThisJvm(durability.file());
-    FileChannel channel = null;
-    try {
-      Object key = keyOf(lock.file);
-      if (key != null && !rules.mayReplace(Files.size(lock.file))) {
-        channel = openExisting(lock.file);
-        // Read before the lock file is created, so that nothing is left beside a file that is not
-        // a journal.
-        var unused = new JournalReader(channel, lock.file, number);
-      }
-      if (rules.locksBeside()) {
-        lock.lock();
-      }
-      Journal journal;
-      if (channel == null) {
-        journal = new Journal(lock, durability, number, Authentication.unique(), snapshot, rules);
-        journal.replace();
-      } else {
-        JournalLock.lock(channel, lock.file);
-        if (key == null || !key.equals(keyOf(lock.file))) {
-          // A host of an earlier release has replaced the file, and uses the new one.
-          throw new IOException(lock.file + " is in use by another memory host");
-        }
-        journal = recover(lock, durability, number, channel, key, contents, snapshot, rules);
-      }
-      journal.startForcing();
-      journal.watch.disk.start();
-      return journal;
-    } catch (IOException | RuntimeException e) {
-      if (channel != null) {
-        channel.close();
-      }
-      lock.release();
-      throw e;
-    }
+    Journal journal = new Opening(durability, number, contents, snapshot, rules).open();
+    journal.startWorkers();
+    return journal;
   }
 
-  private static Journal recover(
-      JournalLock lock,
-      Durability durability,
-      int number,
-      FileChannel channel,
-      Object key,
-      Contents contents,
-      Snapshot snapshot,
-      JournalRules rules)
-      throws IOException {
-    Path file = lock.file;
-    JournalReader reader = new JournalReader(channel, file, number, rules);
-    boolean lost = reader.isOutdated();
-    Journal journal =
-        new Journal(
-            lock,
-            durability,
-            number,
-            lost ? Authentication.unique() : reader.incarnation(),
-            snapshot,
-            rules);
-    if (lost) {
-      LOG.error(
-          "{}: the system went down before all writes were forced to the disk, so this journal"
-              + " may be incomplete and is discarded; memory {} starts empty. The file is kept as {}",
-          file,
-          number,
-          DamagedJournals.keepOutdated(file));
-    } else {
-      long end = reader.replay(contents);
-      if (reader.isClean() || !rules.writesAnew()) {
-        JournalFile continued = null;
-        long size = reader.map.isLinear() ? end : channel.size();
-        try {
-          continued =
-              new JournalFile(
-                  channel, file, key, reader.format(), reader.incarnation(), reader.map, end);
-          continued.grow(0);
-          continued.mark(false, journal.isEach());
-          journal.use(continued);
-        } catch (IOException e) {
-          channel.truncate(size); // drops the room that was added
-          if (continued != null) {
-            continued.close();
-          }
-          throw JournalLock.explained("cannot write", file, e);
-        }
-        journal.forcedUpTo(end);
-        return journal;
-      }
-    }
-    // The last host may have ended because a page could not be written. Then the data read here may
-    // exist in the system's cache only, and the system treats it as written.
-    journal.replace();
-    channel.close();
-    return journal;
+  /** Goes on in the file that recovery has read, which is on the disk. */
+  void continueIn(JournalFile continued) {
+    use(continued);
+    forcedUpTo(continued.position());
+  }
+
+  /** Whether a new file has got the journal's name, perhaps in an attempt that has then failed. */
+  boolean hasPlacedFile() {
+    return placed != null;
   }
 
   /** Whether each record is forced to the disk before an answer reports it. */
@@ -354,6 +280,7 @@ public final class Journal {
 
   private void grow(int bytes) throws FullException {
     compactor.beginIfDue();
+    reserve.fit(bytes(), snapshot::bytes);
     try {
       if (recycler != null && !compactor.isRunning() && recycler.step(forced)) {
         metrics.countCompaction();
@@ -364,7 +291,7 @@ public final class Journal {
     }
     boolean forcesRoom;
     try {
-      forcesRoom = current().grow(bytes);
+      forcesRoom = growOrCompact(bytes);
     } catch (IOException e) {
       if (!current().isOpen()) {
         // The calling thread was interrupted, which closes the channel. Only a new file helps.
@@ -382,6 +309,28 @@ public final class Journal {
       fail("forcing " + file + " to the disk failed", e);
       throw new FullException("the memory's journal could not be forced to the disk");
     }
+  }
+
+  private boolean growOrCompact(int bytes) throws IOException {
+    try {
+      return current().grow(bytes);
+    } catch (JournalFile.NoRoomException full) {
+      if (current().fits(bytes)) {
+        return false;
+      } else if (!current().isOpen() || !makeRoom()) {
+        throw full;
+      }
+      return !current().fits(bytes) && current().grow(bytes);
+    }
+  }
+
+  /** Frees room on a disk that is short of it; false if that is not possible now. */
+  synchronized boolean makeRoom() {
+    if (closed || failure != null || !compactor.makeRoom(reserve)) {
+      return false;
+    }
+    upkeep.refill();
+    return true;
   }
 
   /** Puts a record into the room that was reserved for it. */
@@ -488,6 +437,23 @@ public final class Journal {
     }
   }
 
+  boolean isClosed() {
+    return closed;
+  }
+
+  /** The facts that no crash can undo; null if the file has failed, or has no number. */
+  synchronized @Nullable JournalNote note() {
+    JournalFile mine = current();
+    // Records that are not forced count too, because a power failure discards their whole file.
+    return failure != null || mine.fileNumber == 0
+        ? null
+        : new JournalNote(
+            mine.incarnation,
+            mine.fileNumber,
+            isEach() ? forced : mine.position(),
+            mine.forcedLength());
+  }
+
   /** Names the disk while it does not answer; otherwise empty. Never waits. */
   public String hang() {
     return watch.disk.hang();
@@ -519,7 +485,7 @@ public final class Journal {
               number,
               file);
         }
-        current().appendForceMark(); // An idle memory has no next record to carry it.
+        markIdle();
       } catch (IOException | RuntimeException e) {
         fail(String.valueOf(e.getMessage()), null);
         if (throttle.isDue("")) {
@@ -527,6 +493,15 @@ public final class Journal {
         }
       }
       watch.writes.end();
+    }
+  }
+
+  /** An idle memory has no next record to carry its force mark. */
+  private void markIdle() throws IOException {
+    try {
+      current().appendForceMark();
+    } catch (IOException e) {
+      throw JournalLock.explained("cannot write", file, e);
     }
   }
 
@@ -556,10 +531,17 @@ public final class Journal {
           if (failure != null) {
             replace();
           }
+          current().force();
+          forced = current().position();
+          JournalNote last = note();
+          if (last != null) {
+            upkeep.writeLast(last);
+          }
           current().end(isEach());
         } catch (IOException | RuntimeException e) {
           LOG.error("{}: closing failed; the next start will treat this as a crash", file, e);
         }
+        upkeep.close();
         try {
           current().close();
           lock.release();
@@ -581,9 +563,16 @@ public final class Journal {
     }
   }
 
-  private void startForcing() {
-    if (policy == Durability.Policy.INTERVAL) {
-      Platform.current().start("remora-memory-" + number + "-force", this::forceInIntervals);
+  private void startWorkers() {
+    try {
+      if (policy == Durability.Policy.INTERVAL) {
+        Platform.current().start("remora-memory-" + number + "-force", this::forceInIntervals);
+      }
+      watch.disk.start();
+      upkeep.start();
+    } catch (RuntimeException | Error e) { // such as a limit on the number of threads
+      close();
+      throw e;
     }
   }
 
@@ -594,6 +583,10 @@ public final class Journal {
       }
     } catch (IOException e) {
       LOG.debug("{}", file, e); // reported already, and repaired by inspect()
+    } catch (RuntimeException | Error e) {
+      synchronized (this) {
+        fail("forcing " + file + " to the disk failed", e);
+      }
     }
     return closed ? Worker.END : TimeUnit.MILLISECONDS.toNanos(INTERVAL_MILLIS);
   }
@@ -602,14 +595,26 @@ public final class Journal {
   public synchronized void replace() throws IOException {
     compactor.abandon();
     isInPlace();
-    install(beginReplacement()).release();
+    try {
+      install(beginReplacement()).release();
+    } catch (IOException e) {
+      if (!reserve.exists()) {
+        throw e;
+      }
+      // Java does not tell a full disk from other errors.
+      install(beginReplacement(reserve)).release();
+    }
   }
 
   synchronized Replacement beginReplacement() throws IOException {
+    return beginReplacement(null);
+  }
+
+  private Replacement beginReplacement(@Nullable Reserve room) throws IOException {
     if (recycler != null) {
       recycler.abandon(); // The snapshot serves one copy at a time.
     }
-    return Replacement.begin(file, number, incarnation, isEach(), snapshot);
+    return Replacement.begin(file, number, incarnation, ++fileNumber, isEach(), snapshot, room);
   }
 
   /** About the size of a file with only the present contents. */
@@ -629,12 +634,13 @@ public final class Journal {
   synchronized Replacement.Former install(Replacement next) throws IOException {
     boolean moved = false;
     // The directory is opened before the file is moved, because a failure can still be undone then.
-    try (DirectorySync directory = next.openDirectory(isEach())) {
+    try (DirectorySync directory = Replacement.openDirectory(file, isEach())) {
       for (boolean more = true; more; ) {
         watch.writes.begin();
         more = next.copySome();
       }
-      next.file.grow(0);
+      next.file.growIfPossible();
+      next.file.cutOffUnfilled();
       if (isEach()) {
         // This mark may precede the force, because the file gets the journal's name only after it.
         next.file.forcedUpTo(next.file.position());
@@ -654,9 +660,11 @@ public final class Journal {
       forced = next.file.position();
       due = forced;
       compactor.replaced();
+      reserve.replaced();
       failure = null;
+      upkeep.replaced();
       return former;
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       if (moved) {
         // The old file has no name any more, so nobody would ever find what is put there now.
         fail("replacing " + file + " failed", e);
@@ -665,14 +673,6 @@ public final class Journal {
       throw JournalLock.explained("cannot write", file, e);
     } finally {
       watch.writes.end();
-    }
-  }
-
-  private static FileChannel openExisting(Path file) throws IOException {
-    try {
-      return FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
-    } catch (IOException e) {
-      throw JournalLock.explained("cannot open", file, e);
     }
   }
 

@@ -68,6 +68,10 @@ import org.remora.memory.files.OperatingSystem;
  * Earlier releases take a mark for the run of a process that never connects. They copy it to their
  * next file with register 0, and such a copy is ignored.
  *
+ * <p>The first record has the <em>number of the file</em>, by which a {@code JournalNote} tells an
+ * older file from a later one. It is like a mark, but of register 2. Earlier releases drop or
+ * ignore it, so a file that they have written has no number.
+ *
  * <p>Callers must hold the journal's lock, except to force the file.
  */
 public final class JournalFile {
@@ -97,6 +101,7 @@ public final class JournalFile {
 
   static final int MARK_PROCESS = -1;
   static final int MARK_REGISTER = 1;
+  static final int NUMBER_REGISTER = 2;
   static final int MARK_BYTES = RECORD_BYTES + 2 * Long.BYTES;
   private static final int ROOM_BYTES = 1 << 20;
   private static final int BUFFER_BYTES = 256 << 10;
@@ -137,7 +142,11 @@ public final class JournalFile {
 
   private volatile SectorMap map;
 
-  private final long incarnation;
+  final long incarnation;
+
+  /** The number of the file; 0 if it has none. */
+  final long fileNumber;
+
   private final Value bootId;
   private int format;
 
@@ -151,7 +160,10 @@ public final class JournalFile {
   private long room;
 
   /** The offset up to which the file has been filled, with records or zeros. */
-  private long filled;
+  private volatile long filled;
+
+  /** A length that the file has on the disk. */
+  private volatile long forcedLength;
 
   /** The position of the last record that has changed the format in the header; −1 for none. */
   private volatile long reformattedAt = -1;
@@ -159,41 +171,69 @@ public final class JournalFile {
   /** The forced writes since the file has grown. */
   private final AtomicInteger forces = new AtomicInteger();
 
-  /** Continues a file that has a header, after its last complete record. */
+  /**
+   * Continues a file that has a header, after its last complete record. No intact record may follow
+   * that one, unless {@link #cutOffUnfilled} removes it before the file is used.
+   */
   JournalFile(
       FileChannel channel,
       Path path,
       Object key,
       int format,
       long incarnation,
+      long fileNumber,
       SectorMap map,
       long end)
       throws IOException {
     this.incarnation = incarnation;
+    this.fileNumber = fileNumber;
     this.channel = channel;
     this.key = key;
     bootId = BootId.current(path);
     this.format = format;
     this.map = map;
-    // Anything after the last complete record is cut off, because free room must read as zeros.
-    cutOff(end);
     room = end;
-    filled = channel.size();
+    filled = map.isLinear() ? end : channel.size();
     noteEnd(end);
     synchronous = FileChannel.open(path, StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
   }
 
-  /** Begins an empty file by writing its header. */
+  /** Begins a file by writing its header and its number. */
   static JournalFile begin(
-      FileChannel channel, Path path, Object key, int number, long incarnation, boolean forced)
+      FileChannel channel,
+      Path path,
+      Object key,
+      int number,
+      long incarnation,
+      long fileNumber,
+      boolean forced)
       throws IOException {
     ByteBuffer made = ByteBuffer.allocate(HEADER_BYTES);
     made.putLong(MAGIC).putInt(FORMAT_MIN).putInt(number).putLong(incarnation);
     BootId.current(path).putInto(made);
     made.putInt(0).putInt(forced ? 1 : 0).putInt(SEAL_AT, seal(number, incarnation));
     write(channel, made.clear(), 0);
-    return new JournalFile(
-        channel, path, key, FORMAT_MIN, incarnation, SectorMap.LINEAR, HEADER_BYTES);
+    JournalFile file =
+        new JournalFile(
+            channel,
+            path,
+            key,
+            FORMAT_MIN,
+            incarnation,
+            fileNumber,
+            SectorMap.LINEAR,
+            HEADER_BYTES);
+    try {
+      file.append(Journal.RUN, MARK_PROCESS, NUMBER_REGISTER, file.withIncarnation(fileNumber));
+    } catch (IOException e) {
+      file.close();
+      throw e;
+    }
+    return file;
+  }
+
+  private Value withIncarnation(long word) {
+    return new ValueWriter(2 * Long.BYTES).putLong(word).putLong(incarnation).toValue();
   }
 
   /** The checksum of the fields of the header that never change. */
@@ -212,6 +252,11 @@ public final class JournalFile {
   /** The size of the file, without the free room at its end if it is linear. */
   long bytes() {
     return map.isLinear() ? position : filled;
+  }
+
+  /** A length that the file has on the disk, with its free room. */
+  long forcedLength() {
+    return forcedLength;
   }
 
   /** Whether the file has format 5. */
@@ -244,11 +289,24 @@ public final class JournalFile {
     return forces.getAndSet(0) > LARGE_FORCES_MAX && filled > before;
   }
 
+  /** Makes the first room, as far as the disk has any. A host starts on a full disk too. */
+  void growIfPossible() throws IOException {
+    try {
+      grow(0);
+    } catch (NoRoomException full) {
+      if (!isOpen()) {
+        throw full;
+      }
+      // Journal.reserve tries again, and reports the cause.
+    }
+  }
+
   private void fill(long size) throws NoRoomException {
     try {
       while (filled < size) {
-        int count = (int) Math.min(ZEROS.capacity(), size - filled);
-        filled += channel.write(ZEROS.slice(0, count), filled);
+        long at = filled;
+        int count = (int) Math.min(ZEROS.capacity(), size - at);
+        filled = at + channel.write(ZEROS.slice(0, count), at);
         room = map.isLinear() ? filled : room;
       }
     } catch (IOException e) {
@@ -318,8 +376,7 @@ public final class JournalFile {
 
   private void encodeForceMark(ByteBuffer records) throws IOException {
     if (unmarked != 0) {
-      Value mark = new ValueWriter(2 * Long.BYTES).putLong(unmarked).putLong(incarnation).toValue();
-      encode(records, Journal.RUN, MARK_PROCESS, MARK_REGISTER, mark);
+      encode(records, Journal.RUN, MARK_PROCESS, MARK_REGISTER, withIncarnation(unmarked));
       unmarked = 0;
     }
   }
@@ -384,24 +441,28 @@ public final class JournalFile {
 
   /** Forces everything to the disk. */
   void force() throws IOException {
+    long length = filled;
     channel.force(false);
+    forcedLength = length;
   }
 
   /** Forces everything, and all that the file system records about the file. */
   void forceNew() throws IOException {
     channel.force(true);
+    forcedLength = filled;
   }
 
-  /** A file of format 5 is continued only after a clean stop, so it has nothing to cut off. */
-  private void cutOff(long end) throws IOException {
-    if (map.isLinear()) {
-      channel.truncate(end);
-    }
+  /** Cuts off the bytes that this object has not written, because free room must read as zeros. */
+  void cutOffUnfilled() throws IOException {
+    channel.truncate(filled);
   }
 
   /** Forces everything, and marks the file as complete. */
   void end(boolean forced) throws IOException {
-    cutOff(position);
+    if (map.isLinear()) {
+      channel.truncate(position);
+      filled = position;
+    }
     channel.force(true);
     mark(true, forced);
   }
@@ -433,7 +494,7 @@ public final class JournalFile {
     bootId.putInto(marks);
     marks.putInt(clean ? 1 : 0).putInt(forced ? 1 : 0).flip();
     channel.write(marks, BOOT_AT);
-    channel.force(true);
+    forceNew();
   }
 
   /** Reads bytes at an offset. Those after the end of the file are zeros. */

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.BootId;
+import org.remora.memory.files.JournalNote;
 
 /**
  * Reads and verifies a {@link JournalFile}, and changes nothing.
@@ -27,6 +28,9 @@ import org.remora.memory.files.BootId;
  *       record is damaged all the same if a later force mark covers it, or if one flipped bit
  *       explains its checksum.
  * </ul>
+ *
+ * <p>A file that has lost its end has lost those marks too. So it is also damaged if it is behind
+ * its {@link JournalNote}.
  */
 public final class JournalReader {
   private static final int SEARCH_BYTES = 64 << 10;
@@ -67,6 +71,10 @@ public final class JournalReader {
     boolean isSealed = seal == JournalFile.seal(number, incarnation());
     boolean hasMagic = header.getLong(0) == JournalFile.MAGIC;
     if (!hasMagic && (bytes < HEADER_BYTES || !isSealed)) {
+      if (isRemainderOfMagic() && JournalLock.wasUsed(file)) {
+        throw new DamagedJournalException(
+            file + (bytes == 0 ? " is empty" : " has lost its header"));
+      }
       throw new IOException(
           file
               + (bytes == 0 ? " is empty, so it is not a journal" : " is not a journal")
@@ -109,6 +117,11 @@ public final class JournalReader {
     size = map.positions(bytes);
   }
 
+  /** Whether cutting or zeroing explains the first bytes. */
+  private boolean isRemainderOfMagic() {
+    return (header.getLong(0) & ~JournalFile.MAGIC) == 0;
+  }
+
   /** Whether a file begins like a journal, but for one flipped bit at most. */
   public static boolean isJournal(FileChannel channel) throws IOException {
     ByteBuffer magic = ByteBuffer.allocate(Long.BYTES);
@@ -133,6 +146,14 @@ public final class JournalReader {
   /** The incarnation of the contents. */
   public long incarnation() {
     return header.getLong(JournalFile.INCARNATION_AT);
+  }
+
+  /** The number of the file; 0 if it has none. */
+  long fileNumber() throws IOException {
+    ByteBuffer first = record(HEADER_BYTES);
+    return first != null && isMark(first) && first.getInt(5) == JournalFile.NUMBER_REGISTER
+        ? first.getLong(RECORD_BYTES - PREFIX_BYTES)
+        : 0;
   }
 
   /** Whether the last host has closed the file. */
@@ -169,7 +190,35 @@ public final class JournalReader {
     if (at < map.forcedEnd || (wentDown() ? !isOutdated() && !mayBeTorn(at) : at < notedEnd())) {
       throw new DamagedJournalException(file, map.offset(at));
     }
+    compare(at, JournalNote.beside(file));
     return at;
+  }
+
+  /**
+   * Compares the file with a note, if there is one at that path.
+   *
+   * @param end the result of {@link #replay}
+   * @throws DamagedJournalException if the file is behind the note
+   */
+  public void compare(long end, Path path) throws IOException {
+    JournalNote note = JournalNote.read(path);
+    long fileNumber = fileNumber();
+    // A file with records but without a number is of an earlier release, which may have written it
+    // after the note. An outdated file is discarded anyway.
+    if (note == null
+        || note.incarnation() != incarnation()
+        || (fileNumber == 0 && end > HEADER_BYTES)
+        || isOutdated()) {
+      return;
+    }
+    if (note.isAheadOf(new JournalNote(incarnation(), fileNumber, end, 0))) {
+      throw new DamagedJournalException(
+          file + " has lost its end, or is an older copy: " + path + " names later records");
+    }
+    if (note.file() == fileNumber && channel.size() < note.length()) {
+      throw new DamagedJournalException(
+          file + " was cut from at least " + note.length() + " bytes to " + channel.size());
+    }
   }
 
   /** Whether a write was interrupted at the place where {@link #replay} has ended. */

@@ -57,27 +57,42 @@ final class Replacement {
     this.rest = rest;
   }
 
-  /** Creates the file beside the journal, with the contents that must be copied at once. */
+  /**
+   * Creates the file beside the journal, with the contents that must be copied at once.
+   *
+   * @param room the reserve to overwrite; null to take free room
+   */
   static Replacement begin(
-      Path journal, int number, long incarnation, boolean forced, Journal.Snapshot snapshot)
+      Path journal,
+      int number,
+      long incarnation,
+      long fileNumber,
+      boolean forced,
+      Journal.Snapshot snapshot,
+      @Nullable Reserve room)
       throws IOException {
     Path path = journal.resolveSibling(journal.getFileName() + ".new");
     FileChannel channel = null;
     JournalFile file = null;
     try {
       Files.deleteIfExists(path);
+      if (room != null) {
+        room.moveTo(path);
+      }
       channel =
           FileChannel.open(
               path,
               EnumSet.of(
-                  StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
+                  room == null ? StandardOpenOption.CREATE_NEW : StandardOpenOption.CREATE,
+                  StandardOpenOption.READ,
+                  StandardOpenOption.WRITE),
               DurableFiles.ownerOnly(path));
       JournalLock.lock(channel, path);
       Object key = Objects.requireNonNull(Journal.keyOf(path));
-      file = JournalFile.begin(channel, path, key, number, incarnation, forced);
+      file = JournalFile.begin(channel, path, key, number, incarnation, fileNumber, forced);
       snapshot.writeTo(file);
       return new Replacement(path, file, snapshot.rest());
-    } catch (IOException | RuntimeException | InternalError e) {
+    } catch (IOException | RuntimeException | Error e) {
       if (file != null) {
         file.close();
       }
@@ -105,8 +120,8 @@ final class Replacement {
     return copied;
   }
 
-  /** The file's directory, to be forced. Null if access is denied and it is not required. */
-  @Nullable DirectorySync openDirectory(boolean isRequired) throws IOException {
+  /** A file's directory, to be forced. Null if access is denied and it is not required. */
+  static @Nullable DirectorySync openDirectory(Path path, boolean isRequired) throws IOException {
     try {
       return new DirectorySync(Objects.requireNonNull(path.getParent()));
     } catch (AccessDeniedException e) {

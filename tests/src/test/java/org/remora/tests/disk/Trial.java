@@ -30,6 +30,10 @@ public final class Trial extends Platform {
   }
 
   public final SimDisk disk;
+
+  /** So many of the next threads cannot start, as at a limit on their number. */
+  public int refusedThreads;
+
   private final Random random;
   private final List<Stepped> workers = new ArrayList<>();
   private long now;
@@ -123,6 +127,11 @@ public final class Trial extends Platform {
     }
     workers.clear();
     isDown = true;
+  }
+
+  /** A new process starts, on the disk as it is. */
+  public void restart() {
+    isDown = false;
   }
 
   /** Whether the process has crashed since {@link #retry} has returned. */
@@ -237,6 +246,10 @@ public final class Trial extends Platform {
 
   @Override
   public Worker start(String name, boolean isDaemon, Worker.Steps steps) {
+    if (refusedThreads > 0) {
+      refusedThreads--;
+      throw new OutOfMemoryError("unable to create native thread");
+    }
     Stepped worker = new Stepped(steps);
     workers.add(worker);
     return worker;

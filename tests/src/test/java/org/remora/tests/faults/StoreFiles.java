@@ -64,7 +64,8 @@ final class StoreFiles {
     List<Path> read = new ArrayList<>();
     for (Path file : files(store)) {
       String name = String.valueOf(file.getFileName());
-      if (Files.size(file) > 0 && !name.matches(".*\\.part|skipped\\..*|\\.(forced|run.*)")) {
+      if (Files.size(file) > 0
+          && !name.matches(".*\\.part|skipped\\..*|\\.(forced|memory|run.*)")) {
         read.add(file);
       }
     }

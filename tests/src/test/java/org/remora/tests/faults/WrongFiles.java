@@ -15,6 +15,7 @@ import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.StoreReport;
 import org.remora.memory.Value;
+import org.remora.memory.files.JournalNote;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreCommand;
 import org.remora.tests.support.Processes;
@@ -308,6 +309,8 @@ final class WrongFiles {
       StoreFiles.copy(copies.apply(i), machine.get(i).store);
       StoreFiles.delete(copies.apply(i));
     }
+    // The whole machine went back, so no newer note lets the host notice.
+    Files.deleteIfExists(JournalNote.beside(memory.store));
     String warning = "memory " + memory.number + " went back";
     int known = replicasLogged().split(warning, -1).length;
     memory.start();

@@ -32,6 +32,7 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.memory.disk.IdentityFile;
+import org.remora.memory.files.JournalNote;
 import org.remora.socket.Durability;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.SocketProcess;
@@ -158,6 +159,8 @@ class RestoredMemoryTest {
   private void restore(int memory, Path copy) throws IOException {
     hosts[memory].close();
     Files.copy(copy, journal(memory), StandardCopyOption.REPLACE_EXISTING);
+    // As on a machine that went back as a whole, no newer note lets the host notice.
+    Files.delete(JournalNote.beside(journal(memory)));
     startMemory(memory);
   }
 

@@ -184,7 +184,10 @@ class OperationTest {
   /** Copies the files of running servers, and makes them look as they would after a reboot. */
   private static void copyAfterPowerFailure(Path from, Path to) throws IOException {
     try (Stream<Path> files = Files.walk(from)) {
-      for (Path file : files.toList()) {
+      // A note that is copied after its journal could be ahead of it, which no power failure
+      // causes.
+      for (Path file :
+          files.filter(f -> !f.endsWith("memory.forced") && !f.endsWith(".memory")).toList()) {
         Path copy = Files.copy(file, to.resolve(from.relativize(file)));
         if (copy.endsWith("memory")) {
           try (RandomAccessFile journal = new RandomAccessFile(copy.toFile(), "rw")) {
