@@ -49,10 +49,22 @@ public final class Resources {
     return part;
   }
 
-  /** Runs a task on a thread of its own. Closing waits for it, after all other parts. */
+  /**
+   * Runs a task on a thread of its own. Closing waits for it, after all other parts. If it throws,
+   * that is the member's {@link #failure}.
+   */
   public void offload(Runnable task) {
-    Worker worker = platform.start("remora-files-" + member, Worker.once(task));
+    Worker worker = platform.start("remora-files-" + member, Worker.once(() -> runWatched(task)));
     parts.addLast(() -> worker.awaitEnd(Long.MAX_VALUE));
+  }
+
+  private void runWatched(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException | Error e) {
+      watch(() -> Optional.of("a background task has failed: " + e));
+      throw e;
+    }
   }
 
   /** Adds a source of the reason why a part has stopped by itself. */
@@ -99,7 +111,7 @@ public final class Resources {
     for (AutoCloseable part = parts.poll(); part != null; part = parts.poll()) {
       try {
         part.close();
-      } catch (Exception e) {
+      } catch (Exception | VirtualMachineError | LinkageError e) {
         // The other parts still hold ports and locks, so go on.
         watch(() -> Optional.of("it did not stop cleanly: " + e));
         LoggerFactory.getLogger(Member.class).error("replica {} did not stop cleanly", member, e);

@@ -5,6 +5,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.remora.memory.Host;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 
 /**
  * Counts the work in this JVM that saves data during an orderly stop. Its duration grows with the
@@ -33,7 +35,10 @@ public final class FinalWrites {
    */
   public static boolean closeHosts() {
     List<Host> hosts = List.copyOf(UNSAVED);
-    hosts.forEach(host -> new Thread(host::close, "remora-save-" + host.number()).start());
+    hosts.forEach(
+        host ->
+            Platform.current()
+                .start("remora-save-" + host.number(), false, Worker.once(host::close)));
     return !hosts.isEmpty();
   }
 

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public class Platform {
   private static final long POLL_NANOS = 100_000;
   private static final SecureRandom RANDOM = new SecureRandom();
-  private static final Platform SYSTEM = new Platform();
+  static final Platform SYSTEM = new Platform();
   private static final ThreadLocal<@Nullable Platform> ENTERED = new ThreadLocal<>();
 
   private final Map<Path, Object> lockedFiles = new ConcurrentHashMap<>();
@@ -85,9 +85,12 @@ public class Platform {
     return start(name, true, steps);
   }
 
-  /** Starts a worker. Its first step may begin before this method returns. */
+  /**
+   * Starts a worker. Its first step may begin before this method returns. If the system has no
+   * thread for it, it begins as soon as there is one.
+   */
   public Worker start(String name, boolean isDaemon, Worker.Steps steps) {
-    return new ThreadWorker(name, isDaemon, steps);
+    return new ThreadWorker(name, isDaemon, steps, Thread::new);
   }
 
   /** Waits for so many nanoseconds. */

@@ -1,5 +1,7 @@
 package org.remora.memory.platform;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+
 /** Background work in steps: a thread in production, and events in the simulator. Thread-safe. */
 public interface Worker {
   /** The result of a step after which the worker waits for {@link #wake}. */
@@ -14,6 +16,9 @@ public interface Worker {
      * Does some work. It may be called earlier than it has asked for. In the simulator a blocking
      * call on a socket or selector returns 0 at once, and the wait follows the step.
      *
+     * <p>If a step throws, its thread's handler reports that, and another step follows after a
+     * pause. In the simulator the run fails instead.
+     *
      * @return the nanoseconds until the next step, {@link #IDLE} or {@link #END}
      */
     long step();
@@ -22,10 +27,13 @@ public interface Worker {
     default void crashed() {}
   }
 
-  /** The code of a worker that has a single step. */
+  /** The code of a worker that does one job. The job is not repeated if it throws. */
   static Steps once(Runnable work) {
+    AtomicBoolean begun = new AtomicBoolean();
     return () -> {
-      work.run();
+      if (!begun.getAndSet(true)) {
+        work.run();
+      }
       return END;
     };
   }

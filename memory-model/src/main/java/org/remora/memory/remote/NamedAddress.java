@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 
 /**
  * The address of a member whose host may be given by name. The name is looked up on another thread,
@@ -41,7 +42,7 @@ public final class NamedAddress {
   private final CountDownLatch firstLookup = new CountDownLatch(1);
   private final AtomicBoolean looksUp = new AtomicBoolean();
   private volatile @Nullable InetSocketAddress found;
-  private final boolean isSimulated = Platform.current().isSimulated();
+  private final Platform platform = Platform.current();
 
   // Guarded by this.
   private @Nullable InetSocketAddress learned;
@@ -166,12 +167,10 @@ public final class NamedAddress {
   }
 
   private void lookUpLater() {
-    if (isSimulated) {
+    if (platform.isSimulated()) {
       lookUp();
     } else if (looksUp.compareAndSet(false, true)) {
-      Thread thread = new Thread(this::lookUp, "remora-name-lookup");
-      thread.setDaemon(true);
-      thread.start();
+      platform.start("remora-name-lookup", Worker.once(this::lookUp));
     }
   }
 

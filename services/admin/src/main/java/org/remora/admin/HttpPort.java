@@ -270,7 +270,11 @@ public final class HttpPort implements AutoCloseable {
 
   private void sweep() {
     long now = now();
-    List.copyOf(connections).forEach(connection -> connection.expire(now));
+    try {
+      List.copyOf(connections).forEach(connection -> connection.expire(now));
+    } catch (RuntimeException | Error e) { // Netty would never run this task again.
+      LOG.error("closing late HTTP connections has failed", e);
+    }
   }
 
   private void accept(Channel channel) {

@@ -24,6 +24,7 @@ public final class SimMachine {
   boolean isIsolated;
   boolean isUnreachable;
   long pausedUntil;
+  long refusesThreadsUntil;
 
   private final int number;
   private final SimDisk disk;
@@ -186,6 +187,14 @@ public final class SimMachine {
   /** Stops all threads for a time, as a long garbage collection does. */
   public void pause(Duration time) {
     pausedUntil = cluster.now + SimCluster.nanos(time);
+  }
+
+  /**
+   * Lets no thread start for a time, as a limit on processes does. Running threads go on. As on a
+   * real machine, the refused ones start once the limit has ended.
+   */
+  public void refuseThreads(Duration time) {
+    refusesThreadsUntil = cluster.now + SimCluster.nanos(time);
   }
 
   /** Replaces the code that runs before each operation of the disk. It may crash the machine. */

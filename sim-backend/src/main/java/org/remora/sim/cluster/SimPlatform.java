@@ -85,6 +85,7 @@ final class SimPlatform extends Platform {
   @Override
   public Worker start(String name, boolean isDaemon, Worker.Steps steps) {
     Task task = new Task(this, name, steps);
+    task.busyUntil = machine.refusesThreadsUntil;
     tasks.add(task);
     task.wake();
     if (hasCrashed) {

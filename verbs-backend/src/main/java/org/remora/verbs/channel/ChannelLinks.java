@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.CancelledKeyException;
-import java.nio.channels.ClosedSelectorException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -521,15 +520,19 @@ public final class ChannelLinks implements AutoCloseable {
         locked(this::dropLateHandshakes);
         reportBreaks();
       }
-    } catch (ClosedSelectorException
-        | CancelledKeyException
-        | IOException
-        | RejectedExecutionException end) {
+    } catch (IOException | RuntimeException | Error end) {
       // Closing cancels all keys and closes all channels, including the one in use just now.
       if (closed) {
         LOG.trace("closed", end);
       } else {
         LOG.error("process {} can no longer exchange messages with the other processes", self, end);
+        if (!(end instanceof RejectedExecutionException)) {
+          // Ends the process. Otherwise it would look alive, and nobody would restart it.
+          process.execute(
+              () -> {
+                throw new IllegalStateException("the thread of the links has failed: " + end, end);
+              });
+        }
       }
     } finally {
       selector.close();

@@ -72,7 +72,7 @@ final class CardEvents {
           Natives.acknowledgeAsyncEvent(address);
         }
       }
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException | Error e) {
       failed("cannot read the card's asynchronous events: " + e.getMessage());
     }
   }

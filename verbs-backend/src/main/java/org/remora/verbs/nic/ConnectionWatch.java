@@ -69,6 +69,8 @@ public final class ConnectionWatch implements AutoCloseable {
       }
     } catch (IOException e) {
       failure = e;
+    } catch (RuntimeException | Error e) {
+      failure = new IOException(e);
     }
   }
 

@@ -6,7 +6,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
-import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
@@ -252,8 +251,13 @@ final class SocketLoop {
         selector.selectNow(this::ready); // the last writes have made room for further requests
       }
       next = 0;
-    } catch (IOException | ClosedSelectorException e) {
+    } catch (IOException | RuntimeException | Error e) {
       LOG.error("the socket thread has failed, so this server no longer serves clients", e);
+      // Ends the member. Otherwise it would look alive, and nobody would restart it.
+      process.execute(
+          () -> {
+            throw new IllegalStateException("the thread for clients has failed: " + e, e);
+          });
     } finally {
       if (next == Worker.END) {
         end();

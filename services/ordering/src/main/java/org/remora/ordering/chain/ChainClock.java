@@ -6,6 +6,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.remora.memory.Clock;
+import org.slf4j.LoggerFactory;
 
 /**
  * The time of an orderer's chains, and the worker that runs their tasks one at a time. Any thread
@@ -44,6 +45,17 @@ interface ChainClock extends Executor {
       return thread;
     }
 
+    /** The executor would hide a failure, and never repeat that task. */
+    private static Runnable logged(Runnable task) {
+      return () -> {
+        try {
+          task.run();
+        } catch (RuntimeException | Error e) {
+          LoggerFactory.getLogger(ChainClock.class).error("a task of the channels has failed", e);
+        }
+      };
+    }
+
     @Override
     public long nanos() {
       return System.nanoTime();
@@ -56,18 +68,18 @@ interface ChainClock extends Executor {
 
     @Override
     public void execute(Runnable task) {
-      worker.execute(task);
+      worker.execute(logged(task));
     }
 
     @Override
     public void after(long delayNanos, Runnable task) {
-      var unused = worker.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+      var unused = worker.schedule(logged(task), delayNanos, TimeUnit.NANOSECONDS);
     }
 
     @Override
     public Clock.Timer repeat(long delayNanos, long pauseNanos, Runnable task) {
       Future<?> repeated =
-          worker.scheduleWithFixedDelay(task, delayNanos, pauseNanos, TimeUnit.NANOSECONDS);
+          worker.scheduleWithFixedDelay(logged(task), delayNanos, pauseNanos, TimeUnit.NANOSECONDS);
       return () -> repeated.cancel(false);
     }
 
