@@ -130,6 +130,20 @@ tests:
               summary: "The disk with the journal of a is more than 90 % full."
   - interval: 1m
     input_series:
+      - { series: 'remora_disk_free_bytes{group="bad",instance="a",files="store"}', values: '19+0x40' }
+      - { series: 'remora_disk_free_bytes{group="bad",instance="a",files="journal"}', values: '19+0x40' }
+      - { series: 'remora_disk_needed_bytes{group="bad",instance="a",files="store"}', values: '10+0x40' }
+      - { series: 'remora_disk_free_bytes{group="good",instance="b",files="store"}', values: '21+0x40' }
+      - { series: 'remora_disk_needed_bytes{group="good",instance="b",files="store"}', values: '10+0x40' }
+    alert_rule_test:
+      - alertname: RemoraDiskNearLimit
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: critical, group: bad, instance: a, files: store }
+            exp_annotations:
+              summary: "The disk of a will soon have no room for a snapshot. Free space, or enlarge it."
+  - interval: 1m
+    input_series:
       - { series: 'remora_snapshot_pause_seconds_sum{group="bad",instance="a"}', values: '0+2x40' }
       - { series: 'remora_snapshot_pause_seconds_count{group="bad",instance="a"}', values: '0+1x40' }
       - { series: 'remora_snapshot_pause_seconds_sum{group="good",instance="b"}', values: '0+0.1x40' }

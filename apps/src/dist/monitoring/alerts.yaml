@@ -62,6 +62,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk with the {{ $labels.files }} of {{ $labels.instance }} is more than 90 % full."
+      - alert: RemoraDiskNearLimit
+        expr: remora_disk_free_bytes < 2 * remora_disk_needed_bytes
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} will soon have no room for a snapshot. Free space, or enlarge it."
       - alert: RemoraSnapshotsPause
         expr: increase(remora_snapshot_pause_seconds_sum[1h]) / increase(remora_snapshot_pause_seconds_count[1h]) > 0.5
         for: 1m

@@ -27,7 +27,8 @@ public record LogStatus(
     UP,
     /**
      * The log works, but some members do not answer, so it tolerates fewer failures. Or the state
-     * machine reports {@linkplain org.remora.crash.log.CheckedMachine#trouble trouble}.
+     * machine reports {@linkplain org.remora.crash.log.CheckedMachine#trouble trouble}. Or the disk
+     * of its store is nearly full.
      */
     DEGRADED,
     /** This replica misses entries. */
@@ -40,7 +41,8 @@ public record LogStatus(
      */
     CUT_OFF,
     /**
-     * A disk of this member fails or does not answer, so the log may soon take no more commands.
+     * A disk of this member fails, does not answer or has lost a file. So the log may soon take no
+     * more commands, or a restart would lack something.
      */
     DISK_FAILS,
     /** This replica has stopped. */

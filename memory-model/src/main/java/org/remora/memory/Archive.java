@@ -67,7 +67,8 @@ public interface Archive extends AutoCloseable {
 
   /**
    * The last record up to which everything survives a crash of this process and, if the archive
-   * forces its writes to the disk, of its machine. Grows soon after {@link #append}.
+   * forces its writes to the disk, of its machine. Grows soon after {@link #append}. It falls if
+   * the archive finds that a file is lost, until a snapshot has replaced that.
    */
   long kept();
 
@@ -261,12 +262,31 @@ public interface Archive extends AutoCloseable {
   /** Ends the {@link #resolution} as soon as the last {@link #snapshot} is on the disk. */
   default void resolved() {}
 
-  /** The reason why nothing can be written now, as text for users; empty if there is none. */
+  /**
+   * The reason why nothing can be written now, or why a restart would lack something, as text for
+   * users; empty if there is none.
+   */
   String trouble();
 
   /**
-   * Names a disk of this process that does not answer, as text for users; empty if there is none,
-   * and by default. May be called on any thread.
+   * Checks the stored files now, and returns whether only a {@link #snapshot} can replace a lost
+   * one; by default not. It may wait for the disk, so call it only before the process stops.
+   */
+  default boolean findsLoss() {
+    return false;
+  }
+
+  /**
+   * Says that the disk may soon be too full, as text for users; otherwise empty, and by default.
+   * May be called on any thread.
+   */
+  default String shortage() {
+    return "";
+  }
+
+  /**
+   * Names a disk of this process that does not answer, or a lost file of its memory, as text for
+   * users; empty if there is none, and by default. May be called on any thread.
    */
   default String hang() {
     return "";
@@ -274,8 +294,9 @@ public interface Archive extends AutoCloseable {
 
   /**
    * Sets a listener that runs about ten times a second while a write is slow, and once when a hang
-   * has ended. Its argument names the archive's disk while that hangs, and is empty otherwise. It
-   * runs on one other thread, and must not block. By default it never runs.
+   * has ended. It also runs if an idle process should ask for {@link #trouble} and {@link
+   * #wantsSnapshot}. Its argument names the archive's disk while that hangs, and is empty
+   * otherwise. It runs on one other thread, and must not block. By default it never runs.
    */
   default void onSlow(Consumer<String> listener) {}
 

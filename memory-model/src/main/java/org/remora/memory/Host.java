@@ -28,7 +28,10 @@ public interface Host extends AutoCloseable {
    */
   Optional<Throwable> failure();
 
-  /** Names the disk of the journal while it does not answer; otherwise empty. For any thread. */
+  /**
+   * Names the disk of the journal while it does not answer, or a lost file that cannot be written
+   * again; otherwise empty. For any thread.
+   */
   default String hang() {
     return "";
   }

@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +20,10 @@ import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.disk.IncarnationFile;
+import org.remora.memory.files.KeptNotes;
 import org.remora.memory.metrics.DiskMetrics;
 import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Threads;
 import org.remora.memory.platform.Worker;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.LogThrottle;
@@ -78,6 +79,7 @@ public final class MemoryHost implements Host {
   private final Selector selector;
   private final Platform platform = Platform.current();
   private final Worker worker;
+  private final KeptNotes notes;
 
   /**
    * Runs the connections. Later connections reuse the threads of earlier ones, because ending a
@@ -136,9 +138,8 @@ public final class MemoryHost implements Host {
             throttle);
     state.restrictTo(settings.group == null ? 0 : LogIdentity.ofGroup(settings.group));
 
-    threads =
-        Executors.newCachedThreadPool(
-            task -> daemon(task, "remora-memory-" + number + "-connection"));
+    notes = KeptNotes.watch(settings.incarnationFile, settings.firstStartFile);
+    threads = Threads.pool("remora-memory-" + number + "-connection");
     worker = platform.start("remora-memory-" + number, this::step);
   }
 
@@ -152,12 +153,6 @@ public final class MemoryHost implements Host {
             settings.number,
             settings.replacesDamagedJournal,
             settings.group);
-  }
-
-  private static Thread daemon(Runnable task, String name) {
-    Thread made = new Thread(task, name);
-    made.setDaemon(true);
-    return made;
   }
 
   /** Creates the settings of a host of memory {@code number}. */
@@ -225,7 +220,8 @@ public final class MemoryHost implements Host {
 
   @Override
   public String hang() {
-    return memory.journal == null ? "" : memory.journal.hang();
+    String hang = memory.journal == null ? "" : memory.journal.hang();
+    return hang.isEmpty() ? notes.trouble() : hang;
   }
 
   /** Counters since the start of the host. */
@@ -253,7 +249,7 @@ public final class MemoryHost implements Host {
         selector.select(state.sweep() || durable ? SWEEP_MILLIS : 0);
         return 0;
       }
-    } catch (IOException | RuntimeException | Error e) { // such as no memory for another thread
+    } catch (IOException | RuntimeException | Error e) {
       failure = e;
       LOG.error("memory {} no longer accepts connections", number, e);
     }
@@ -265,6 +261,7 @@ public final class MemoryHost implements Host {
     closing = true;
     state.closeAll(CLOSE_MILLIS_MAX / 2);
     threads.shutdown();
+    notes.close();
     memory.close();
     try {
       listener.close();

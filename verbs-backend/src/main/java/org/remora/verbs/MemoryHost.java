@@ -19,6 +19,7 @@ import org.remora.memory.Run;
 import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.files.FinalWrites;
+import org.remora.memory.files.KeptNotes;
 import org.remora.memory.metrics.DiskMetrics;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
@@ -60,8 +61,10 @@ public final class MemoryHost implements Host {
 
   private final HostServer server;
   private final @Nullable MemoryStore store;
+  private final KeptNotes notes;
 
-  private MemoryHost(HostServer server, @Nullable MemoryStore store) {
+  private MemoryHost(HostServer server, @Nullable MemoryStore store, KeptNotes notes) {
+    this.notes = notes;
     this.store = store;
     this.server = server;
   }
@@ -307,7 +310,8 @@ public final class MemoryHost implements Host {
         throw e;
       }
       server.start();
-      MemoryHost host = new MemoryHost(server, store);
+      MemoryHost host =
+          new MemoryHost(server, store, KeptNotes.watch(incarnationFile, firstStartFile));
       if (store != null) {
         FinalWrites.add(host);
       }
@@ -345,7 +349,8 @@ public final class MemoryHost implements Host {
 
   @Override
   public String hang() {
-    return store == null ? "" : store.hang();
+    String hang = store == null ? "" : store.hang();
+    return hang.isEmpty() ? notes.trouble() : hang;
   }
 
   /** The counters so far. */
@@ -399,6 +404,7 @@ public final class MemoryHost implements Host {
   @Override
   public void close() {
     server.loop.stop();
+    notes.close();
     while (!server.loop.awaitEnd(CLOSE_NANOS_MAX)) {
       if (store == null) {
         LOG.warn("memory {}: the host's thread did not stop in time", server.number);

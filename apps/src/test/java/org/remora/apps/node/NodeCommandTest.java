@@ -23,6 +23,7 @@ import org.remora.group.sparse.SparseNode;
 import org.remora.memory.Value;
 import org.remora.socket.HostCounts;
 import org.remora.socket.MemoryHost;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 
 /** {@code remora plan deploy}, {@code remora node} and their library, on a ring of five nodes. */
@@ -95,6 +96,28 @@ class NodeCommandTest {
       assertThat(node("--number 1 --timeout 1").code()).isEqualTo(1);
       assertThat(node("--number 1 --propose red --linger 0").lines())
           .contains("node 1 decided: red");
+    }
+  }
+
+  @Integration
+  @Test
+  void aRunningNodeWritesItsLostDirectoryAgain() throws Exception {
+    Path directory = files.directory().resolve("node-1");
+    try (SparseNode first = settings(1).start();
+        SparseNode second = settings(2).start();
+        SparseNode fourth = settings(4).start()) {
+      var unused = List.of(second.join(1), fourth.join(1));
+      first.join(1).propose(Value.of("blue")).get(100, SECONDS);
+      first.propose(Value.of("red")).get(100, SECONDS);
+      Path moved = Files.move(directory, folder.resolve("moved"));
+      for (String name : List.of("owner", "decisions", "memory.journal", "instance-1.proposed")) {
+        Await.await(name).until(() -> Files.exists(directory.resolve(name)));
+      }
+      assertThat(directory.resolve("memory.incarnation"))
+          .hasSameBinaryContentAs(moved.resolve("memory.incarnation"));
+    }
+    try (SparseNode alone = settings(1).start()) {
+      assertThat(alone.decision(1).get(100, SECONDS).value()).isEqualTo(Value.of("red"));
     }
   }
 

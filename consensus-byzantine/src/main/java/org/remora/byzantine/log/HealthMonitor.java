@@ -354,6 +354,9 @@ final class HealthMonitor {
     if (!core.executor.checks.trouble().isEmpty()) {
       all.add(core.executor.checks.trouble());
     }
+    if (!core.disk.shortage().isEmpty()) {
+      all.add(core.disk.shortage());
+    }
     return all;
   }
 

@@ -28,7 +28,9 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.FileStamp;
 import org.remora.memory.files.UninterruptibleFile;
+import org.remora.memory.files.Volume;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -46,6 +48,7 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
   private static final int PAGE_MASK = (1 << PAGE_BITS) - 1;
 
   private final Path path;
+  private final Volume volume;
   private final UninterruptibleFile file;
 
   /** By page of indices, the positions in the file; 0 for an unknown decision. */
@@ -58,11 +61,15 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
 
   private long end = FORMAT.length;
   private long complete;
+  private FileStamp stamp;
+  private boolean wasShortened;
   private @Nullable Entry last;
   private @Nullable Throwable ended;
 
   private DecisionFile(Path path) throws IOException {
+    stamp = FileStamp.of(path);
     this.path = path;
+    volume = Volume.around(path);
     file = UninterruptibleFile.writing(path);
   }
 
@@ -202,6 +209,7 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
         records.putInt(bytes.length()).putInt(checksum(bytes.toBytes())).putBytes(bytes);
       }
       try {
+        wasShortened |= file.size() < end; // The write would hide that.
         file.write(records.toValue().toBytes(), end);
         file.force();
       } catch (IOException e) {
@@ -215,6 +223,24 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
       }
     }
     due.forEach(Runnable::run);
+  }
+
+  /**
+   * Writes the file again if somebody else has deleted it.
+   *
+   * @throws IOException if a restart would lack decisions
+   */
+  synchronized void repair() throws IOException {
+    if (Files.notExists(path)) {
+      file.copyToName(volume);
+      file.reopen();
+      stamp = FileStamp.of(path);
+    }
+    wasShortened |= file.size() < end;
+    String loss = wasShortened ? path + " was shortened" : stamp.withBytes(0).loss();
+    if (!loss.isEmpty()) {
+      throw new IOException(loss + ". Restart this node: it then fetches what it lacks");
+    }
   }
 
   /** Completes when this decision and all earlier ones are known. */

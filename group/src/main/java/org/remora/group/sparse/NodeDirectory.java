@@ -20,6 +20,7 @@ import org.remora.group.GroupException;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StartFile;
 import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.KeptNotes;
 
 /**
  * The files of one node. They keep it from voting twice. Thread-safe.
@@ -45,6 +46,14 @@ final class NodeDirectory {
 
   private static final Pattern INSTANCE =
       Pattern.compile("instance-([1-9][0-9]{0,2})[.](started|decided)");
+
+  /** The names of the small files, other than {@code owner}. */
+  private static final Pattern NOTE =
+      Pattern.compile(
+          "plan(-[0-9a-f]+)?|known-nodes|instance-[0-9]+[.](started|joined|proposed|decided)");
+
+  /** Has copies of the small files, once {@link #guard} was called. */
+  final KeptNotes notes = new KeptNotes();
 
   private final Path path;
 
@@ -89,6 +98,8 @@ final class NodeDirectory {
     } catch (FileSystemException e) {
       throw new IOException("cannot write to the directory " + path + ": " + e, e);
     }
+    // Safety: kept first, so repaired last. With this file, a start takes the directory for whole.
+    directory.notes.keep(file);
     String found = read(file);
     if (!found.startsWith(FORMAT)) {
       throw new GroupException(file + " is damaged, or has the format of a later release");
@@ -114,6 +125,16 @@ final class NodeDirectory {
     return directory;
   }
 
+  /** Writes lost files again from now on, until {@link #notes} is closed. For the process only. */
+  void guard(KeptNotes.Repair others) throws IOException {
+    try (Stream<Path> files = Files.list(path)) {
+      files.filter(file -> NOTE.matcher("" + file.getFileName()).matches()).forEach(notes::keep);
+    }
+    // Also if the memory runs apart: without this file, an emptied memory could vote twice.
+    notes.keep(incarnation());
+    notes.start(others);
+  }
+
   Path decisions() {
     return path.resolve("decisions");
   }
@@ -134,6 +155,7 @@ final class NodeDirectory {
     if (cluster.generation() > 0) {
       keepPlan(cluster);
       writePlan(cluster, path.resolve("plan"));
+      notes.keep(path.resolve("plan"));
     }
   }
 
@@ -143,6 +165,7 @@ final class NodeDirectory {
 
   void keepPlan(SparseCluster cluster) throws IOException {
     writePlan(cluster, planFile(cluster.planId()));
+    notes.keep(planFile(cluster.planId()));
   }
 
   private Path planFile(long id) {
@@ -183,6 +206,7 @@ final class NodeDirectory {
     List<String> lines = List.copyOf(known);
     if (lines.size() > knownOnDisk) {
       write(knownFile(), String.join("\n", lines));
+      notes.keep(knownFile());
       knownOnDisk = lines.size();
     }
   }
@@ -221,6 +245,8 @@ final class NodeDirectory {
       var unused = StartFile.record(file(instance, "joined"));
     }
     var unused = StartFile.record(file(instance, "started"));
+    notes.keep(file(instance, "joined"));
+    notes.keep(file(instance, "started"));
     return Files.exists(file(instance, "joined"));
   }
 
@@ -228,6 +254,7 @@ final class NodeDirectory {
   Value propose(int instance, Value value) throws IOException {
     Value first = proposal(instance).orElse(value);
     write(file(instance, "proposed"), line(first)); // An earlier run may not have forced its name.
+    notes.keep(file(instance, "proposed"));
     return first;
   }
 
@@ -260,6 +287,7 @@ final class NodeDirectory {
 
   void keep(int instance, Value decided) throws IOException {
     write(file(instance, "decided"), line(decided));
+    notes.keep(file(instance, "decided"));
   }
 
   private static String line(Value value) {

@@ -173,6 +173,10 @@ final class NodeProcess {
       health = Health.CUT_OFF;
       detail = "its proposals are not decided; " + reach;
     }
+    if (!directory.notes.trouble().isEmpty()) {
+      health = Health.DISK_FAILS;
+      detail = directory.notes.trouble();
+    }
     return status(health, detail, processes, voters);
   }
 

@@ -16,6 +16,8 @@ import org.remora.memory.Host;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.remora.memory.files.LockFile;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -211,6 +213,11 @@ public final class SparseNode implements AutoCloseable {
       HybridSequence sequence = new HybridSequence(cluster.firstPlanId(), decisions);
       parts =
           new Parts(lock, decisions, sequence, new Commands(this, directory, decisions, sequence));
+      directory.guard(
+          () -> {
+            lock.keep();
+            decisions.repair();
+          });
     } finally {
       if (parts == null && lock != null) {
         lock.close();
@@ -241,9 +248,7 @@ public final class SparseNode implements AutoCloseable {
 
   /** The event loop cannot wait for its own end. */
   private void followSoon(SparseCluster next) {
-    Thread thread = new Thread(() -> follow(next), "remora-plan of node " + number);
-    thread.setDaemon(true);
-    thread.start();
+    Platform.current().start("remora-plan of node " + number, Worker.once(() -> follow(next)));
   }
 
   private void follow(SparseCluster next) {
@@ -270,7 +275,7 @@ public final class SparseNode implements AutoCloseable {
         cluster = next;
         connect().start(backend, parts().commands);
         LOG.info("node {} follows plan {}, with {} nodes", number, next.generation(), next.nodes());
-      } catch (IOException | RuntimeException e) {
+      } catch (IOException | RuntimeException | Error e) {
         failure = e;
         end(parts(), e);
         stopProcess();
@@ -288,6 +293,7 @@ public final class SparseNode implements AutoCloseable {
       }
       isStopped = true;
       Optional.ofNullable(process).ifPresent(NodeProcess::close);
+      directory.notes.close();
       try (LockFile lock = own.lock;
           DecisionFile decisions = own.decisions) {
         directory.keepKnown();
@@ -359,6 +365,7 @@ public final class SparseNode implements AutoCloseable {
         NodeProcess process = withProcess ? node.connect() : null;
         node.memory = withMemory ? node.backend.memory(newest, number, files) : null;
         if (process != null) {
+          files.notes.keep(files.incarnation()); // It is new after a first start.
           process.start(node.backend, node.parts().commands);
         }
         return node;

@@ -59,6 +59,7 @@ import org.remora.memory.files.UninterruptibleFile;
  *   diverged*, resolution*, skipped.diverged-N, skipped.resolved-N.*  see {@link DivergedFiles}
  *   lock              empty
  *   .forced           see {@link ForcedNote}
+ *   .reserve          see {@link ReserveFile}
  *   damaged-N.*       see {@link DamagedFiles}
  * </pre>
  *

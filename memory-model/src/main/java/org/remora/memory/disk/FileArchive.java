@@ -22,6 +22,7 @@ import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.FinalWrites;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LockFile;
+import org.remora.memory.files.Volume;
 import org.remora.memory.metrics.DiskMetrics;
 
 /**
@@ -40,6 +41,10 @@ import org.remora.memory.metrics.DiskMetrics;
  * <p>Opening verifies all files ({@link StoreCheck}). Damaged files, and those that the damage
  * makes unusable, are kept under other names, and {@link #damage} reports them. The archive then
  * has only the contents before the damage.
+ *
+ * <p>While it is open, the archive checks every second that its files are still there ({@link
+ * StoreGuard}). A lost file is {@link #trouble} until it is written again, or a snapshot has
+ * replaced it. Snapshots also come earlier if the disk is short of room ({@link DiskBudget}).
  */
 public final class FileArchive implements Archive {
   /** A snapshot is made once the records take this much, and more than twice the last snapshot. */
@@ -53,6 +58,8 @@ public final class FileArchive implements Archive {
   private final RecordWriter records;
   private final SnapshotWriter snapshots;
   private final SpareFiles spares = new SpareFiles();
+  private final DiskBudget budget;
+  private final StoreGuard guard;
   private final boolean whole;
   private final List<String> damage;
 
@@ -81,7 +88,6 @@ public final class FileArchive implements Archive {
 
   // Used on the event loop only.
   private long last;
-  private long recordBytes;
   private long recordBytesMin = RECORD_BYTES_MIN;
 
   /**
@@ -126,7 +132,6 @@ public final class FileArchive implements Archive {
     DamagedFiles.keep(directory, check);
     damage = DamagedFiles.notes(directory);
     ArchiveFiles.clearForgotten(directory);
-    recordBytes = check.recordBytes;
     last = check.last();
     whole = check.isWhole();
     distrustsDisk = forces && !whole && last > 0;
@@ -140,9 +145,14 @@ public final class FileArchive implements Archive {
     watch = new DiskWatch(directory);
     identifying = watch.lane();
     staging = watch.lane();
-    records = new RecordWriter(directory, forces, last, spares, watch.lane());
+    Volume volume = Volume.around(directory.resolve(ArchiveFiles.LOCK));
+    NeededFiles needed = NeededFiles.of(directory, check);
+    records = new RecordWriter(directory, forces, last, needed, spares, watch.lane());
     records.setSnapshotBytes(snapshotBytes);
-    snapshots = new SnapshotWriter(directory, records, spares, watch.lane());
+    ReserveFile reserve = new ReserveFile(directory);
+    budget = new DiskBudget(directory, records.metrics, spares, reserve, check.recordBytes);
+    snapshots = new SnapshotWriter(directory, records, spares, reserve, budget, watch.lane());
+    guard = new StoreGuard(directory, volume, lock, records, snapshots, budget, watch);
     watch.start();
     // A run that ends before it has recovered cannot have fetched what is missing.
     records.markIncomplete(!whole);
@@ -295,7 +305,8 @@ public final class FileArchive implements Archive {
               + last);
     }
     last = number;
-    recordBytes += ArchiveFiles.RECORD_HEADER_BYTES + record.length();
+    budget.setRecordBytes(
+        budget.recordBytes() + ArchiveFiles.RECORD_HEADER_BYTES + record.length());
     records.add(number, record);
   }
 
@@ -363,7 +374,8 @@ public final class FileArchive implements Archive {
             || records.wantsSnapshot()
             // Only a success ends the trouble, and an idle log would bring no other attempt.
             || (!snapshots.trouble().isEmpty() && snapshots.isReady(6 * RETRY_NANOS))
-            || recordBytes > Math.max(recordBytesMin, 2 * snapshots.lastBytes()))
+            || budget.wantsSnapshot()
+            || budget.recordBytes() > Math.max(recordBytesMin, 2 * snapshots.lastBytes()))
         && snapshots.isReady(RETRY_NANOS);
   }
 
@@ -376,7 +388,7 @@ public final class FileArchive implements Archive {
     // Records that were dropped, or never given, leave a gap that only the snapshot closes.
     records.roll(number + 1, number > last);
     last = number;
-    recordBytes = 0;
+    budget.setRecordBytes(0);
     distrustsDisk = false;
     isSnapshotRequested = false;
     snapshots.write(number, Objects.requireNonNull(parts));
@@ -431,6 +443,7 @@ public final class FileArchive implements Archive {
     identifying.begin();
     try {
       IdentityFile.claim(directory, log);
+      guard.identified();
       return "";
     } catch (IOException e) {
       return String.valueOf(e.getMessage());
@@ -526,11 +539,28 @@ public final class FileArchive implements Archive {
     if (!divergedTrouble.isEmpty() && (closed || !barredFor.isEmpty())) {
       return divergedTrouble;
     }
-    String ofRecords = records.trouble();
-    String trouble = ofRecords.isEmpty() ? snapshots.trouble() : ofRecords;
+    String trouble = records.trouble();
+    trouble = trouble.isEmpty() ? snapshots.trouble() : trouble;
+    trouble = trouble.isEmpty() ? guard.trouble() : trouble;
+    if (!records.loss().isEmpty()) {
+      trouble = records.loss() + (trouble.isEmpty() ? "" : "; " + trouble);
+    }
     return trouble.isEmpty() && closed && records.hasGap()
         ? directory + " was closed without the records after " + kept()
         : trouble;
+  }
+
+  @Override
+  public boolean findsLoss() {
+    if (watch.hang().isEmpty()) {
+      guard.check();
+    }
+    return !records.loss().isEmpty();
+  }
+
+  @Override
+  public String shortage() {
+    return budget.shortage();
   }
 
   @Override
@@ -569,6 +599,7 @@ public final class FileArchive implements Archive {
 
   @Override
   public void close() {
+    guard.close();
     FinalWrites.run(snapshots::close);
     records.close();
     jobs.close();

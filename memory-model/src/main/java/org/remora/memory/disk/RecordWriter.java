@@ -17,6 +17,7 @@ import org.remora.memory.files.BootId;
 import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.DiskWatch;
 import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.FileStamp;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.metrics.DiskMetrics;
 import org.remora.memory.platform.Platform;
@@ -104,6 +105,17 @@ final class RecordWriter {
   /** A complete snapshot has everything up to this record. Older files are deleted. */
   private long covered;
 
+  /** The highest value that {@link #kept} has had. */
+  private long keptMax;
+
+  /** The record that the next call of {@link #add} brings. */
+  private long expected;
+
+  private final NeededFiles needed;
+
+  /** Names a needed file that was lost, until a snapshot has replaced it; otherwise empty. */
+  private volatile String loss = "";
+
   /** The last record that was submitted. */
   private long added;
 
@@ -135,12 +147,15 @@ final class RecordWriter {
   private long unforced;
 
   /** The file before the open one, while it has unforced records, and the last of them. */
-  private record Previous(FileChannel channel, @Nullable Path file, long last) {}
+  private record Previous(FileChannel channel, @Nullable Path file, long first, long last) {}
 
   private @Nullable Previous previous;
 
   /** The file of the {@link ForcedNote}, once this run has forced it. */
   private @Nullable FileChannel forcedNote;
+
+  /** That file, while it is open. Any thread may read this. */
+  private volatile @Nullable FileStamp forcedStamp;
 
   /** The open file, or the last one. */
   private @Nullable Path file;
@@ -159,14 +174,22 @@ final class RecordWriter {
   /** The size of the open file, as far as {@link #fillAhead} knows. */
   private long filled;
 
-  RecordWriter(Path directory, boolean forces, long last, SpareFiles spares, DiskWatch.Lane disk) {
-    this(directory, forces, last, spares, disk, forces ? FORCED_GATHER_MILLIS : LOOK_MILLIS);
+  RecordWriter(
+      Path directory,
+      boolean forces,
+      long last,
+      NeededFiles needed,
+      SpareFiles spares,
+      DiskWatch.Lane disk) {
+    this(
+        directory, forces, last, needed, spares, disk, forces ? FORCED_GATHER_MILLIS : LOOK_MILLIS);
   }
 
   RecordWriter(
       Path directory,
       boolean forces,
       long last,
+      NeededFiles needed,
       SpareFiles spares,
       DiskWatch.Lane disk,
       long gatherMillis) {
@@ -174,12 +197,15 @@ final class RecordWriter {
     metrics = new DiskMetrics(directory);
     this.forces = forces;
     this.gatherMillis = gatherMillis;
+    this.needed = needed;
     this.spares = spares;
     this.disk = disk;
     bootId = BootId.current(directory);
     recovered = last;
     written = last;
     kept = last;
+    keptMax = last;
+    expected = last + 1;
     queue.add(new Item(last + 1, null));
     worker = platform.start("remora-archive-records", this::step);
   }
@@ -197,6 +223,10 @@ final class RecordWriter {
     return trouble;
   }
 
+  String loss() {
+    return loss;
+  }
+
   /** While set, closing writes no note that nothing is missing. */
   void markIncomplete(boolean value) {
     incomplete = value;
@@ -208,6 +238,7 @@ final class RecordWriter {
   }
 
   synchronized void add(long number, Value record) {
+    expected = number + 1;
     if (dropped) {
       return;
     }
@@ -260,6 +291,63 @@ final class RecordWriter {
     queueBytes = 0;
   }
 
+  /** Checks that nobody else has deleted or cut a file that the next run needs. For any thread. */
+  void checkFiles() throws IOException {
+    List<NeededFiles.Needed> files;
+    synchronized (this) {
+      files = needed.all();
+    }
+    for (NeededFiles.Needed each : files) {
+      String why = each.stamp().loss();
+      if (!why.isEmpty()) {
+        found(each, why);
+      }
+    }
+    FileStamp note = forcedStamp;
+    if (note != null && !note.loss().isEmpty()) {
+      beginAnew();
+    }
+  }
+
+  private synchronized void found(NeededFiles.Needed lost, String why) {
+    if (!needed.isCurrent(lost)) {
+      return; // This archive has changed the file meanwhile.
+    }
+    if (lost.first() < expected) {
+      lose(lost.first(), why);
+    } else { // It has no record yet.
+      needed.remove(lost.first());
+      beginAnew();
+    }
+  }
+
+  /** Begins a new file with the next record, and writes the {@link ForcedNote} if it is lost. */
+  private synchronized void beginAnew() {
+    Item start = new Item(expected, null);
+    if (!dropped && (queue.isEmpty() || !queue.get(queue.size() - 1).equals(start))) {
+      queue.add(start);
+      worker.wake();
+    }
+  }
+
+  /**
+   * Gives up a file. The records after it do not count until a snapshot has replaced it.
+   *
+   * @param first its key in {@link NeededFiles}
+   */
+  private synchronized void lose(long first, String why) {
+    needed.remove(first);
+    gap = true;
+    // Each snapshot begins a new file, so one that includes the first record includes them all.
+    resumesAt = Math.max(resumesAt, first + 1);
+    // Safety: the log gives up its other copies of the records that count as kept.
+    kept = Math.min(kept, Math.max(0, first - 1));
+    if (loss.isEmpty()) {
+      loss = why + ". A new snapshot must replace it before this replica stops";
+      System.getLogger(FileArchive.class.getName()).log(System.Logger.Level.WARNING, loss);
+    }
+  }
+
   /** Drops all records from now on. */
   synchronized void forget() {
     drop();
@@ -278,20 +366,33 @@ final class RecordWriter {
       resumesAt = first;
     }
     dropped = forgets;
+    expected = first;
     deferral.snapshotBegins(platform.nanoTime());
     queue.add(new Item(first, null));
     worker.wake();
   }
 
+  /** Called before a snapshot gets its name. The present snapshot may have the same one. */
+  synchronized void replacesSnapshot(long number) {
+    needed.removeSnapshot(number);
+  }
+
   /** Called when a snapshot of everything up to {@code number} is complete. */
-  synchronized void coveredUpTo(long number) {
+  synchronized void coveredUpTo(long number, FileStamp snapshot) {
     covered = number;
+    needed.snapshot(number, snapshot);
     deferral.snapshotEnded();
     if (!dropped && number + 1 >= resumesAt) {
       gap = false;
+      loss = "";
     }
-    kept = Math.max(kept, gap ? number : Math.max(number, written));
+    keep(gap ? number : Math.max(number, written));
     keptListener.run();
+  }
+
+  private synchronized void keep(long number) {
+    kept = Math.max(kept, number); // A later snapshot may have been complete first.
+    keptMax = Math.max(keptMax, kept);
   }
 
   synchronized void hurry() {
@@ -325,8 +426,9 @@ final class RecordWriter {
         trouble = "";
       }
       taken.clear();
-    } catch (IOException e) {
-      trouble = "writing to " + directory + " failed: " + IoErrors.reason(e);
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      String why = e instanceof IOException failure ? IoErrors.reason(failure) : e.toString();
+      trouble = "writing to " + directory + " failed: " + why;
       spares.refuse();
       if (!retries()) {
         closeFiles();
@@ -376,6 +478,10 @@ final class RecordWriter {
     } else if (dropped) {
       taken.clear(); // The next snapshot has these records.
     }
+    // On a full disk, these records would take the room that their snapshot has made.
+    while (hasFailed && done < taken.size() && isCovered(taken.get(done).number)) {
+      done++;
+    }
     return 0;
   }
 
@@ -394,6 +500,10 @@ final class RecordWriter {
     if (to == null) {
       begin(item.number);
       return first;
+    }
+    if (to.size() < end) {
+      // The next write would hide the cut from checkFiles, because it restores the size.
+      loseUnlessCovered(begunAt, " was shortened");
     }
     buffer.clear();
     long from = end;
@@ -420,6 +530,9 @@ final class RecordWriter {
       }
     }
     at = flush(to, at);
+    synchronized (this) {
+      needed.grew(begunAt, at);
+    }
     unforced = items.get(next - 1).number;
     keepUnlessDeferred();
     end = at;
@@ -439,9 +552,7 @@ final class RecordWriter {
     if (forces && channel != null) {
       force(channel);
     }
-    if (isDeleted(file, begunAt)) {
-      drop();
-    } else {
+    if (isInPlace(file, begunAt)) {
       wrote(number);
       keptListener.run();
     }
@@ -453,9 +564,7 @@ final class RecordWriter {
     previous = null;
     if (before != null) {
       try (FileChannel open = before.channel) {
-        if (isDeleted(before.file, before.last)) {
-          drop();
-        } else if (!isCovered(before.last)) {
+        if (isInPlace(before.file, before.first) && !isCovered(before.last)) {
           force(open);
         }
       }
@@ -507,17 +616,28 @@ final class RecordWriter {
   }
 
   /**
-   * Whether somebody else has deleted an open file that is needed. The system still writes to it,
-   * but the next run would not find it.
+   * False if somebody else has deleted an open file that is needed, which then counts as lost. The
+   * system still writes to it, but the next run would not find it.
    */
-  private boolean isDeleted(@Nullable Path path, long record) {
-    return (path == null || !Files.exists(path)) && !isCovered(record);
+  private boolean isInPlace(@Nullable Path path, long first) {
+    return (path != null && Files.exists(path)) || !loseUnlessCovered(first, " is missing");
+  }
+
+  private synchronized boolean loseUnlessCovered(long first, String how) {
+    if (!isCovered(first)) {
+      lose(first, fileOf(first) + how);
+    }
+    return !isCovered(first);
+  }
+
+  private Path fileOf(long first) {
+    return ArchiveFiles.file(directory, ArchiveFiles.Kind.RECORDS, first);
   }
 
   private synchronized void wrote(long number) {
     written = number;
     if (!gap) {
-      kept = Math.max(kept, number); // A later snapshot may have been complete first.
+      keep(number);
     }
   }
 
@@ -558,11 +678,14 @@ final class RecordWriter {
     if (last != null && unforced != 0) {
       closePrevious();
       last.truncate(reached);
-      previous = new Previous(last, file, unforced);
+      previous = new Previous(last, file, begunAt, unforced);
       channel = null;
     }
     closeChannel();
-    Path path = ArchiveFiles.file(directory, ArchiveFiles.Kind.RECORDS, number);
+    synchronized (this) {
+      needed.remove(number); // A file of that name has no records.
+    }
+    Path path = fileOf(number);
     FileChannel made =
         spares.moveTo(path)
             ? FileChannel.open(path, StandardOpenOption.WRITE)
@@ -574,6 +697,8 @@ final class RecordWriter {
     try {
       reached = 0;
       filled = 0;
+      FileStamp stamp = FileStamp.of(path).withBytes(0);
+      closeLostNote();
       mask++; // the leftovers of other files must not match
       end = write(made, ArchiveFiles.header(number, mask), 0);
       // The header is forced with the first records. The first file of a run needs its name before
@@ -587,9 +712,22 @@ final class RecordWriter {
       channel = made;
       file = path;
       begunAt = number;
+      synchronized (this) {
+        needed.records(number, stamp);
+      }
     } catch (IOException e) {
       made.close();
       throw e;
+    }
+  }
+
+  private void closeLostNote() throws IOException {
+    FileChannel open = forcedNote;
+    FileStamp stamp = forcedStamp;
+    if (open != null && stamp != null && !stamp.loss().isEmpty()) {
+      forcedStamp = null;
+      forcedNote = null;
+      open.close();
     }
   }
 
@@ -600,6 +738,7 @@ final class RecordWriter {
     try {
       ForcedNote.write(opened, bootId, forced());
       DurableFiles.force(path);
+      forcedStamp = FileStamp.of(path);
       return opened;
     } catch (IOException e) {
       opened.close();
@@ -607,9 +746,9 @@ final class RecordWriter {
     }
   }
 
-  /** The record up to which all are on the disk. */
+  /** The record up to which all have reached the disk. A start takes a loss there for damage. */
   private synchronized long forced() {
-    return forces ? kept : Math.max(recovered, covered);
+    return forces ? keptMax : Math.max(recovered, covered);
   }
 
   private void closeFiles() {
@@ -641,13 +780,15 @@ final class RecordWriter {
   /** Writes the note that no record is missing. */
   private void note() {
     long number;
-    synchronized (this) {
-      if (gap || incomplete) {
-        return;
-      }
-      number = kept; // a snapshot may reach further than the last record
-    }
     try {
+      // Safety: the next run would take a store without its snapshot for a whole one.
+      checkFiles();
+      synchronized (this) {
+        if (gap || incomplete) {
+          return;
+        }
+        number = kept; // a snapshot may reach further than the last record
+      }
       // A power failure must not leave the note without the records: that would count as damage.
       ArchiveFiles.forceRecords(directory);
     } catch (IOException e) {

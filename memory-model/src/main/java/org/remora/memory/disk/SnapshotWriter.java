@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.DiskWatch;
+import org.remora.memory.files.FileStamp;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.platform.Platform;
@@ -28,6 +29,8 @@ final class SnapshotWriter {
   private final Path directory;
   private final RecordWriter records;
   private final SpareFiles spares;
+  private final ReserveFile reserve;
+  private final DiskBudget budget;
   private final DiskWatch.Lane disk;
   private final Platform platform = Platform.current();
   private final Worker worker;
@@ -62,10 +65,18 @@ final class SnapshotWriter {
   private volatile long lastBytes;
   private volatile String trouble = "";
 
-  SnapshotWriter(Path directory, RecordWriter records, SpareFiles spares, DiskWatch.Lane disk) {
+  SnapshotWriter(
+      Path directory,
+      RecordWriter records,
+      SpareFiles spares,
+      ReserveFile reserve,
+      DiskBudget budget,
+      DiskWatch.Lane disk) {
     this.directory = directory;
     this.records = records;
     this.spares = spares;
+    this.reserve = reserve;
+    this.budget = budget;
     this.disk = disk;
     worker = platform.start("remora-archive-snapshots", this::step);
   }
@@ -155,16 +166,18 @@ final class SnapshotWriter {
     disk.begin();
     try {
       if (isWritten) {
+        FileStamp draft = FileStamp.of(unfinished);
+        records.replacesSnapshot(job.number);
         Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
         DirectorySync.force(directory);
         synchronized (this) {
           unsaved = next != null;
         }
         endResolution();
-        lastBytes = Files.size(file);
+        lastBytes = draft.bytes();
         records.setSnapshotBytes(lastBytes);
         records.metrics.snapshots().record(platform.nanoTime() - begunAt, 1);
-        records.coveredUpTo(job.number);
+        records.coveredUpTo(job.number, new FileStamp(file, draft.key(), lastBytes));
         disk.end(); // Freeing large files takes long on a sound disk, too.
         deleteBefore(job.number);
       } else {
@@ -178,12 +191,18 @@ final class SnapshotWriter {
     } catch (IOException e) {
       why = "writing a snapshot to " + directory + " failed: " + IoErrors.reason(e);
       spares.refuse();
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       // The parts come from the application.
       isCancelled = e instanceof CancellationException && !records.hasGap();
       why = "a snapshot for " + directory + " could not be made: " + e;
     } finally {
       disk.end();
+    }
+    try {
+      reserve.takeBack(unfinished);
+    } catch (IOException e) {
+      why =
+          why.isEmpty() ? "reserving room in " + directory + " failed: " + IoErrors.reason(e) : why;
     }
     if (!isWritten) {
       delete(unfinished);
@@ -209,11 +228,13 @@ final class SnapshotWriter {
   /** Writes a snapshot; returns false if it was abandoned because it is obsolete. */
   private boolean write(Path file, Job job) throws IOException {
     try (FileChannel channel =
-        FileChannel.open(
-            file,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
+        budget.isShortNow() && reserve.lendTo(file)
+            ? FileChannel.open(file, StandardOpenOption.WRITE)
+            : FileChannel.open(
+                file,
+                StandardOpenOption.CREATE,
+                StandardOpenOption.TRUNCATE_EXISTING,
+                StandardOpenOption.WRITE)) {
       disk.end(); // The time that the application takes for a part is not the disk's.
       boolean done =
           ArchiveFiles.writeState(
@@ -225,6 +246,7 @@ final class SnapshotWriter {
               this::isObsolete);
       if (done) {
         disk.begin();
+        channel.truncate(channel.position()); // The reserve may be longer.
         channel.force(true);
       }
       return done;

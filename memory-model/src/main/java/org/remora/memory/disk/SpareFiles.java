@@ -2,6 +2,7 @@ package org.remora.memory.disk;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayDeque;
@@ -27,6 +28,7 @@ final class SpareFiles {
 
   private final Queue<Path> files = new ArrayDeque<>();
   private boolean refuses;
+  private boolean isShortOfRoom;
 
   /**
    * Keeps a file whose records are no longer needed, or deletes it. Freeing a large file takes
@@ -39,7 +41,7 @@ final class SpareFiles {
   }
 
   private synchronized boolean keep(Path replaced) throws IOException {
-    if (refuses || files.size() == FILES_MAX || Files.size(replaced) > BYTES_MAX) {
+    if (refuses || isShortOfRoom || files.size() == FILES_MAX || Files.size(replaced) > BYTES_MAX) {
       return false;
     }
     Path spare = ArchiveFiles.unfinished(replaced);
@@ -58,7 +60,12 @@ final class SpareFiles {
     if (spare == null) {
       return false;
     }
-    Files.move(spare, path, StandardCopyOption.ATOMIC_MOVE);
+    try {
+      Files.move(spare, path, StandardCopyOption.ATOMIC_MOVE);
+    } catch (NoSuchFileException deleted) {
+      files.remove();
+      return false;
+    }
     files.remove();
     return true;
   }
@@ -66,6 +73,18 @@ final class SpareFiles {
   /** Deletes the files, and keeps no others. */
   synchronized void refuse() {
     refuses = true;
+    deleteAll();
+  }
+
+  /** Deletes the files, and keeps no others, while the disk is short of room. */
+  synchronized void setShortOfRoom(boolean isShort) {
+    isShortOfRoom = isShort;
+    if (isShort) {
+      deleteAll();
+    }
+  }
+
+  private void deleteAll() {
     for (Path spare = files.poll(); spare != null; spare = files.poll()) {
       try {
         Files.deleteIfExists(spare);

@@ -3,6 +3,7 @@ package org.remora.memory.files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.platform.Platform;
@@ -30,6 +31,7 @@ public final class DiskWatch {
   private volatile Consumer<String> listener = why -> {};
   private volatile String hang = "";
   private volatile boolean closed;
+  private final AtomicBoolean alerted = new AtomicBoolean();
   private volatile @Nullable Worker worker;
 
   // Used by the worker only.
@@ -95,6 +97,11 @@ public final class DiskWatch {
     listener = newListener;
   }
 
+  /** Makes the listener run once more, although no operation may be slow. */
+  public void alert() {
+    alerted.set(true);
+  }
+
   /** Names the disk while it hangs, as text for users; otherwise empty. */
   public String hang() {
     return closed ? "" : hang;
@@ -121,7 +128,7 @@ public final class DiskWatch {
     boolean hung = !hang.isEmpty();
     boolean hangs = longest >= (hung ? LIMIT_NANOS_MIN : limit);
     hang = hangs ? "the disk of " + path + " does not answer" : "";
-    if (hung || longest >= LOOK_NANOS) {
+    if (alerted.getAndSet(false) || hung || longest >= LOOK_NANOS) {
       listener.accept(hang);
     }
     return LOOK_NANOS;

@@ -23,7 +23,8 @@ import org.remora.memory.platform.Platform;
 public final class LockFile implements Closeable {
   private final Map<Path, Object> claims = Platform.current().lockedFiles();
   private final Path file;
-  private @Nullable FileChannel channel;
+  private volatile @Nullable FileChannel channel;
+  private volatile @Nullable FileStamp stamp;
 
   private LockFile(Path file) {
     this.file = file;
@@ -45,7 +46,38 @@ public final class LockFile implements Closeable {
     FileChannel opened =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     channel = opened;
+    stamp = FileStamp.of(file).withBytes(0);
     return opened;
+  }
+
+  /**
+   * Takes the lock again if its file was deleted, which would let a second process in. Only for the
+   * holder of the lock, and not after {@link #close}.
+   *
+   * @return false if another process was faster
+   */
+  public boolean renew() throws IOException {
+    FileStamp held = stamp;
+    if (held != null && held.loss().isEmpty()) {
+      return true;
+    }
+    boolean isLocked = false;
+    try {
+      if (channel != null) {
+        channel.close();
+      }
+      isLocked = tryLock(open());
+      return isLocked;
+    } finally {
+      stamp = isLocked ? stamp : null;
+    }
+  }
+
+  /** As {@link #renew}, but throws with a message for users if another process was faster. */
+  public void keep() throws IOException {
+    if (!renew()) {
+      throw new IOException(file + " was deleted, and another process holds that lock now");
+    }
   }
 
   /** Locks the file of a channel until that is closed; false if any process holds the lock. */

@@ -34,13 +34,35 @@ public final class UninterruptibleFile implements Closeable {
         }
       };
 
-  private final AsynchronousFileChannel channel;
+  private final Path file;
+  private final Set<OpenOption> options;
+  private volatile AsynchronousFileChannel channel;
 
   private UninterruptibleFile(Path file, OpenOption... options) throws IOException {
+    this.file = file;
+    this.options = Set.of(options);
+    channel = open();
+  }
+
+  private AsynchronousFileChannel open() throws IOException {
     // On Windows the executor runs an endless loop, so the JDK's own threads must serve.
-    channel =
-        AsynchronousFileChannel.open(
-            file, Set.of(options), OperatingSystem.isWindows() ? null : CALLER);
+    return AsynchronousFileChannel.open(file, options, OperatingSystem.isWindows() ? null : CALLER);
+  }
+
+  /** Continues with the file that has this one's name now. No other call may overlap. */
+  public void reopen() throws IOException {
+    AsynchronousFileChannel former = channel;
+    channel = open();
+    former.close();
+  }
+
+  /**
+   * Writes the contents under their name again, after somebody else has deleted that. The system
+   * keeps the contents for as long as the file is open. Call {@link #reopen} next. No write may
+   * overlap.
+   */
+  public void copyToName(Volume volume) throws IOException {
+    KeptNotes.writeAgain(file, volume, file + " is missing", out -> from(0).transferTo(out));
   }
 
   /** Opens a file for reading. */

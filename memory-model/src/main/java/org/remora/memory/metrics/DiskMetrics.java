@@ -18,6 +18,7 @@ public final class DiskMetrics {
   private volatile long forcingSince = IDLE;
   private final LongAdder compactions = new LongAdder();
   private volatile long snapshotBytes;
+  private volatile long neededBytes;
 
   /** Empty measurements of a file or directory. */
   public DiskMetrics(Path path) {
@@ -74,5 +75,15 @@ public final class DiskMetrics {
   /** Records the size of a snapshot that was written, or found at the start. */
   public void setSnapshotBytes(long bytes) {
     snapshotBytes = bytes;
+  }
+
+  /** The free space below which a store reports a shortage; 0 for a journal. */
+  public long neededBytes() {
+    return neededBytes;
+  }
+
+  /** Records the free space that a store needs. */
+  public void setNeededBytes(long bytes) {
+    neededBytes = bytes;
   }
 }

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.files.DiskWatch;
+import org.remora.memory.files.FileStamp;
 import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 
@@ -280,11 +281,18 @@ class DamagedStoreTest {
   @Test
   void aSnapshotThatOvertakesTheRecordsIsNoDamage(@TempDir Path other) throws IOException {
     RecordWriter writer =
-        new RecordWriter(other, false, 0, new SpareFiles(), new DiskWatch(other).lane(), 3_600_000);
+        new RecordWriter(
+            other,
+            false,
+            0,
+            new NeededFiles(),
+            new SpareFiles(),
+            new DiskWatch(other).lane(),
+            3_600_000);
     writer.add(1, Value.of("r1"));
     writer.roll(3, true);
     Files.copy(store.resolve(SNAPSHOT), other.resolve(SNAPSHOT));
-    writer.coveredUpTo(2);
+    writer.coveredUpTo(2, FileStamp.of(other)); // Any file can stand for the snapshot.
     writer.close();
     assertThat(writer.kept()).isEqualTo(2);
     assertThat(StoreCheck.of(other).isWhole()).isTrue();

@@ -511,7 +511,7 @@ class FileArchiveTest {
                 archive.hurry();
                 return archive.wantsSnapshot();
               });
-      assertThat(archive.kept()).isEqualTo(2);
+      assertThat(archive.kept()).isZero();
       archive.snapshot(3, parts("state"));
       append(archive, 4, 4);
       await(archive, 4);

@@ -22,7 +22,8 @@ class RecordWriterTest {
     RecordWriter writer(Path folder) {
       Platform previous = enter(this);
       try {
-        return new RecordWriter(folder, true, 0, new SpareFiles(), new DiskWatch(folder).lane());
+        return new RecordWriter(
+            folder, true, 0, new NeededFiles(), new SpareFiles(), new DiskWatch(folder).lane());
       } finally {
         enter(previous);
       }

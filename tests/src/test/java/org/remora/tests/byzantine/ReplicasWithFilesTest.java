@@ -203,6 +203,7 @@ class ReplicasWithFilesTest {
       ByzantineReplica second = start(2).replica;
       append(2, 1);
       Files.move(folder.resolve("replica-2"), folder.resolve("gone"));
+      Files.createFile(folder.resolve("replica-2")); // or the store would repair itself
       append(1, 12);
       await("replica 2 to fail")
           .within(Duration.ofSeconds(SECONDS_MAX))

@@ -28,6 +28,7 @@ import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.disk.StartFile;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.KeptNotes;
 import org.remora.socket.Endpoint;
 
 /**
@@ -70,6 +71,19 @@ final class SmallFileScenarios {
 
   static void identity(Trial trial) throws Exception {
     writes(trial, "/a/b/identity", "log-1", disk -> IdentityFile.claim(disk.path("/a/b"), "log-1"));
+  }
+
+  static void repairedNote(Trial trial) throws Exception {
+    Path folder = Files.createDirectory(trial.disk.path("/data"));
+    Path note = Files.writeString(folder.resolve("note"), "kept");
+    KeptNotes notes = new KeptNotes();
+    notes.keep(note);
+    Files.delete(note);
+    Files.delete(folder);
+    trial.disk.sync();
+    notes.check();
+    trial.afterCuts(
+        disk -> assertThat(Files.readString(disk.path("/data/note"))).isEqualTo("kept"));
   }
 
   static void incarnation(Trial trial) throws Exception {

@@ -247,6 +247,36 @@ final class StoreScenarios {
     assertThat(sizes).startsWith(1L, 2L);
   }
 
+  /** A directory that was deleted while the store is open comes back for good. */
+  void deleted() throws Exception {
+    fill();
+    for (Path file : files(trial.disk, "*").keySet()) {
+      Files.delete(file);
+    }
+    Files.delete(trial.disk.path(STORE));
+    trial.disk.sync();
+    trial.until(archive::wantsSnapshot);
+    snapshot(last);
+    awaitKept();
+    trial.afterCuts(this::verify);
+  }
+
+  /** The reserve is forced in pieces, so that no other force waits for all of it. */
+  void reserve() throws Exception {
+    open(trial.disk);
+    Path reserve = trial.disk.path(STORE + "/.reserve");
+    List<Long> sizes = new ArrayList<>();
+    trial.disk.hook(
+        (operation, path) -> {
+          if (operation == Operation.FORCE && path.equals(reserve)) {
+            sizes.add(Files.size(path) >> 20);
+          }
+        });
+    archive.append(++last, Value.of(new byte[4 << 20]));
+    trial.until(() -> Files.exists(reserve));
+    assertThat(sizes).containsExactly(1L);
+  }
+
   /** Leaves the store open, with two files of three records. */
   private void fill() throws IOException {
     open(trial.disk);

@@ -69,6 +69,7 @@ final class HealthTest {
       cluster.client(0, PATIENCE).set("colour", "red");
       Path store = directory.resolve("replica-1.store");
       Files.move(store, directory.resolve("away"));
+      Files.createFile(store); // or the store would repair itself
       StoreClient hasty = cluster.client(0, Duration.ofSeconds(2));
       assertThatThrownBy(
               () -> {
@@ -80,7 +81,7 @@ final class HealthTest {
       cluster.awaitHealth(1, "DISK_FAILS");
       assertThat(cluster.status(1).orElseThrow().json()).contains("replica-1.store");
 
-      Files.move(directory.resolve("away"), store);
+      Files.delete(store);
       cluster.awaitHealth(1, "UP");
       assertThat(cluster.client(0, PATIENCE).set("colour", "blue").before()).isEqualTo("red");
     }

@@ -349,6 +349,9 @@ public final class Lifecycle {
     if (status.epoch() > 0 && status.isActive()) {
       core.peers.broadcast(Note.RESIGNS.with(new ValueWriter().putLong(status.epoch())));
     }
+    if (disk.findsLoss()) {
+      core.checkpoints.kept(); // This process may have the only copy of the state.
+    }
     if (status.applies() && core.executor.checks.exist()) {
       status.beginToStop();
       disk.oweLast();

@@ -274,6 +274,19 @@ public final class Disk {
     }
   }
 
+  /**
+   * The replica is closing. Returns whether the archive has lost a file; the next {@link #offer}
+   * then replaces it, and the archive completes that snapshot.
+   */
+  public boolean findsLoss() {
+    boolean hasLost = archive.findsLoss();
+    if (hasLost) {
+      openGap(true);
+      finish();
+    }
+    return hasLost;
+  }
+
   /** Makes the archive complete its last snapshot when it is closed. */
   public void finish() {
     finishes = true;
@@ -560,8 +573,16 @@ public final class Disk {
     return failure.isEmpty() ? archive.hang() : failure;
   }
 
-  /** Only logs. The others replace a leader or signer that holds up a request. */
+  /** As {@link Archive#shortage}. */
+  public String shortage() {
+    return archive.shortage();
+  }
+
+  /** A hang is only logged. The others replace a leader or signer that holds up a request. */
   private void slow(String now) {
+    if (now.isEmpty()) {
+      process.execute(this::look); // An idle log brings no other reason to.
+    }
     if (now.isEmpty() && !hang.isEmpty()) {
       LOG.info("the disk of replica {} answers again", context.self());
     } else if (!now.equals(hang)) {
@@ -605,7 +626,7 @@ public final class Disk {
     if (status.isStopped()) {
       return;
     }
-    kept = Math.max(kept, archive.kept());
+    kept = archive.kept(); // It falls if a file is lost. No signature may rest on that file.
     String now = archive.trouble();
     if (now.isEmpty() && !trouble.isEmpty()) {
       LOG.info("the disk of replica {} works again", context.self());

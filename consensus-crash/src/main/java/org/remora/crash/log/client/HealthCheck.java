@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
@@ -209,8 +211,11 @@ public final class HealthCheck {
     if (!found.health().serves() && !keeper.pendingResolution().isEmpty()) {
       return with(status, found.health(), keeper.pendingResolution());
     }
-    String fault = found.health().serves() ? machine.trouble() : "";
-    if (!fault.isEmpty()) {
+    String fault =
+        Stream.of(machine.trouble(), keeper.shortage())
+            .filter(text -> !text.isEmpty())
+            .collect(Collectors.joining("; "));
+    if (found.health().serves() && !fault.isEmpty()) {
       return with(
           status,
           Health.DEGRADED,

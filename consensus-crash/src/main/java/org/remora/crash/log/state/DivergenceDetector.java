@@ -203,6 +203,8 @@ public final class DivergenceDetector implements Ballots.Owner {
       stop(dispute()); // Otherwise the next run would serve this state.
     } else if (founded) {
       state.keeper().leaveNoReplay();
+    } else {
+      state.keeper().replaceLostFiles();
     }
   }
 

@@ -218,11 +218,18 @@ public final class StateKeeper {
 
   /** Stores the present state, because the next run may have a program with other commands. */
   void leaveNoReplay() {
-    if (snapshotAt < core.decided() || !archive.trouble().isEmpty()) {
+    if (archive.findsLoss() || snapshotAt < core.decided() || !archive.trouble().isEmpty()) {
       noSnapshotUntil = Long.MIN_VALUE;
       snapshot(core.decided());
     }
     archive.finishSnapshot();
+  }
+
+  /** Stores the present state if the archive has lost a file. The heap may have the only copy. */
+  void replaceLostFiles() {
+    if (archive.findsLoss()) {
+      leaveNoReplay();
+    }
   }
 
   /**
@@ -520,6 +527,11 @@ public final class StateKeeper {
     return failure.isEmpty() ? archive.hang() : failure;
   }
 
+  /** As {@link Archive#shortage}. */
+  public String shortage() {
+    return archive.shortage();
+  }
+
   /**
    * Reports a hanging disk from now on, and runs a task as often as {@link Archive#onSlow} says.
    */
@@ -538,6 +550,9 @@ public final class StateKeeper {
     if (yields && now.isEmpty()) {
       yields = false;
       owner.stand();
+    }
+    if (now.isEmpty()) {
+      snapshotIfDue(); // An idle log brings no entry that would.
     }
     lookLater(); // A hang often ends with an error.
     whileSlow.run();

@@ -187,7 +187,13 @@ public final class MetricsPage {
           .gauge(
               "snapshot_bytes",
               "Size of the last snapshot in the store; 0 before the first",
-              store.snapshotBytes());
+              store.snapshotBytes())
+          .gauges(
+              "disk_needed_bytes",
+              "Free space that the store needs. With less, the member is DEGRADED",
+              "files",
+              Map.of(STORE, store),
+              DiskMetrics::neededBytes);
     }
     if (log != null) {
       log.addTimes(all);

@@ -19,8 +19,10 @@ import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.BlockMetadata;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.FileStamp;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.UninterruptibleFile;
+import org.remora.memory.files.Volume;
 import org.remora.ordering.ledger.RecordFile.Body;
 import org.remora.ordering.ledger.RecordFile.Entry;
 
@@ -46,6 +48,7 @@ final class BlockStore implements Closeable {
 
   private final Consumer<String> damage;
   private final Path checkpoint;
+  private final Volume volume;
   private final RecordFile records;
   private final UninterruptibleFile out;
   private final UninterruptibleFile index;
@@ -56,6 +59,9 @@ final class BlockStore implements Closeable {
   private final TreeMap<Long, Long> unindexed = new TreeMap<>();
   private long signedHeight;
   private boolean closed;
+
+  /** The file of records, with its forced length. Only the writer changes it. */
+  private volatile FileStamp stamp;
 
   // Only the writer uses these.
   private final List<Long> unforced = new ArrayList<>();
@@ -114,7 +120,10 @@ final class BlockStore implements Closeable {
       RecordFile records,
       UninterruptibleFile out,
       UninterruptibleFile index,
-      Consumer<String> damage) {
+      Consumer<String> damage)
+      throws IOException {
+    stamp = FileStamp.of(records.path);
+    volume = Volume.around(records.path);
     this.records = records;
     this.out = out;
     this.index = index;
@@ -149,6 +158,7 @@ final class BlockStore implements Closeable {
     // A killed process leaves records that only the operating system's cache holds.
     out.force();
     forcedEnd = end;
+    stamp = stamp.withBytes(end);
     forcedSignedHeight = signedHeight;
   }
 
@@ -241,6 +251,7 @@ final class BlockStore implements Closeable {
       out.force();
       unforced.clear();
       forcedEnd = end;
+      stamp = stamp.withBytes(end);
       forcedSignedHeight = signedHeight();
     }
   }
@@ -258,6 +269,31 @@ final class BlockStore implements Closeable {
     signedHeight = forcedSignedHeight;
     end = forcedEnd;
     out.truncate(end);
+  }
+
+  /** How somebody else has deleted, replaced or cut the file of records; otherwise empty. */
+  String loss() throws IOException {
+    return stamp.loss();
+  }
+
+  /**
+   * Writes the file of records again if it was deleted. The other files can be made from it.
+   *
+   * @throws UnusableException if it was cut or replaced
+   */
+  void repair() throws IOException {
+    if (Files.notExists(records.path)) {
+      out.copyToName(volume);
+      synchronized (this) {
+        out.reopen();
+        records.reopen();
+      }
+      stamp = FileStamp.of(records.path).withBytes(forcedEnd);
+    }
+    String loss = loss();
+    if (!loss.isEmpty()) {
+      throw new UnusableException(loss + ". Restart this orderer: it then fetches what it lacks");
+    }
   }
 
   /** Whether a start would have much to scan. */

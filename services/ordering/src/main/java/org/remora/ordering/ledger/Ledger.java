@@ -324,6 +324,14 @@ public final class Ledger {
     }
   }
 
+  /** Wakes the writer if the file of blocks is lost. It waits for the disk. */
+  void checkFile() throws IOException {
+    Parts open = parts;
+    if (end == null && open != null && !open.store.loss().isEmpty()) {
+      wake();
+    }
+  }
+
   private synchronized boolean takeNews() {
     isWorking = hasNews && !closed.isDone();
     hasNews = false;
@@ -411,6 +419,12 @@ public final class Ledger {
   private void write(Parts open) throws IOException {
     BlockStore store = open.store;
     rollBack();
+    String loss = store.loss();
+    if (!loss.isEmpty()) {
+      diskProblem = loss; // A large file takes long to copy.
+      report();
+      store.repair();
+    }
     Tip decided = tip();
     if (!decided.equals(compared) && decided.height > 0) {
       compare(store, decided.height - 1, decided.lastHash);
@@ -578,6 +592,7 @@ public final class Ledger {
 
   private void shutDown() {
     boolean isLast = isClosing;
+    boolean isKept = Ledgers.STOPPED.equals(status().cause());
     queue.discard();
     if (fetching != null) {
       fetching.cancel(true);
@@ -587,7 +602,11 @@ public final class Ledger {
     try {
       if (open != null) {
         open.exchange.close();
-        open.store.close();
+        try (BlockStore store = open.store) {
+          if (isKept) {
+            store.repair(); // Closing frees the contents of a deleted file.
+          }
+        }
       }
     } catch (IOException e) {
       LOG.warn("cannot close the files in {}: {}", directory(), IoErrors.reason(e));

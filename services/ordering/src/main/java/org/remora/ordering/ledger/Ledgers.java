@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,8 +28,10 @@ import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
+import org.remora.memory.files.KeptNotes;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.LockFile;
+import org.remora.memory.platform.Threads;
 import org.remora.ordering.config.ChannelConfig;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,18 +76,13 @@ public final class Ledgers implements Closeable {
   final LedgerRules rules;
   final long timeoutNanos;
   final AtomicLong backlog = new AtomicLong();
-  final ExecutorService threads =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "remora-ledger");
-            thread.setDaemon(true);
-            return thread;
-          });
+  final ExecutorService threads = Threads.pool("remora-ledger");
 
   /** Has a permit if a ledger has worked since the last tick. */
   private final Semaphore worked = new Semaphore(0);
 
   private final LockFile lock;
+  private final KeptNotes notes = new KeptNotes();
   private final long reserveBytes;
   private final long backlogBytesMax;
   private final Map<ChannelKey, Ledger> channels = new ConcurrentHashMap<>();
@@ -156,6 +152,8 @@ public final class Ledgers implements Closeable {
       throw new IOException("cannot keep blocks in " + directory + ": " + IoErrors.reason(e), e);
     }
     Ledgers ledgers = new Ledgers(real, log, reserveBytes, credentials, internals, lock);
+    ledgers.notes.keep(real.resolve(IdentityFile.NAME));
+    ledgers.notes.start(ledgers::checkFiles);
     ledgers.threads.execute(ledgers::tick);
     ledgers.deleteAfter(CompletableFuture.completedFuture(null), name -> false);
     return ledgers;
@@ -237,6 +235,9 @@ public final class Ledgers implements Closeable {
   /** All that keeps this orderer from storing or showing blocks; empty if it is healthy. */
   public Optional<String> problem() {
     List<String> problems = new ArrayList<>(refusal().stream().toList());
+    if (!notes.trouble().isEmpty()) {
+      problems.add(notes.trouble());
+    }
     channels.forEach(
         (key, ledger) -> {
           String cause = ledger.status().cause();
@@ -306,6 +307,13 @@ public final class Ledgers implements Closeable {
     }
   }
 
+  private void checkFiles() throws IOException {
+    lock.keep();
+    for (Ledger ledger : channels.values()) {
+      ledger.checkFile();
+    }
+  }
+
   private void tick() {
     try {
       for (boolean wasNearlyFull = false; ; awaitTick()) {
@@ -321,6 +329,13 @@ public final class Ledgers implements Closeable {
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
+    } catch (RuntimeException | Error e) {
+      if (!threads.isShutdown()) {
+        // Without ticks, a ledger that waits for the disk would never write again.
+        LOG.error("watching the disk of {} has failed, and begins again", directory, e);
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(REST_MILLIS));
+        threads.execute(this::tick);
+      }
     }
   }
 
@@ -391,6 +406,7 @@ public final class Ledgers implements Closeable {
       channels.values().forEach(l -> closing.add(l.close(STOPPED, stopped())));
     }
     try (lock) {
+      notes.close();
       closing.forEach(CompletableFuture::join);
     } finally {
       threads.shutdownNow();

@@ -90,6 +90,11 @@ final class RecordFile implements Closeable {
     file = UninterruptibleFile.reading(path);
   }
 
+  /** Continues with the copy that has this file's name now. */
+  void reopen() throws IOException {
+    file.reopen();
+  }
+
   /** The content of a new file. */
   static byte[] firstLine(String owner) {
     String salt = HexFormat.of().toHexDigits(new SecureRandom().nextLong());

@@ -20,6 +20,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.BlockData;
 import org.junit.jupiter.api.AfterEach;
@@ -65,6 +66,42 @@ class LedgerTest {
     assertThat(Block.parseFrom(blocks.read(3, true)))
         .isEqualTo(Block.parseFrom(shown.get(3)).toBuilder().clearData().build());
     assertThat(blocks.read(4, true)).as("a configuration").isEqualTo(shown.get(4));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void deletedFilesAreWrittenAgain(boolean stopsAtOnce) throws Exception {
+    create(RAFT).decide(3);
+    Node node = orderers.node(1).start().apply();
+    node.showsTheChain();
+    try (Stream<Path> files = Files.walk(node.directory)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        Files.delete(file);
+      }
+    }
+    if (!stopsAtOnce) {
+      TestOrderers.await("the copy", () -> Files.exists(node.file()));
+      orderers.decide(2);
+      node.apply().showsTheChain();
+    }
+    node.stop();
+
+    assertThat(Files.exists(node.directory.resolve("identity"))).isTrue();
+    node.start().restore().showsTheChain();
+  }
+
+  @Test
+  void aShortenedFileIsNamed() throws Exception {
+    create(RAFT).decide(3);
+    Node node = orderers.node(1).start().apply();
+    node.showsTheChain();
+    try (UninterruptibleFile file = UninterruptibleFile.writing(node.file())) {
+      file.truncate(file.size() - 1);
+    }
+
+    node.awaitCause("was shortened. Restart this orderer");
+    assertThat(node.ledgers.problem()).isPresent();
+    node.start().apply().showsTheChain();
   }
 
   @Test
