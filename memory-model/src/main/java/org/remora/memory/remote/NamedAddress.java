@@ -170,11 +170,7 @@ public final class NamedAddress {
     if (platform.isSimulated()) {
       lookUp();
     } else if (looksUp.compareAndSet(false, true)) {
-      try {
-        platform.start("remora-name-lookup", Worker.once(this::lookUp));
-      } catch (OutOfMemoryError noThread) {
-        looksUp.set(false); // This counts as a failed lookup, and the next use tries again.
-      }
+      platform.start("remora-name-lookup", Worker.once(this::lookUp));
     }
   }
 
