@@ -358,7 +358,10 @@ public final class AdminServer implements AutoCloseable {
               (now, answer) ->
                   all ->
                       StatusJson.of(
-                          now, stored, health(all, answer), withCommonFields(fields.apply(answer))));
+                          now,
+                          stored,
+                          health(all, answer),
+                          withCommonFields(fields.apply(answer))));
       // A replica that differs from another one answers no question, but must still say so.
       return json.thenCompose(with -> log.summary().thenApply(with))
           .exceptionallyCompose(
