@@ -21,11 +21,11 @@ import javax.tools.ToolProvider;
 
 /** The {@code remora} command of an earlier release, built from the history of this repository. */
 final class EarlierRelease {
-  /** Release 0.1 of December 2026. */
+  // The commits of the releases. The records in org.remora.tests.upgrade are named after them.
   static final String RELEASE_01 = "af19900";
-
-  /** The commit that the records in {@code org.remora.tests.upgrade} are named after. */
-  static final String RECORDED = "7143f597";
+  static final String RELEASE_02 = "7143f597";
+  static final String RELEASE_03 = "45a2114b";
+  static final String RELEASE_04 = "8c2d4b42";
 
   private EarlierRelease() {}
 

@@ -1,6 +1,10 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.faults.EarlierRelease.RELEASE_01;
+import static org.remora.tests.faults.EarlierRelease.RELEASE_02;
+import static org.remora.tests.faults.EarlierRelease.RELEASE_03;
+import static org.remora.tests.faults.EarlierRelease.RELEASE_04;
 import static org.remora.tests.support.Await.await;
 
 import java.io.File;
@@ -8,11 +12,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,8 +32,8 @@ import org.remora.tests.upgrade.TypedUpgrade;
 
 /**
  * A group of an earlier release is upgraded member by member while clients use it, as
- * docs/UPGRADING.md describes. No acknowledged change is lost, and none is applied twice. The log
- * gets its identity on the way.
+ * docs/UPGRADING.md describes. No acknowledged change is lost, and none is applied twice. A log
+ * without an identity gets one on the way.
  */
 @Integration
 class RollingUpgradeTest {
@@ -40,27 +46,29 @@ class RollingUpgradeTest {
 
   private static final String TODAY = System.getProperty("java.class.path");
 
-  @TempDir private static Path release;
-  private static String old = "";
+  /** As where each machine has a memory and a replica. */
+  private static final List<Integer> IN_TURN = List.of(1, -1, 2, -2, 3, -3);
 
-  @TempDir private static Path recordedRelease;
-  private static String recorded = "";
+  /** The class paths of the releases that have been built, by commit. */
+  private static final Map<String, String> BUILT = new HashMap<>();
+
+  @TempDir private static Path releases;
 
   @TempDir private Path directory;
   private final long seed = Seeds.SEED;
   private final SplittableRandom random = new SplittableRandom(seed);
 
-  @BeforeAll
-  static void build() throws Exception {
-    old = EarlierRelease.build(EarlierRelease.RELEASE_01, release);
+  /** The class path of a release. The first test that needs it builds it. */
+  private static synchronized String release(String commit) throws Exception {
+    if (!BUILT.containsKey(commit)) {
+      BUILT.put(commit, EarlierRelease.build(commit, Files.createTempDirectory(releases, commit)));
+    }
+    return BUILT.get(commit);
   }
 
-  /** The class path of commit 7143f597, which is built once. */
-  private static String recorded() throws Exception {
-    if (recorded.isEmpty()) {
-      recorded = EarlierRelease.build(EarlierRelease.RECORDED, recordedRelease);
-    }
-    return recorded;
+  /** The classes of a release, without its libraries. */
+  private static Path classes(String commit) throws Exception {
+    return Path.of(release(commit).split(File.pathSeparator, 2)[0]);
   }
 
   @AfterEach
@@ -71,48 +79,72 @@ class RollingUpgradeTest {
   @Test
   @Nightly
   void replicasFirst() throws Exception {
-    upgrade(old, List.of(-1, -2, -3, 1, 2, 3));
+    upgrade(release(RELEASE_01), List.of(-1, -2, -3, 1, 2, 3));
   }
 
   @Test
   @Nightly
   void memoriesFirst() throws Exception {
-    upgrade(old, List.of(1, 2, 3, -1, -2, -3));
+    upgrade(release(RELEASE_01), List.of(1, 2, 3, -1, -2, -3));
   }
 
-  /** As where each machine has one of both. */
   @Test
   void memoryAndReplicaInTurn() throws Exception {
-    upgrade(old, List.of(1, -1, 2, -2, 3, -3));
+    upgrade(release(RELEASE_01), IN_TURN);
   }
 
   @Test
   void fromCommit7143f597() throws Exception {
-    upgrade(recorded(), List.of(1, -1, 2, -2, 3, -3));
+    upgrade(release(RELEASE_02), IN_TURN);
   }
 
   @Test
   void theCoordinationServiceFromCommit7143f597() throws Throwable {
-    CoordinationUpgrade.run(directory, Path.of(recorded().split(File.pathSeparator, 2)[0]));
+    CoordinationUpgrade.run(directory, classes(RELEASE_02));
   }
 
   @Test
-  void fromCommit45a2114b(@TempDir Path built) throws Exception {
-    upgrade(EarlierRelease.build("45a2114b", built), List.of(1, -1, 2, -2, 3, -3));
+  void fromCommit45a2114b() throws Exception {
+    upgrade(release(RELEASE_03), IN_TURN);
   }
 
   @Test
-  void aTypedServiceFromCommit45a2114b(@TempDir Path built) throws Exception {
-    Path classes = Path.of(EarlierRelease.build("45a2114b", built).split(File.pathSeparator, 2)[0]);
-    TypedUpgrade.run(Files.createDirectory(directory.resolve("crash")), classes, false);
-    TypedUpgrade.run(Files.createDirectory(directory.resolve("byzantine")), classes, true);
+  void aTypedServiceFromCommit45a2114b() throws Exception {
+    TypedUpgrade.fromUnversioned(directory.resolve("crash"), classes(RELEASE_03), false);
+    TypedUpgrade.fromUnversioned(directory.resolve("byzantine"), classes(RELEASE_03), true);
+  }
+
+  @Test
+  void fromCommit8c2d4b42() throws Exception {
+    upgrade(release(RELEASE_04), IN_TURN);
+  }
+
+  /** The short form of this class. Only one old member crashes, when two machines are upgraded. */
+  @Test
+  void aGroupOfThePreviousReleaseIsUpgradedUnderLoad() throws Exception {
+    upgrade(release(RELEASE_04), IN_TURN, upgraded -> upgraded == 4);
+  }
+
+  @Test
+  void theCoordinationServiceFromCommit8c2d4b42() throws Exception {
+    CoordinationUpgrade.run(directory, classes(RELEASE_04));
+  }
+
+  @Test
+  void aTypedServiceFromCommit8c2d4b42() throws Exception {
+    TypedUpgrade.fromVersioned(directory.resolve("crash"), classes(RELEASE_04), false);
+    TypedUpgrade.fromVersioned(directory.resolve("byzantine"), classes(RELEASE_04), true);
   }
 
   /** The log is named while its memories cannot record that yet. */
   @Test
   @Nightly
   void replicasFirstFromCommit7143f597() throws Exception {
-    upgrade(recorded(), List.of(-3, -2, -1, 1, 2, 3));
+    upgrade(release(RELEASE_02), List.of(-3, -2, -1, 1, 2, 3));
+  }
+
+  private void upgrade(String from, List<Integer> order) throws Exception {
+    upgrade(from, order, upgraded -> upgraded < order.size());
   }
 
   /**
@@ -120,8 +152,10 @@ class RollingUpgradeTest {
    *
    * @param from the class path of the earlier release
    * @param order memory m as m, replica p as -p
+   * @param crashesAfter whether an old member crashes when so many members are upgraded
    */
-  private void upgrade(String from, List<Integer> order) throws Exception {
+  private void upgrade(String from, List<Integer> order, IntPredicate crashesAfter)
+      throws Exception {
     System.out.println("seed " + seed);
     try (StoreCluster cluster = StoreCluster.ofRelease01(directory, from, LOG)) {
       cluster.startAll();
@@ -129,7 +163,7 @@ class RollingUpgradeTest {
         load.awaitAnswers(300);
         for (int i = 0; i < order.size(); i++) {
           restart(cluster, load, order.get(i), TODAY);
-          if (i + 1 < order.size()) {
+          if (crashesAfter.test(i + 1)) {
             // One that is still to be upgraded crashes, and comes back among newer ones.
             restart(cluster, load, order.get(random.nextInt(i + 1, order.size())), from);
           }
