@@ -30,6 +30,7 @@ import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.config.ByzantineGroup;
+import org.remora.memory.ProcessSet;
 import org.remora.socket.Endpoint;
 
 /** All memories, replicas and servers of a group, in this process. */
@@ -97,16 +98,10 @@ final class LocalGroup implements AutoCloseable {
     lock();
     checkByzantine();
     addresses.forEach(this::checkFree);
-    for (int number = 1; number <= file.memories().size(); number++) {
-      if (!file.removed().contains(number)) {
-        int memory = number;
-        hosts.add(ServiceHost.start(file, memory, newest -> newest.startMemory(memory)));
-      }
+    for (int memory : present(file.memories().size())) {
+      hosts.add(ServiceHost.start(file, memory, newest -> newest.startMemory(memory)));
     }
-    for (int number = 1; number <= file.replicas().size(); number++) {
-      if (file.removed().contains(number)) {
-        continue;
-      }
+    for (int number : present(file.replicas().size())) {
       // All replicas share this JVM, and a learner may join them.
       long heap = Runtime.getRuntime().maxMemory() / (file.replicas().size() + 1);
       MemberStarter starter = file.member(number).withMemory(false).heapBytes(heap);
@@ -184,17 +179,22 @@ final class LocalGroup implements AutoCloseable {
     }
     ByzantineGroup byzantine = ByzantineGroup.of(file);
     // All keys are read first, so that a bad one stops the start before it writes anything.
-    for (int number = 1; number <= file.memories().size(); number++) {
+    for (int number : present(file.memories().size())) {
       if (file.isOverRdma()) {
         byzantine.ofMember(file.replicas().size() + number);
       } else {
         file.tls("memory-" + number);
       }
     }
-    for (int number = 1; number <= file.replicas().size(); number++) {
+    for (int number : present(file.replicas().size())) {
       file.tls("process-" + number);
       byzantine.ofReplica(number);
     }
+  }
+
+  /** The numbers up to this one, without those of removed machines. */
+  private int[] present(int highest) {
+    return ProcessSet.all(highest).without(file.removed()).stream().toArray();
   }
 
   private void checkFree(InetSocketAddress address) {

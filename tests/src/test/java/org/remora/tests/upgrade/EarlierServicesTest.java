@@ -256,9 +256,7 @@ class EarlierServicesTest {
   void aGroupKeepsItsChangedMachines(String log) throws Exception {
     unpack(OF_04, "machines-" + log);
     remora("inspect", directory.resolve("data").toString());
-    for (int number : log.equals("crash") ? List.of(1, 3, 4) : List.of(1, 3, 4, 5)) {
-      jvms.remora("replica --group group.yaml --auto-memory --number " + number);
-    }
+    up();
     group.client("status", "--wait-ready");
     assertThat(group.client("machine", "list"))
         .isEqualTo(Files.readString(directory.resolve("machines.txt")));
