@@ -1,6 +1,5 @@
 package org.remora.coordination.server;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetSocketAddress;
@@ -20,7 +19,10 @@ import org.remora.tests.support.Seeds;
 
 final class SocketFailureTest {
   @Test
-  @SuppressWarnings("AddressSelection") // the host is numeric
+  @SuppressWarnings({
+    "AddressSelection",
+    "try"
+  }) // The host is numeric, and the client only connects.
   void aFailureOfTheSocketThreadEndsTheMember() throws Exception {
     CoordinationState state = new CoordinationState();
     AtomicBoolean fails = new AtomicBoolean();
@@ -49,8 +51,8 @@ final class SocketFailureTest {
 
       fails.set(true);
       try (var client = new SimulatedSocket(cluster, machine, address)) {
-        client.getOutputStream().write("ruok".getBytes(US_ASCII));
-        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(cluster.runUntil(() -> member.failure().isPresent(), Duration.ofSeconds(1)))
+            .isTrue();
       }
       assertThat(member.failure().orElse("")).contains("the thread for clients has failed");
       group.kill(1);
