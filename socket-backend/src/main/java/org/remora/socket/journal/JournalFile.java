@@ -457,13 +457,12 @@ public final class JournalFile {
     channel.truncate(filled);
   }
 
-  /** Forces everything, and marks the file as complete. */
+  /** Cuts off the free room, and marks the file as complete. Its records must be on the disk. */
   void end(boolean forced) throws IOException {
     if (map.isLinear()) {
       channel.truncate(position);
       filled = position;
     }
-    channel.force(true);
     mark(true, forced);
   }
 

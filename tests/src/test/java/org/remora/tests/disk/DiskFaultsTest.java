@@ -5,6 +5,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.ordering.ledger.LedgerDiskScenarios;
 import org.remora.socket.Durability.Policy;
+import org.remora.socket.journal.UpkeepScenarios;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
@@ -72,6 +73,10 @@ final class DiskFaultsTest {
         new Case("RDMA host", 2, HostJournalScenario::run),
         new Case(
             "hanging journal", 1, trial -> new JournalScenarios(trial, Policy.INTERVAL).hanging()),
+        new Case("journal's note", 5, UpkeepScenarios::note),
+        new Case("journal's reserve", 1, UpkeepScenarios::reserve),
+        new Case("unforced name of a journal", 5, UpkeepScenarios::unforcedName),
+        new Case("new policy in place", 5, UpkeepScenarios::newPolicy),
         new Case("room", 1, trial -> new JournalScenarios(trial, Policy.EACH).room()),
         new Case("unforced journal", 6, trial -> new JournalScenarios(trial, Policy.NONE).life()),
         new Case(

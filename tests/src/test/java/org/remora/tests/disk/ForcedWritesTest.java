@@ -22,8 +22,8 @@ import org.remora.tests.support.Search;
  * line on its stack. A scenario of {@link DiskFaultsTest} must then fail. The lines come from the
  * sources, so a new force fails this test until a scenario needs it.
  *
- * <p>Three forces only spread the disk's work: those of snapshots, compactions and a journal's new
- * room. Their scenarios count forces.
+ * <p>Four forces only spread the disk's work: those of snapshots, compactions, and a journal's new
+ * room and reserve. Their scenarios count forces.
  */
 @Search
 final class ForcedWritesTest {

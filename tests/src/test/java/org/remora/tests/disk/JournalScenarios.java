@@ -160,7 +160,7 @@ final class JournalScenarios {
     AtomicBoolean answered = new AtomicBoolean();
     trial.disk.hook(
         (operation, path) -> {
-          if (operation == Operation.FORCE) {
+          if (operation == Operation.FORCE && path.toString().equals("/journal")) {
             List<String> forces = forces();
             write(trial.value(100));
             answer();
@@ -268,7 +268,7 @@ final class JournalScenarios {
     trial.disk.hook(
         (operation, path) -> {
           if (operation == Operation.FORCE) {
-            forces.incrementAndGet();
+            forces.addAndGet(path.equals(copy) ? 1 : 0);
             verify(trial.disk.copyAfterPowerCut());
           }
         });
