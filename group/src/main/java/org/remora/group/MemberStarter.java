@@ -75,7 +75,8 @@ public final class MemberStarter {
           "machine %d of %s has only a memory: start it with Group.startMemory(%d) or 'remora memory'"
               .formatted(number, group, number));
     }
-    self = Starts.ownNumber(group, "the number of the member", number, group.replicas().size());
+    self =
+        RosterFiles.ownNumber(group, "the number of the member", number, group.replicas().size());
     withMemory = group.hasMemoryBeside(self);
     heartbeatNanos = group.heartbeats().periodNanos();
   }

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.crash.log.CheckedMachine;
 import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 import org.remora.tests.support.OneThread;
@@ -44,6 +45,33 @@ class TieTest {
   private final Site site;
   private final Map<Integer, Member> members = new TreeMap<>();
   private int size;
+  private boolean isChecked;
+
+  /** Counts commands and their bytes. Replicas compare its results and states, as a service's. */
+  private static final class CheckedSum implements CheckedMachine {
+    private long sum;
+
+    @Override
+    public Value apply(long index, Value command) {
+      sum += 1 + command.length();
+      return snapshot();
+    }
+
+    @Override
+    public Value query(Value question) {
+      return snapshot();
+    }
+
+    @Override
+    public Value snapshot() {
+      return Value.of(Long.toString(sum));
+    }
+
+    @Override
+    public void restore(Value snapshot) {
+      sum = Long.parseLong(snapshot.asText());
+    }
+  }
 
   TieTest(long seed) {
     site = new Site(seed);
@@ -75,7 +103,12 @@ class TieTest {
 
   private void start(int... numbers) throws IOException {
     for (int number : numbers) {
-      members.put(number, site.start(group(number).member(number)));
+      MemberStarter starter = group(number).member(number);
+      members.put(
+          number,
+          isChecked
+              ? site.cluster.machine(number).run(() -> starter.start(new CheckedSum()))
+              : site.start(starter));
     }
   }
 
@@ -88,27 +121,30 @@ class TieTest {
     return site.path(number, "data/member-" + number + "/replica");
   }
 
-  private void run(int commands) throws Exception {
+  private void run(int commands, Value command) throws Exception {
     for (int n = 1; n <= size; n++) {
       start(n);
     }
-    add(member(1), commands);
+    for (int i = 0; i < commands; i++) {
+      get(member(1).log().append(command));
+    }
     site.awaitWhole(List.copyOf(members.values()));
     stopAll();
   }
 
   private void fork(int replicas, int... inOtherBranch) throws Exception {
     size = replicas;
-    run(3);
+    run(3, Value.EMPTY);
     for (int n = 1; n <= size; n++) {
       Site.copy(site.path(n, "data"), site.path(n, "copy"));
     }
-    run(OTHER - 3);
+    // A checked machine leaves a snapshot at each stop, and so no hashes of earlier entries.
+    run((isChecked ? KEPT - 2 : OTHER) - 3, Value.of("other"));
     for (int n = 1; n <= size; n++) {
       Files.move(site.path(n, "data"), site.path(n, "other"));
       Files.move(site.path(n, "copy"), site.path(n, "data"));
     }
-    run(KEPT - 3);
+    run(KEPT - 3, Value.EMPTY);
     for (int n : inOtherBranch) {
       Files.move(store(n), site.path(n, "replaced"));
       Files.move(site.path(n, "other/member-" + n + "/replica"), store(n));
@@ -170,6 +206,35 @@ class TieTest {
     assertOutvoted(wrong);
     assertThat(get(held).asText()).isEqualTo("" + (KEPT + 1));
     assertServe(KEPT + 1, 3 - wrong, 3);
+  }
+
+  /** Their results and states differ too, but no bug of the program is the cause. */
+  @Test
+  void aTieOfCheckedMachinesBarsNoStore() throws Exception {
+    isChecked = true;
+    fork(3, 1);
+    start(1, 2);
+    assertTied(1, 2);
+    stopAll();
+    start(1, 2);
+    assertTied(1, 2);
+
+    start(3);
+
+    assertOutvoted(1);
+    assertServe(KEPT, 2, 3);
+  }
+
+  /** The leader's snapshot is after the follower's last entry, so neither finds the difference. */
+  @Test
+  void aHistoryThatCannotBeComparedIsReplacedAndKept() throws Exception {
+    isChecked = true;
+    fork(3, 2);
+    start(1, 2);
+
+    assertServe(KEPT, 1, 2);
+    stopAll();
+    assertThat(StoreReport.of(store(2)).keptAside()).anyMatch(line -> line.contains("uncompared"));
   }
 
   @Test

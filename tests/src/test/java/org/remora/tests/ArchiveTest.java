@@ -135,6 +135,9 @@ class ArchiveTest {
     String script =
         set.substring(set.indexOf("- |\n") + 4, set.indexOf("\n          ports:"))
             .replace("/etc/remora/", "group/");
+    if (Files.exists(work.resolve("group/authority"))) { // No Secret has it.
+      Files.move(work.resolve("group/authority"), work.resolve("authority"));
+    }
     String readOnly = makeReadOnly(work.resolve("group"));
     environment.put("POD", script);
     // Java would remember a failed lookup for 10 seconds.
@@ -192,6 +195,9 @@ class ArchiveTest {
     Path folder = work.resolve("group");
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
     Files.copy(work.resolve("volume/member-1/replica/.machines"), folder.resolve("group.machines"));
+    if (Files.exists(work.resolve("authority"))) {
+      output("remora certificates group --authority authority");
+    }
     makeReadOnly(folder);
     start(pod);
 

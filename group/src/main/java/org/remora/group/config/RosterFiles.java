@@ -29,6 +29,24 @@ public final class RosterFiles {
     return group.hasFile() ? Optional.of(group.beside(name + ".machines")) : Optional.empty();
   }
 
+  /**
+   * As {@link Group#number}, for a member that is to start. The usual cause of a number that is too
+   * high is a new machine without its files.
+   */
+  public static int ownNumber(Group group, String name, int number, int most) {
+    try {
+      return group.number(name, number, most);
+    } catch (GroupException e) {
+      if (number < 1 || !GroupFile.of(group).hasFile()) {
+        throw e;
+      }
+      throw new GroupException(
+          e.getMessage()
+              + ". A new machine needs 'remora client machine add', and then the files that it names"
+              + (group.toleratesLies() ? "" : ", such as " + beside(group).orElseThrow()));
+    }
+  }
+
   /** The copy in the store of a replica, if that has one. */
   public static Optional<Path> inStore(GroupFile group, int replica) {
     return Optional.ofNullable(group.storeOf(replica)).map(store -> store.resolve(".machines"));

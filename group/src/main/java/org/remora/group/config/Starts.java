@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.memory.Archive;
 import org.remora.memory.Host;
@@ -47,26 +46,6 @@ public final class Starts {
   private static final long LINK_BYTES_MAX = 64L << 20;
 
   private Starts() {}
-
-  /**
-   * As {@link GroupFile#number}, for a member that is to start. The usual cause of a number that is
-   * too high is a new machine without its files.
-   */
-  public static int ownNumber(Group group, String name, int number, int most) {
-    try {
-      return group.number(name, number, most);
-    } catch (GroupException e) {
-      if (number < 1 || !GroupFile.of(group).hasFile()) {
-        throw e;
-      }
-      throw new GroupException(
-          e.getMessage()
-              + ". A new machine needs 'remora client machine add', and then the files that it names"
-              + (group.toleratesLies()
-                  ? ""
-                  : ", such as " + RosterFiles.beside(group).orElseThrow()));
-    }
-  }
 
   /** Refuses the start of a machine that was removed. */
   public static void requirePresent(GroupFile file, int number) {

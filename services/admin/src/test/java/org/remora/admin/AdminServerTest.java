@@ -169,7 +169,7 @@ class AdminServerTest {
     member.log().append(Value.EMPTY).get(60, SECONDS);
 
     await("the dispute")
-        .until(() -> ask(at, "GET /ready", false), text -> text.contains("differs"));
+        .until(() -> ask(at, "GET /status", true), text -> text.contains("differs"));
 
     assertThat(ask(at, "GET /status", true))
         .startsWith("200")
