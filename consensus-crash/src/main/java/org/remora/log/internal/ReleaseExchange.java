@@ -114,7 +114,7 @@ public final class ReleaseExchange {
   /**
    * The last greeting of each other process, until its connection breaks. Replaced, not changed.
    */
-  private volatile SortedMap<Integer, Greeting> heard = Collections.emptySortedMap();
+  private volatile Map<Integer, Greeting> heard = Collections.emptyMap();
 
   private final SortedMap<String, Value> endorsed = new TreeMap<>();
 
@@ -211,7 +211,7 @@ public final class ReleaseExchange {
     if (greeting == null || from == process.self() || owner.isClosed()) {
       return; // Only a liar sends a malformed one. It counts as silent.
     }
-    SortedMap<Integer, Greeting> next = new TreeMap<>(heard);
+    Map<Integer, Greeting> next = new TreeMap<>(heard);
     next.put(from, greeting);
     heard = next;
     Clock.Timer repetition = unanswered.remove(from);
@@ -226,7 +226,7 @@ public final class ReleaseExchange {
 
   /** The process may restart with an earlier release, so its claim no longer counts. */
   private void broken(int from) {
-    SortedMap<Integer, Greeting> next = new TreeMap<>(heard);
+    Map<Integer, Greeting> next = new TreeMap<>(heard);
     if (next.remove(from) != null) {
       heard = next;
       greetUntilAnswered(from, STEP_NANOS);
