@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.sim.disk.SimDisk.Operation;
@@ -58,24 +59,27 @@ final class ScarcityTest {
     }
   }
 
-  /** The new record has the length of the torn one, so it ends where an intact one began. */
+  /**
+   * The new record and its mark fill the place of the torn one, so they end where the next began.
+   */
   @Search
   @ParameterizedTest
-  @ValueSource(ints = {3, BUSY})
-  void recordsAfterATornOneDoNotComeBack(int writes) {
+  @CsvSource({"3, 1", "100, 1", "100, 1400", "100, 2800"})
+  void recordsAfterATornOneDoNotComeBack(int writes, int shift) {
     Trial.run(
         Seeds.SEED,
         trial -> {
           RingMemory memory = new RingMemory(trial, Policy.EACH);
           memory.writeAndAnswer(writes, BYTES_MAX);
+          memory.writeAndAnswer(1, shift); // A write that enters a new page erases it anyway.
           long end = memory.header().getLong(JournalFile.END_AT);
           for (int i = 0; i < 3; i++) {
-            memory.write(3_000);
+            memory.write(i == 0 ? 1_600 : 300);
           }
           try (FileChannel file =
               FileChannel.open(memory.file(), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             SectorMap map = new JournalReader(file, memory.file(), 1).map;
-            long sector = map.offset(end + 1_500) / SectorMap.SECTOR_BYTES;
+            long sector = map.offset(end + 800) / SectorMap.SECTOR_BYTES;
             file.write(ByteBuffer.allocate(512), sector * SectorMap.SECTOR_BYTES);
           }
           trial.disk.sync();
@@ -83,7 +87,7 @@ final class ScarcityTest {
           memory.fillDisk();
           memory.restart();
           trial.heal();
-          memory.writeAndAnswer(1, 3_000);
+          memory.writeAndAnswer(1, 1_600 - JournalFile.MARK_BYTES);
           trial.afterCuts(memory::verify);
         });
   }

@@ -75,7 +75,7 @@ final class ShortenedJournalTest {
                 trial.crash(false);
                 memory.restart();
               }
-              memory.writeAndAnswer(5, 200);
+              memory.writeAndAnswer(5, 3_000);
               int answered = (int) memory.header().getLong(JournalFile.END_AT);
               memory.idle();
               end(memory, end);

@@ -160,7 +160,7 @@ final class JournalScenarios {
     AtomicBoolean answered = new AtomicBoolean();
     trial.disk.hook(
         (operation, path) -> {
-          if (operation == Operation.FORCE && path.toString().equals("/journal")) {
+          if (operation == Operation.FORCE && !path.endsWith("journal.forced")) {
             List<String> forces = forces();
             write(trial.value(100));
             answer();
