@@ -151,7 +151,7 @@ final class GuardedStoreTest {
     store.machine.onDisk(
         (operation, path) -> {
           if (operation == SimDisk.Operation.FORCE && path.toString().endsWith(".part")) {
-            store.cluster.spend(ofMillis(3_000));
+            store.cluster.spend(ofSeconds(3));
           }
         });
     store.snapshot(10);
@@ -159,7 +159,7 @@ final class GuardedStoreTest {
     Files.delete(store.file("records", 7));
     store.awaitCheck();
     store.append(1, 10);
-    store.cluster.runFor(ofMillis(3_000));
+    store.cluster.runFor(ofSeconds(3));
 
     assertThat(store.afterPowerCut().snapshot()).isEqualTo(6);
     assertThat(store.archive.kept()).isEqualTo(6);

@@ -32,8 +32,8 @@ final class LossText {
                 + " member memory holds a log.\n");
         members(report, text);
         text.append(
-            "If you accept the loss, the log restarts empty: all acknowledged changes are lost.\n"
-                + "A new group has none. It needs this step once if its folder is read-only.\n");
+            "If you accept the loss, the log restarts empty: all acknowledged changes are lost.\n");
+        text.append("A new group has none. It needs this step once if its folder is read-only.\n");
         if (!report.silentReplicas().isEmpty()) {
           text.append(
               "A replica that does not answer may still have the data. Before you accept the loss,"
