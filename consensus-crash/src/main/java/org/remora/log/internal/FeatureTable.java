@@ -22,7 +22,12 @@ public record FeatureTable(SortedMap<String, Long> since) {
 
   /** Copies the map. */
   public FeatureTable {
-    since = Collections.unmodifiableSortedMap(new TreeMap<>(since));
+    since = new TreeMap<>(since); // The explorer cannot compare states that hold a wrapped map.
+  }
+
+  @Override
+  public SortedMap<String, Long> since() {
+    return Collections.unmodifiableSortedMap(since);
   }
 
   /** Whether a replica may send the messages and write the formats of a feature. */

@@ -1,6 +1,5 @@
 package org.remora.log.internal;
 
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -114,7 +113,7 @@ public final class ReleaseExchange {
   /**
    * The last greeting of each other process, until its connection breaks. Replaced, not changed.
    */
-  private volatile Map<Integer, Greeting> heard = Collections.emptyMap();
+  private volatile Map<Integer, Greeting> heard = new TreeMap<>();
 
   private final SortedMap<String, Value> endorsed = new TreeMap<>();
 
