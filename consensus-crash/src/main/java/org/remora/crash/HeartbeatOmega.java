@@ -146,6 +146,9 @@ public final class HeartbeatOmega implements Omega {
   /** By process: {@link HeartbeatExchange#readAt} when its counter last moved. */
   private long[] movedAt;
 
+  /** By process: when its last wake-up message arrived. */
+  private long[] wokeAt = {};
+
   /** By process: whether it has lost the lead by its silence, and has not moved since. */
   private boolean[] silenced;
 
@@ -189,6 +192,7 @@ public final class HeartbeatOmega implements Omega {
     alive = new boolean[processes + 1];
     still = new int[processes + 1];
     movedAt = new long[processes + 1];
+    growWakeTimes(processes + 1);
     restarted = new boolean[processes + 1];
     broken = new int[processes + 1];
     timeouts = new HeartbeatTimeouts(processes, settings.fall(), isCalm(), settings.calmPeriods());
@@ -431,6 +435,7 @@ public final class HeartbeatOmega implements Omega {
     restarted = Arrays.copyOf(restarted, size);
     broken = Arrays.copyOf(broken, size);
     movedAt = Arrays.copyOf(movedAt, size);
+    growWakeTimes(size);
     silenced = Arrays.copyOf(silenced, size);
     exchange.grow();
     election.grow(size);
@@ -438,6 +443,12 @@ public final class HeartbeatOmega implements Omega {
     int known = judgedTo.length;
     judgedTo = Arrays.copyOf(judgedTo, process.memories());
     Arrays.fill(judgedTo, known, judgedTo.length, Long.MIN_VALUE);
+  }
+
+  private void growWakeTimes(int size) {
+    int known = wokeAt.length;
+    wokeAt = Arrays.copyOf(wokeAt, size);
+    Arrays.fill(wokeAt, known, size, Long.MIN_VALUE);
   }
 
   @Override
@@ -565,6 +576,9 @@ public final class HeartbeatOmega implements Omega {
 
   private void received(int from, Value message) {
     if (message.word() == HeartbeatPace.WAKE) {
+      if (from < wokeAt.length) {
+        wokeAt[from] = process.clock().now() - pausedNanos;
+      }
       pace.wake();
     } else {
       exchange.saw(0, from, message.word());
@@ -649,7 +663,13 @@ public final class HeartbeatOmega implements Omega {
    * would be too low on a busy machine, where they are rare, and a dead leader would stay for long.
    */
   private int stillFor(int other) {
-    long nanos = Math.max(0, exchange.readAt - movedAt[other] - pace.excusedNanos(other));
+    long excused = pace.excusedNanos(other);
+    if (broken[other] > 0 && wokeAt[other] > movedAt[other] - HeartbeatPace.REST_NANOS_MAX) {
+      // It has ended its rest, and then its connection broke. An idle leader that is closed does
+      // both before its next heartbeat.
+      excused = Math.min(excused, Math.max(0, wokeAt[other] - movedAt[other]));
+    }
+    long nanos = Math.max(0, exchange.readAt - movedAt[other] - excused);
     return (int) Math.min(STILL_MAX, (nanos + settings.periodNanos / 2) / settings.periodNanos);
   }
 

@@ -23,7 +23,8 @@ import org.remora.memory.Value;
  * <p><b>The pace causes no false suspicion.</b> A process rests only after a marked heartbeat, and
  * the silence after a marked heartbeat counts only from the end of the longest rest ({@link
  * #excusedNanos}). So each heartbeat carries its own deadline, and no deadline depends on a
- * message. If the message is lost, the others find the unmarked heartbeat at their next read.
+ * message. If the message is lost, the others find the unmarked heartbeat at their next read. Only
+ * a wake-up message together with a broken connection shortens a deadline.
  *
  * <p>Earlier releases expect a heartbeat in each period. So no process rests unless the last
  * heartbeat of every member was an extended one. A member that restarts with an earlier release
