@@ -521,7 +521,7 @@ public final class LogProgram implements Program {
   private boolean servingReplicasDiffer(Run run) {
     List<Journal.Recorder> serving =
         parts.values().stream()
-            .filter(part -> !isLost(run, part) && !part.foreign)
+            .filter(part -> !isLost(run, part) && !part.foreign && !part.disputed)
             .map(part -> part.machine)
             .toList();
     return serving.stream().anyMatch(one -> !serving.stream().allMatch(one::agreesWith));

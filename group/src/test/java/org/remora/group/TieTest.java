@@ -148,6 +148,8 @@ class TieTest {
     for (int n : inOtherBranch) {
       Files.move(store(n), site.path(n, "replaced"));
       Files.move(site.path(n, "other/member-" + n + "/replica"), store(n));
+      // With this note the memory might count as an older copy, and the fork would wait for it.
+      Files.delete(store(n).resolve(".memory"));
     }
     for (int n = 1; n <= size; n++) {
       site.cluster.machine(n).disk().sync();

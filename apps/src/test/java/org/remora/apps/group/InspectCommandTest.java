@@ -199,7 +199,7 @@ class InspectCommandTest {
     }
     Ran ran = inspect("");
     assertThat(ran.code()).as(ran.toString()).isZero();
-    assertThat(ran.out().lines().filter(line -> line.contains(": intact; "))).hasSize(16);
+    assertThat(ran.out().lines().filter(line -> line.contains(": intact; "))).hasSize(25);
     assertThat(ran.out())
         .containsPattern("store/replica-2.store: intact; replica that names no log, last entry 2")
         .containsPattern("log-0.1/memory-1: intact; memory that names no log, last entry");

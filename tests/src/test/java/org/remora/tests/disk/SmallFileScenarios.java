@@ -19,8 +19,11 @@ import org.remora.crash.HybridSequence;
 import org.remora.crash.Neighbourhoods;
 import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.MemorySettings;
 import org.remora.group.config.Roster;
 import org.remora.group.config.RosterFiles;
+import org.remora.group.config.SettingSource;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.memory.Value;
 import org.remora.memory.disk.IdentityFile;
@@ -158,6 +161,35 @@ final class SmallFileScenarios {
   private static Trial.Action claim(String file) {
     return disk ->
         call("group.config.Ownership", "claimDefaultDirectory", Group.read(disk.path(file)));
+  }
+
+  /** The record of a first start has a copy beside the group file, and returns from there. */
+  static void firstStart(Trial trial) throws Exception {
+    ByzantineGroup.createKeys(trial.disk.path("/etc"), 3, 1, trial.random());
+    Files.writeString(
+        trial.disk.path("/etc/group.yaml"),
+        """
+        tls: {stores: .}
+        memories: [{listen: "tcp:m:1"}]
+        replicas: [{listen: "tcp:p:1"}, {listen: "tcp:p:2"}, {listen: "tcp:p:3"}]
+        byzantine: {members: members, keys: ., administrator: 1}
+        """);
+    Path journal = Files.createDirectory(trial.disk.path("/volume")).resolve("memory");
+    trial.disk.sync();
+    GroupFile file = GroupFile.read(trial.disk.path("/etc/group.yaml"));
+    ByzantineGroup group = ByzantineGroup.of(file);
+    var given = new MemorySettings(List.of(new SettingSource.Options().with("store", journal)));
+
+    Object start = call("group.config.MemoryStart", "prepare", file, group, 1, given);
+    Path record = (Path) call(start, "record");
+    IncarnationFile.check(record, 1, 0xabc);
+    call(start, "started");
+    trial.afterCuts(has("/etc/" + record.getFileName(), "abc\n"));
+
+    Files.delete(record);
+    trial.disk.sync();
+    call("group.config.MemoryStart", "prepare", file, group, 1, given);
+    trial.afterCuts(has(record.toString(), "abc\n"));
   }
 
   static void keys(Trial trial) throws Exception {

@@ -346,6 +346,21 @@ final class StoreScenarios {
         disk -> assertThatThrownBy(() -> open(disk)).hasMessageContaining("another history"));
   }
 
+  /** Both the note of a tie and its end survive a power cut. */
+  void tied() throws Exception {
+    fill();
+    for (String note : List.of("one against one", "")) {
+      assertThat(archive.noteTie(note)).isEmpty();
+      trial.afterCuts(
+          disk -> {
+            StoreScenarios restarted = new StoreScenarios(trial, true);
+            restarted.open(disk);
+            assertThat(restarted.archive.tie()).isEqualTo(note);
+            restarted.archive.close();
+          });
+    }
+  }
+
   /**
    * A store that differed is barred, has its resolution, or has the chosen state. Nothing is lost.
    */
