@@ -47,8 +47,9 @@ class LoggingTest {
         OutputStream to = stranger.getOutputStream();
         to.write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
         to.flush();
-        String logged = memory.errorReader(StandardCharsets.UTF_8).readLine();
-        assertThat(logged).contains(" WARN memory 1: an unauthenticated peer sent ");
+        BufferedReader logged = memory.errorReader(StandardCharsets.UTF_8);
+        assertThat(logged.readLine()).contains(" INFO memory 1 runs Remora ");
+        assertThat(logged.readLine()).contains(" WARN memory 1: an unauthenticated peer sent ");
       }
     } finally {
       memory.destroyForcibly().waitFor();

@@ -87,7 +87,7 @@ class MonitoringTest {
           name + "-memory",
           http,
           request("http", ofMemory),
-          "(?!disk|heap|metrics).*",
+          "disk_needed_bytes|(?!build|disk|heap|metrics).*",
           "disk_force_seconds_count");
       if (Files.exists(learner)) {
         running.learners.start(err);

@@ -353,10 +353,9 @@ final class StoreScenarios {
       assertThat(archive.noteTie(note)).isEmpty();
       trial.afterCuts(
           disk -> {
-            StoreScenarios restarted = new StoreScenarios(trial, true);
-            restarted.open(disk);
-            assertThat(restarted.archive.tie()).isEqualTo(note);
-            restarted.archive.close();
+            FileArchive reopened = FileArchive.open(disk.path(STORE), forces);
+            assertThat(reopened.tie()).isEqualTo(note);
+            reopened.close();
           });
     }
   }
