@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.jar.JarFile;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.memory.release.Release;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 import org.remora.tests.support.Processes;
@@ -52,11 +52,7 @@ class ArchiveTest {
 
   @BeforeAll
   static void unpack() throws Exception {
-    Matcher version =
-        Pattern.compile("<version>(.*?)</version>")
-            .matcher(Files.readString(ROOT.resolve("pom.xml")));
-    assertThat(version.find()).isTrue();
-    String name = "remora-" + version.group(1);
+    String name = "remora-" + Release.CURRENT.version();
     Path archive = ROOT.resolve("apps/target/" + name + ".tar.gz");
     assertThat(archive).as("made by the phase 'package' of apps").exists();
     Path into = Files.createDirectory(installed.resolve("my programs"));

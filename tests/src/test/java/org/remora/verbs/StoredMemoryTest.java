@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -34,6 +35,7 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.disk.MemoryStore;
+import org.remora.memory.files.JournalNote;
 import org.remora.socket.Durability;
 import org.remora.tests.RunningTestMachine;
 import org.remora.tests.support.SoftRoce;
@@ -65,7 +67,7 @@ public class StoredMemoryTest {
   @TempDir private Path directory;
   private MemoryHost host;
   private VerbsMachine machine;
-  private volatile byte[] forced;
+  private volatile Disk forced;
   private volatile boolean diskFails;
   private volatile CompletableFuture<Boolean> diskReturns = CompletableFuture.completedFuture(true);
 
@@ -258,7 +260,7 @@ public class StoredMemoryTest {
   void theWritesOfAnEarlierReleaseAreNeverLostUnnoticed() throws Exception {
     start(MemoryHost.Settings::admitsEarlierReleases);
     long incarnation = host.incarnation();
-    byte[] whileConnected;
+    Disk whileConnected;
     try (RawPeer earlier = raw(false)) {
       put(earlier, 3, Frame.encode(RED));
       whileConnected = forced;
@@ -409,15 +411,15 @@ public class StoredMemoryTest {
 
   private void start(UnaryOperator<MemoryHost.Settings> more) throws IOException {
     MemoryStore journal = journal();
-    forced = Files.readAllBytes(file());
-    InvocationHandler disk =
+    forced = disk();
+    InvocationHandler faults =
         (proxy, method, arguments) -> {
           if (method.getName().equals("force")) {
             diskReturns.join();
             if (diskFails) {
               throw new IOException("the disk fails");
             }
-            forced = Files.readAllBytes(file());
+            forced = disk();
           }
           try {
             return method.invoke(journal, arguments);
@@ -428,7 +430,7 @@ public class StoredMemoryTest {
     var store =
         (MemoryStore)
             Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {MemoryStore.class}, disk);
+                getClass().getClassLoader(), new Class<?>[] {MemoryStore.class}, faults);
     host =
         more.apply(MemoryHost.of(1, 3, new InetSocketAddress(Pair.address(), 0)))
             .authentication(PeerAuthentication.none())
@@ -452,9 +454,24 @@ public class StoredMemoryTest {
     restartFrom(forced);
   }
 
-  private void restartFrom(byte[] journal) throws IOException {
+  /** The journal and its note, if it has one, at one moment. */
+  private record Disk(Optional<Value> note, Value journal) {}
+
+  private Disk disk() throws IOException {
+    Path note = JournalNote.beside(file());
+    return new Disk(
+        Files.exists(note) ? Optional.of(Value.of(Files.readAllBytes(note))) : Optional.empty(),
+        Value.of(Files.readAllBytes(file())));
+  }
+
+  private void restartFrom(Disk disk) throws IOException {
     stop();
-    Files.write(file(), journal);
+    Files.write(file(), disk.journal().toBytes());
+    Path note = JournalNote.beside(file());
+    Files.deleteIfExists(note);
+    if (disk.note().isPresent()) {
+      Files.write(note, disk.note().get().toBytes());
+    }
     start(settings -> settings);
   }
 

@@ -179,6 +179,7 @@ final class KeptJournalsTest {
             .redirectErrorStream(true)
             .start();
     try (BufferedReader said = host.inputReader(StandardCharsets.UTF_8)) {
+      assertThat(said.readLine()).contains(" INFO memory 1 runs Remora ");
       assertThat(said.readLine()).contains(why);
       assertThat(host.waitFor()).isEqualTo(2);
     } finally {

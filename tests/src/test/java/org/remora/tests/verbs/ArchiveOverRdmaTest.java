@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.admin.Access;
 import org.remora.group.config.GroupFile;
+import org.remora.memory.release.Release;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
@@ -49,7 +50,7 @@ class ArchiveOverRdmaTest {
   @BeforeAll
   static void unpack() throws Exception {
     Path root = Path.of(System.getProperty("build.root"));
-    String version = Files.readString(root.resolve("pom.xml")).split("</?version>", 3)[1];
+    String version = Release.CURRENT.version();
     Path archive = root.resolve("apps/target/remora-" + version + ".tar.gz");
     assertThat(archive).as("made by the phase 'package' of apps").exists();
     ProcessBuilder tar =

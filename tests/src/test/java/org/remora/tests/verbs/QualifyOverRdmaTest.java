@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.memory.release.Release;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Processes;
 import org.remora.tests.support.SoftRoce;
@@ -28,7 +29,7 @@ class QualifyOverRdmaTest {
   @Timeout(value = 25, unit = TimeUnit.MINUTES)
   void softRocePassesApartFromTornWords() throws Exception {
     Path root = Path.of(System.getProperty("build.root"));
-    String version = Files.readString(root.resolve("pom.xml")).split("</?version>", 3)[1];
+    String version = Release.CURRENT.version();
     Path archive = root.resolve("apps/target/remora-" + version + ".tar.gz");
     ProcessBuilder tar =
         new ProcessBuilder("tar", "-xzf", archive.toString(), "--strip-components=1");
