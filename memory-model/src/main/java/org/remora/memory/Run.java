@@ -24,9 +24,10 @@ import java.util.Comparator;
  * waits until more than half of the hosts have admitted its run id, but at most for {@link
  * #SETTLING_NANOS}. During this wait it sends no operation and no message. If a host refuses the id
  * during this wait, the host replies with the epoch that it has recorded. The process then takes a
- * larger epoch and connects to all hosts again. That is safe because the run has had no effect yet,
- * so changing its id is the same as starting a new run. After the wait the epoch stays fixed, and a
- * refusal means that a run with a larger id exists. The refused run then ends.
+ * larger epoch, connects to all hosts again, and waits for all of them. That is safe because the
+ * run has had no effect yet, so changing its id is the same as starting a new run. After the wait
+ * the epoch stays fixed, and a refusal means that a run with a larger id exists. The refused run
+ * then ends.
  *
  * <p>Three cases show why this works:
  *

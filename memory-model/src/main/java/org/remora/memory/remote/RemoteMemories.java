@@ -21,9 +21,9 @@ import org.remora.memory.Run;
  *
  * <p>At first, the process holds back its operations and messages. It begins to send them when a
  * majority of the memories have accepted its id, or after a timeout. If a memory refuses the id
- * before then, the process chooses a higher id and reconnects. If a memory refuses the id later,
- * the process stops, because a newer run has replaced it. If hosts may lie, both take more refusals
- * than there are liars.
+ * before then, the process chooses a higher id, reconnects, and waits for all memories. If a memory
+ * refuses the id later, the process stops, because a newer run has replaced it. If hosts may lie,
+ * both take more refusals than there are liars.
  *
  * <p>A process may use only some memories of its group. It never connects to the others, and the
  * majority above is one of those that it uses.
@@ -59,6 +59,9 @@ public final class RemoteMemories {
 
   /** Whether the process sends operations and messages yet. */
   private boolean begun;
+
+  /** Whether the epoch was too low, as after the clock was set back. */
+  private boolean wasRefused;
 
   /** The most hosts that lie. */
   private int lying;
@@ -294,7 +297,9 @@ public final class RemoteMemories {
     // Each memory counts once: one that has lost its contents is reached by another client.
     long admitting =
         all().filter(RemoteMemory::isReachable).map(RemoteMemory::number).distinct().count();
-    if (admitting > (first.size() + lying) / 2) {
+    // A majority may include a memory that has lost its record of the previous run. That record is
+    // probably above this run's epoch too, if another one was.
+    if (wasRefused ? admitting >= first.size() - lying : admitting > (first.size() + lying) / 2) {
       begin();
     }
   }
@@ -343,6 +348,7 @@ public final class RemoteMemories {
       List<Long> ascending = refusals.values().stream().sorted().toList();
       long believed = ascending.get(ascending.size() - 1 - lying);
       run = run.above(believed);
+      wasRefused = true;
       // The higher ones stay, or a liar's low epochs could keep two correct ones from meeting.
       refusals.values().removeIf(known -> known <= believed || known < run.epoch());
       all().toList().forEach(RemoteMemory::greetAgain);
