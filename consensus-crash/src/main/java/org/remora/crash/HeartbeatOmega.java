@@ -396,7 +396,6 @@ public final class HeartbeatOmega implements Omega {
       pace.wakeAll();
       if (back) {
         election.withdraw();
-        doubtOneself();
       }
       lead();
     }
@@ -453,7 +452,7 @@ public final class HeartbeatOmega implements Omega {
 
   @Override
   public void bid() {
-    if (alive[process.self()]) {
+    if (alive[process.self()] && !back) {
       election.bid();
       pace.wakeAll();
     }
@@ -621,6 +620,11 @@ public final class HeartbeatOmega implements Omega {
   private boolean judge(long now) {
     exchange.copyAnswerTimes(judgedTo);
     moved[process.self()] = !back;
+    if (back) {
+      // Only now, when the others learn of it. If each process doubted itself alone, none would
+      // lead.
+      doubtOneself();
+    }
     // If no memory answered in this period, do not count it as silence: our own connections may be
     // slow.
     long unanswered = exchange.endPeriod();
@@ -703,7 +707,7 @@ public final class HeartbeatOmega implements Omega {
   /** Names the preferred live process; if none, this one unless it abdicated. */
   private void lead() {
     int self = process.self();
-    int chosen = election.choose(p -> alive[p] && !(abdicated && p == self));
+    int chosen = election.choose(p -> alive[p] && !((abdicated || back) && p == self));
     int next = chosen == 0 && !abdicated ? self : chosen;
     if (leader != next) {
       silenced[leader] = leader != self && still[leader] >= STILL_AT_BREAK && !alive[leader];

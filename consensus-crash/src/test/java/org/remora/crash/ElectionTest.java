@@ -65,6 +65,22 @@ class ElectionTest {
     assertThat(omegas).allMatch(omega -> omega.leader() == 2);
   }
 
+  /** Replicas yield while they fetch, and may ask each other for entries again and again. */
+  @Test
+  void yieldsThatNoHeartbeatReportsLeaveALeader() {
+    SimWorld world = SimWorld.of(3, 3).build();
+    List<HeartbeatOmega> omegas = startAll(world);
+    run(world, 50);
+    for (int round = 0; round < 20; round++) {
+      for (Omega omega : omegas) {
+        omega.standBack(true);
+        omega.standBack(false);
+      }
+      run(world, 1);
+      assertThat(omegas).allMatch(omega -> omega.leader() == 1);
+    }
+  }
+
   @Test
   void theLowestLeadsOnlyWhileAProcessWritesPlainHeartbeats() {
     SimWorld world =
