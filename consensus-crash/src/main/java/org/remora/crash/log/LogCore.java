@@ -138,16 +138,16 @@ final class LogCore
     leadership = new Leadership(this, this, omega, state, memories);
     requests = new Requests(this, this, state, leadership);
     catchUp = new CatchUp(this, this, state, leadership, memories);
+    gap = new RingGap(this, state, leadership, this::installed);
     recovery =
         new QuorumLossRecovery(
-            this, founding, state.keeper(), leadership, catchUp, memories, requests.appends());
+            this, founding, state.keeper(), leadership, catchUp, memories, requests.appends(), gap);
     resizing = new Resizing(this, requests, region, messenger, memories, requests.appends());
     guard = new ChangeGuard(this, requests, memories);
     leadRequests = new LeadRequests(this, requests, leadership);
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
     disks = new DiskComparison(this, leadership, state.keeper());
     health = new HealthCheck(this, requests, leadership, state, this::summary);
-    gap = new RingGap(this, state, leadership, this::installed);
     lossSurvey = new LossSurvey(this, requests, memories, recovery, gap);
     releases =
         new ReleaseExchange(
@@ -216,6 +216,7 @@ final class LogCore
     state.share(identity);
     // In a task of its own, because the change may come in the middle of an entry.
     identity.onChange(() -> process.execute(comparison::checkIdentity));
+    identity.onChange(() -> process.execute(leadership::stand));
     comparison.checkIdentity();
   }
 

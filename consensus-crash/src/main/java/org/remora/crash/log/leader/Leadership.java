@@ -19,6 +19,7 @@ import org.remora.log.LeadershipListener.Reason;
 import org.remora.log.internal.LeadershipEvents;
 import org.remora.memory.Clock;
 import org.remora.memory.Forgettable;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 
@@ -269,7 +270,8 @@ public final class Leadership
    * Asks Ω to prefer another leader while this replica cannot or should not lead. It cannot while
    * it is no member. It should not while it is catching up, reaches no majority of the memories, or
    * cannot write to its disk, or may not begin the log: the log goes on better under another
-   * leader.
+   * leader. Nor should it while it has no entry of an existing log. Its takeover would wait for the
+   * log's first memories, and those may be gone.
    */
   @Override
   public void stand() {
@@ -279,6 +281,7 @@ public final class Leadership
             || monitor.isCutOff()
             || state.keeper().isStuck()
             || owner.waitsToBegin()
+            || (core.decided() == 0 && LogIdentity.isLog(state.identity().value()))
             || !mayLead());
     stands = false;
   }

@@ -53,6 +53,11 @@ import org.slf4j.LoggerFactory;
  * index of at most M. The memories may still hold entries after M, but no replica has applied them,
  * so they may be dropped.
  *
+ * <p>If a replica has lost its state, step 4 needs an operator who accepts the loss. Entries after
+ * M may then be decided, and say so of each other. A replica that found them in a remaining memory
+ * would apply them in place of the new ones. So the founder first skips their indices ({@link
+ * RingGap}), and repeats step 3.
+ *
  * <p>Two founders cannot continue the log differently at M + 1. A founder reaches step 4 only after
  * every other replica has joined, including any rival founder. By joining, the rival has abandoned
  * its own attempt. The rival may already have written its own entry M + 1 to the memories, but no
@@ -91,6 +96,7 @@ public final class QuorumLossRecovery {
   private final CatchUp catchUp;
   private final Memories memories;
   private final Appends appends;
+  private final RingGap gap;
 
   /** Whether this replica knows every command that it has ever answered. */
   private boolean whole;
@@ -143,7 +149,8 @@ public final class QuorumLossRecovery {
       Leadership leadership,
       CatchUp catchUp,
       Memories memories,
-      Appends appends) {
+      Appends appends,
+      RingGap gap) {
     this.core = core;
     timeout = new AdaptiveTimeout(core, 1, ROUNDS);
     this.founding = founding;
@@ -152,6 +159,7 @@ public final class QuorumLossRecovery {
     this.catchUp = catchUp;
     this.memories = memories;
     this.appends = appends;
+    this.gap = gap;
     answered = new long[core.process().processes() + 1];
     answeredWhole = new boolean[answered.length];
   }
@@ -439,21 +447,28 @@ public final class QuorumLossRecovery {
     if (!isWaiting() || catchUp.isFetching()) {
       return;
     }
-    boolean acceptsLoss = core.decided() >= acceptedEntry;
-    boolean all = whole || acceptsLoss;
-    for (int p = 1; p < answered.length; p++) {
-      if (others().contains(p)) {
-        all &= answered[p] == core.decided() && (answeredWhole[p] || acceptsLoss);
-      }
+    boolean allWhole = whole && others().stream().allMatch(p -> answeredWhole[p]);
+    if (others().stream().anyMatch(p -> answered[p] != core.decided())
+        || !(allWhole || core.decided() >= acceptedEntry)) {
+      return;
     }
-    if (all) {
-      agreed = true;
-      if (timer != null) {
-        timer.cancel();
-        timer = null;
-      }
+    if (!allWhole && mayFindLostEntries()) {
+      gap.skip(); // That ends this attempt. In the next one the others fetch the new state.
       core.process().execute(leadership::advance);
+      return;
     }
+    agreed = true;
+    if (timer != null) {
+      timer.cancel();
+      timer = null;
+    }
+    core.process().execute(leadership::advance);
+  }
+
+  /** Whether a memory may still hold entries with the indices that the log would use next. */
+  private boolean mayFindLostEntries() {
+    return !gap.hasSkipped(acceptedEntry)
+        && !core.configuration().memories().without(memories.emptied()).isEmpty();
   }
 
   /** The log has new members. */

@@ -84,24 +84,35 @@ public final class RingGap {
     }
     // The operator's report may be old. A member that has returned since may have the entries.
     CompletableFuture<LossReport> report = new CompletableFuture<>();
-    var unused = report.thenAccept(found -> core.after(0, () -> skip(entry, found)));
+    var unused = report.thenAccept(found -> core.after(0, () -> surveyed(entry, found)));
     survey.accept(report);
   }
 
-  private void skip(long entry, LossReport found) {
+  private void surveyed(long entry, LossReport found) {
     if (core.decided() != entry) {
       return;
     }
-    int self = core.process().self();
     if (found.loss() != LossReport.Loss.ENTRIES
         || !found.silentReplicas().isEmpty()
         || !found.silentMemories().isEmpty()) {
       LOG.warn(
           "replica {} does not give up the entries after {}: a member has them, or does not answer",
-          self,
+          core.process().self(),
           entry);
       return;
     }
+    skip();
+  }
+
+  /** Whether this replica has skipped the entries after this one, or has fetched such a state. */
+  boolean hasSkipped(long entry) {
+    return core.decided() - entry >= SKIPPED;
+  }
+
+  /** Gives up all entries after this replica's last one. No replica may have any of them. */
+  void skip() {
+    int self = core.process().self();
+    long entry = core.decided();
     if (leadership.hasTerm()) {
       leadership.abandonTerm();
     }

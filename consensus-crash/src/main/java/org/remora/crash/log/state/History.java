@@ -138,6 +138,11 @@ public final class History {
     }
   }
 
+  /** Keeps the hash from before a skip, for the replicas that still end at that entry. */
+  void retain(Point point) {
+    retained.put(0, new Retained(point.index, point.index, List.of(point.hash)));
+  }
+
   /** The hash after any entry; null if it is not known. */
   @Nullable Point find(long index) {
     if (complete && index >= first() && index <= last) {

@@ -602,7 +602,11 @@ public final class ReplicatedState implements StateKeeper.Owner {
       return false;
     }
     SnapshotCodec.Decoded present = decode(frame());
+    History.Point before = history.find(decided);
     replace(index, present, present.state());
+    if (before != null) {
+      history.retain(before);
+    }
     if (core.isClosed()) {
       return false;
     }
