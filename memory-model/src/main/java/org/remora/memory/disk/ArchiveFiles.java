@@ -201,18 +201,6 @@ final class ArchiveFiles {
     return found;
   }
 
-  /** Renames the files that an earlier release has numbered in the digits of its locale. */
-  static void useAsciiDigits(Path directory) throws IOException {
-    for (Kind kind : List.of(Kind.SNAPSHOT, Kind.RECORDS)) {
-      for (Map.Entry<Long, Path> found : files(directory, kind).entrySet()) {
-        Path name = file(directory, kind, found.getKey());
-        if (!name.equals(found.getValue())) {
-          Files.move(found.getValue(), name);
-        }
-      }
-    }
-  }
-
   /** Deletes the snapshots that a crash has interrupted: nothing else would ever remove them. */
   static void deleteUnfinished(Path directory) throws IOException {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + PART_OF_FILE)) {

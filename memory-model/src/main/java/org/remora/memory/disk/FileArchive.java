@@ -113,7 +113,7 @@ public final class FileArchive implements Archive {
               + " is to follow the others, but there are none. Run 'remora resolve' with --take or"
               + " --cancel");
     }
-    ArchiveFiles.useAsciiDigits(directory);
+    EarlierReleases.useAsciiDigits(directory);
     check = new StoreCheck(directory);
     if (isOnlyCopy && check.lostSnapshot() != null) {
       throw new IOException(

@@ -35,6 +35,7 @@ public final class DivergenceDetector implements Ballots.Owner {
   private final ReplicatedState.Owner owner;
   private final Ballots ballots;
   final FailureDigest failures;
+  private final EarlierReleases earlier;
   private final @Nullable Checks checks;
 
   /** Whether the entry that is being applied holds {@link Command#COMPARE}. */
@@ -60,6 +61,7 @@ public final class DivergenceDetector implements Ballots.Owner {
     this.owner = owner;
     ballots = new Ballots(core, this);
     failures = new FailureDigest(core, ballots);
+    earlier = new EarlierReleases(core, failures);
     checks =
         machine instanceof CheckedMachine checked
             ? new Checks(
@@ -256,12 +258,12 @@ public final class DivergenceDetector implements Ballots.Owner {
 
   @Override
   public void probe(int replica, long position) {
-    failures.probe(replica, position);
+    earlier.probe(replica, position);
   }
 
   @Override
   public void dismiss(int replica, long position) {
-    failures.dismiss(replica, position);
+    earlier.dismiss(replica, position);
   }
 
   @Override

@@ -34,9 +34,6 @@ final class FailureDigest {
 
   private static final int CHANGES_MAX = 256;
 
-  /** No digest is higher, so an earlier release answers this one with its own, and never stops. */
-  private static final long PROBE = Long.MAX_VALUE;
-
   private final LogContext core;
 
   private final Ballots ballots;
@@ -135,7 +132,7 @@ final class FailureDigest {
   /** Another replica reports its total. */
   void received(int from, LogMessage.Failed message) {
     for (Change theirs : message.changes()) {
-      if (theirs.after() == PROBE) {
+      if (theirs.after() == EarlierReleases.PROBE) {
         continue; // A request for a vote comes with it.
       }
       if (index(theirs.position()) <= core.applied()) {
@@ -165,27 +162,9 @@ final class FailureDigest {
     return last == null ? null : last.getValue();
   }
 
-  /** Makes a replica of an earlier release report its total at a position. */
-  void probe(int replica, long position) {
-    send(replica, position, PROBE);
-  }
-
-  /**
-   * Stops a replica of an earlier release at which a command has failed, and not here. That release
-   * discards its store then, so this needs a majority.
-   */
-  void dismiss(int replica, long position) {
-    Long after = totalAt(position);
-    if (after != null && !changes.containsKey(position)) {
-      send(replica, position, after);
-    }
-  }
-
-  private void send(int replica, long position, long after) {
-    Long before = totalAt(position - 1);
-    if (before != null) {
-      core.send(replica, new LogMessage.Failed(List.of(new Change(position, before, after))));
-    }
+  /** Whether the command at a position has failed here. */
+  boolean changedAt(long position) {
+    return changes.containsKey(position);
   }
 
   // ---- Encoding in snapshots; nothing if nothing has failed.

@@ -316,7 +316,7 @@ final class Client {
     phase = Phase.OPENING;
     timeoutMillis = timeout;
     if (id == 0) {
-      server.passwords().whenReady(() -> open(zxid, asksReadOnly));
+      server.earlier().whenReady(() -> open(zxid, asksReadOnly));
     } else {
       resume(id, password, zxid, asksReadOnly);
     }

@@ -52,6 +52,7 @@ final class Clients implements StateObserver {
   private String closedWhy = "";
   private long closedAt;
   private final Origin self;
+  private final EarlierReleases earlier;
   private final Passwords passwords;
   private final ReplicatedState state;
   private final Batches batches;
@@ -77,7 +78,8 @@ final class Clients implements StateObserver {
       Batches batches,
       ServerSettings settings) {
     self = log.origin();
-    passwords = new Passwords(process, log, state, batches);
+    earlier = new EarlierReleases(process, log, state, batches);
+    passwords = new Passwords(state, earlier);
     reconfiguration = new Reconfiguration(log, settings, state, batches);
     this.state = state;
     this.batches = batches;
@@ -89,6 +91,10 @@ final class Clients implements StateObserver {
   /** This server as the sender of commands. */
   Origin self() {
     return self;
+  }
+
+  EarlierReleases earlier() {
+    return earlier;
   }
 
   Passwords passwords() {

@@ -65,7 +65,7 @@ public final class Server {
     adminCommands = new AdminCommands(clients, tracker, figures, fourLetterCommands);
     clients.waitFor("starting");
     sockets = new SocketLoop(process, clients, address, batches::flush, fourLetterCommands);
-    process.execute(clients.passwords()::start);
+    process.execute(clients.earlier()::start);
   }
 
   /** Answers the four-letter commands, but accepts no sessions until {@link #start}. */

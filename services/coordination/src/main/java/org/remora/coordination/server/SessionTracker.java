@@ -276,7 +276,7 @@ final class SessionTracker {
         clients.batches().addHeard(heard);
       }
       clients.reconfiguration().round(leads);
-      clients.passwords().round();
+      clients.earlier().round();
     }
     if (amongLiars) {
       clients.closeExpiring(Client::lacksLease);
