@@ -23,6 +23,7 @@ import org.remora.checking.CampaignState;
 import org.remora.checking.Evidence;
 import org.remora.checking.Hunt;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /**
  * {@code remora campaign} resumes where it stopped, and the violations that it finds can be
@@ -112,8 +113,8 @@ class CampaignTest {
   void whatItFindsStaysFound() throws IOException {
     Path state = folder.resolve("state.json");
     String[] line = {"--state", state.toString()};
-    String mutant = "campaign --algorithm paxos --mutation keep-own-value --seed 60 ";
-    Ran first = Ran.remora(mutant + "--runs 300", line);
+    String mutant = "campaign --algorithm paxos --mutation keep-own-value --seed 1 ";
+    Ran first = Ran.remora(mutant + "--runs " + Seeds.enoughFor(100), line);
     assertThat(first.code()).isEqualTo(ExitCode.FAILS);
     FileTime written = Files.getLastModifiedTime(state);
     Ran summary = Ran.remora(mutant + "--hours 0", line);

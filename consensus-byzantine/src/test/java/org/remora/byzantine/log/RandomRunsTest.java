@@ -82,9 +82,14 @@ class RandomRunsTest {
   @Search
   @Test
   void aRollingRestartEndsBesideTwoLiars() {
-    Executions executions = new Executions(5, ByzantineLogRules.KEPT);
-    assertThat(executions.draw(1662).toString()).contains("p1:twins,p4:twins", "rolling=4");
-    assertThat(executions.run(1662, 1, System.out)).isEmpty();
+    Trial trial = ReplicasProgram.trial(5, ByzantineLogRules.KEPT, Executions.LIARS);
+    String plan =
+        "n=9 m=3 seed=1662 flights=heavy-tailed order=in-time"
+            + " faults=slow:p2>p2+127563:130347-197356,reborn:m1@28815:,restart:p2@349029+0,"
+            + "restart:p3@349029+0,restart:p5@349029+0 byzantine=p1:twins,p4:twins"
+            + " checkpoint-delays=65 checkpoint-every=1 checkpoints-ahead=3 chunk-bytes=49"
+            + " clients=1 disks=16 ring=2 rolling=4 slow-checkpoints=0 timeout-delays=60";
+    assertThat(trial.counterexample(trial.parse(plan))).isEmpty();
   }
 
   /** About one in so many seeds finds each. */
