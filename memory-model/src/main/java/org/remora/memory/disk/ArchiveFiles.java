@@ -359,6 +359,7 @@ final class ArchiveFiles {
         }
       }
     }
+    Files.deleteIfExists(ForcedNote.file(directory));
     DirectorySync.force(directory);
     Files.writeString(note, "The files forgotten.* hold a wrong state. They may be deleted.\n");
     Files.delete(directory.resolve(FORGOTTEN));

@@ -26,7 +26,7 @@ import org.remora.memory.files.LockFile;
  * That is no damage. The end counts as damage if something shows that later records were written:
  *
  * <ul>
- *   <li>the note of a clean shutdown names a later record;
+ *   <li>the note of a clean shutdown, or the {@link ForcedNote}, names a later record;
  *   <li>an intact record follows in the same file;
  *   <li>a later file of records exists, unless the contents end exactly where their file ends. In
  *       that case the process has skipped records, and crashed before it had stored their snapshot.
@@ -83,6 +83,7 @@ public final class StoreCheck {
     closedAfter = ArchiveFiles.closedAfter(directory);
     checkRecords();
     checkNote();
+    checkForced();
   }
 
   /**
@@ -156,7 +157,9 @@ public final class StoreCheck {
       return;
     }
     if (end != null && rest > 0) {
-      if (closedAfter > last || !later.isEmpty() || RecordSearch.findsAfter(end)) {
+      if (Math.max(closedAfter, forced.number()) > last
+          || !later.isEmpty()
+          || RecordSearch.findsAfter(end)) {
         partlyUsable = end.file();
         usableBytes = end.offset();
         damage.add(
@@ -197,6 +200,22 @@ public final class StoreCheck {
           directory
               + " is damaged: it was closed after record "
               + closedAfter
+              + ", but its records end at "
+              + last);
+    }
+  }
+
+  /** Without this check, a file that was cut, zeroed or deleted would pass as a torn tail. */
+  private void checkForced() {
+    if (forced.number() <= last) {
+      return;
+    }
+    unusable.add(ForcedNote.file(directory)); // It does not hold for the remaining records.
+    if (damage.isEmpty()) {
+      damage.add(
+          directory
+              + " is damaged: it had stored record "
+              + forced.number()
               + ", but its records end at "
               + last);
     }

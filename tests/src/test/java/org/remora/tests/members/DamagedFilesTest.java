@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.group.StoreReport;
 import org.remora.tests.disk.Damage;
@@ -31,6 +32,20 @@ final class DamagedFilesTest {
   }
 
   @Search
+  @ParameterizedTest
+  @EnumSource(names = {"CUT", "EMPTIED", "END_ZEROED", "DELETED"})
+  void recordsThatAKilledReplicaHadStoredAreMissed(Damage damage) throws Exception {
+    DamageRun run = new DamageRun(Seeds.SEED, true, End.KILL);
+    for (String file : run.files()) {
+      if (file.startsWith("replica/records-")) {
+        run.inflict(damage, file);
+      }
+    }
+    assertThat(StoreReport.of(run.path("replica")).state()).isEqualTo(StoreReport.State.DAMAGED);
+    run.finish();
+    assertThat(run.path("replica/damaged-1.txt")).exists();
+  }
+
   @ParameterizedTest
   @CsvSource({
     "false,STOP",
