@@ -135,6 +135,10 @@ public final class Main implements Runnable {
         System.exit(ExitCode.BAD_INPUT);
       }
     }
+    // Modules without SLF4J log through the JDK, whose default format takes two lines.
+    System.getProperties()
+        .putIfAbsent(
+            "java.util.logging.SimpleFormatter.format", "%1$tFT%1$tT.%1$tL%1$tz %4$.4s %5$s%6$s%n");
     System.exit(run(utf8(FileDescriptor.out), err, args));
   }
 

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -171,6 +172,20 @@ final class LostFilesTest {
       group.simulation().runFor(ofSeconds(7));
       assertThat(summary(group.member(2)).health()).isEqualTo(Health.UP);
       assertThat(files(group, 2, ".*/" + name)).hasSize(1);
+    }
+  }
+
+  @Test
+  void intactMemoriesWithoutAQuorumAreNotCalledLost() throws Exception {
+    try (var group = TestGroup.of(4, Sum::new).lyingMemories(1).seed(Seeds.SEED).start()) {
+      Site.add(group.any(), 5);
+      List.of(1, 2, 3, 4).forEach(group::kill);
+      group.restart(3);
+      group.restart(4);
+      group.simulation().runFor(ofSeconds(5));
+      assertThat(summary(group.member(3)).detail())
+          .contains("no quorum")
+          .doesNotContain("lost", "empty");
     }
   }
 }

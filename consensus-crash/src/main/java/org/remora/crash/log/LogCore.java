@@ -706,6 +706,15 @@ final class LogCore
 
   private LogStatus summary() {
     LogStatus known = status().summary();
+    if (!closed && !known.health().serves() && gap.follows(decided())) {
+      return HealthCheck.with(
+          known,
+          known.health(),
+          known.detail()
+              + "; the memories have overwritten the entries after "
+              + decided()
+              + ". Start the members that have them. If none has, run: remora client accept-loss");
+    }
     String refusal = known.health() == LogStatus.Health.NO_LEADER ? recovery.refusal() : "";
     return refusal.isEmpty() ? known : HealthCheck.with(known, known.health(), "it " + refusal);
   }

@@ -72,7 +72,8 @@ import org.slf4j.LoggerFactory;
 public final class HttpPort implements AutoCloseable {
   /** The answer when a handler takes too long. */
   static final String NO_ANSWER_YET =
-      "no answer yet: check that a leader and a majority of the memories are running";
+      "no answer yet: check that a leader and a majority of the memories are running, and see"
+          + " the members' health in 'remora client status'";
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpPort.class);
   static final long SECOND = TimeUnit.SECONDS.toNanos(1);

@@ -104,7 +104,12 @@ public final class JournalReader {
     }
     if (memory != 0 && number != memory) {
       throw new IOException(
-          file + " is not a journal of memory " + memory + ", but of memory " + number);
+          file
+              + " is not a journal of memory "
+              + memory
+              + ", but of memory "
+              + number
+              + ". Give each memory its own store again");
     }
     SectorMap found =
         isRecycled()

@@ -208,6 +208,9 @@ class KeptEntriesTest {
 
       LossReport report = three.awaitGap(three.second, three.third);
       assertThat(report.silentReplicas()).containsExactly(three.leader);
+      assertThat(List.of(three.second, three.third))
+          .map(number -> three.group.member(number).log().summary().join().detail())
+          .anyMatch(detail -> detail.contains("accept-loss"));
       three.recovery(three.second).acceptLoss(report.newest());
       three.recovery(three.third).acceptLoss(report.newest());
       CompletableFuture<Value> append = three.group.member(three.second).log().append(ONE);

@@ -347,12 +347,24 @@ public final class Memories {
     return those(
         memory ->
             client(memory).incarnation() != 0
+                && !awaitsCertificate(memory)
                 && (!counts(memory) || (client(memory).hasRestarted() && !isCommitted())));
+  }
+
+  /** Whether a memory does not count only because too few others have answered for a read. */
+  private boolean awaitsCertificate(int memory) {
+    return seenIn == 0
+        && !client(memory).hasRestarted()
+        && !client(memory).wentBack()
+        && those(each -> client(each).answeredIn() >= 0).size() < config.quorum(clients.size());
   }
 
   /** Describes the loss of a quorum of the memories, for an operator; null if there is none. */
   public @Nullable String loss() {
-    List<Integer> lost = those(memory -> client(memory).answeredIn() >= 0 && !counts(memory));
+    List<Integer> lost =
+        those(
+            memory ->
+                client(memory).answeredIn() >= 0 && !counts(memory) && !awaitsCertificate(memory));
     int spare = clients.size() - config.removed().size() - config.quorum(clients.size());
     // Until a certificate is read, a replica with entries counts no memory, not even an intact one.
     List<Integer> restarted =
@@ -364,7 +376,10 @@ public final class Memories {
             + " have lost their contents, and the others are no quorum. The log decides nothing"
             + " more, because it could miss an answered command. Start these memories with their"
             + " stores again. If those are lost, stop the replicas, run 'remora client backup FILE"
-            + " --from-stores', and restore that backup into a new group";
+            + " --from-stores', and restore that backup into a new group"
+            + (seenIn == 0 && history.decided().index == 0
+                ? ". If the group has never run, follow the warning that each memory logs at its start"
+                : "");
   }
 
   /** The memories that lack earlier contents, and have not begun a new incarnation yet. */

@@ -357,11 +357,11 @@ public final class QuorumLossRecovery {
           silent);
     } else if (!restarted.isEmpty()) {
       LOG.warn(
-          "replica {}: replicas {} have lost their state, and may have acknowledged commands that"
+          "replica {}: replicas {} did not stop cleanly or have lost their stores, and may have acknowledged commands that"
               + " no other replica has. To continue from entry {} and lose those commands, run:"
               + " 'remora client accept-loss'",
           core.process().self(),
-          restarted,
+          restarted.stream().sorted().toList(),
           core.decided());
     }
   }

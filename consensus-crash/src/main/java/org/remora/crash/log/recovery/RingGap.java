@@ -69,7 +69,7 @@ public final class RingGap {
    * Whether this replica is stuck at this entry. One failed takeover does not show that: the
    * replica first needs time to look for the next entries in each memory.
    */
-  boolean follows(long entry) {
+  public boolean follows(long entry) {
     return entry > 0
         && entry == failedAt
         && entry == core.decided()
@@ -89,8 +89,8 @@ public final class RingGap {
   }
 
   private void surveyed(long entry, LossReport found) {
-    if (core.decided() != entry) {
-      return;
+    if (core.decided() != entry || found.newest() - entry >= SKIPPED) {
+      return; // Another replica has skipped first.
     }
     if (found.loss() != LossReport.Loss.ENTRIES
         || !found.silentReplicas().isEmpty()
