@@ -13,6 +13,7 @@ import org.remora.crash.log.LossRecovery;
 import org.remora.crash.log.LossReport;
 import org.remora.group.Member;
 import org.remora.group.TestGroup;
+import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 import org.remora.sim.disk.SimDisk;
@@ -57,12 +58,16 @@ class KeptEntriesTest {
 
     /** The machine's memory goes on. */
     void breakStore(int number) {
+      failWrites(number, "/replica");
+    }
+
+    void failWrites(int number, String files) {
       group
           .simulation()
           .machine(number)
           .onDisk(
               (operation, path) -> {
-                if (operation == SimDisk.Operation.WRITE && path.toString().contains("/replica")) {
+                if (operation == SimDisk.Operation.WRITE && path.toString().contains(files)) {
                   throw new IOException("No space left on device");
                 }
               });
@@ -156,6 +161,24 @@ class KeptEntriesTest {
       assertThat(three.appendsMany()).isTrue();
       three.loseLeader();
       assertThat(three.sumAt(three.third)).isEqualTo(three.answered);
+    }
+  }
+
+  /** The log is idle, so no entry brings another attempt. */
+  @ParameterizedTest
+  @MethodSource(Simulation.SEEDS)
+  void aFetchedSnapshotIsWrittenAgainAfterAFailure(long seed) throws Exception {
+    try (Three three = new Three(three(seed))) {
+      three.group.isolate(three.second);
+      assertThat(three.appendsMany()).isTrue();
+      three.group.simulation().runFor(LONG);
+      three.failWrites(three.second, "/snapshot");
+      three.group.heal();
+      Log log = three.group.member(three.second).log();
+      three.group.await(
+          "the failure", () -> log.summary().join().health() == LogStatus.Health.DISK_FAILS);
+      three.repairStore(three.second);
+      three.group.await("a healthy member", () -> log.summary().join().health().serves());
     }
   }
 

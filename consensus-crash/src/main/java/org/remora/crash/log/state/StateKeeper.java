@@ -340,8 +340,8 @@ public final class StateKeeper {
           new NoState(
               "the state from another replica was installed, but cannot be saved to disk:"
                   + " saving needs a snapshot of the state machine, and none could be taken"));
-      lookLater();
     }
+    lookLater(); // The write may fail, and no further entry may come.
   }
 
   private void snapshot(long index) {
@@ -609,7 +609,7 @@ public final class StateKeeper {
       core.listener().diskFails(now.isEmpty() ? hang : now);
       owner.stand();
     }
-    if (!now.isEmpty() || lacksSnapshot) {
+    if (!now.isEmpty() || lacksSnapshot || archive.kept() < core.decided()) {
       lookLater();
     }
   }
