@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
 final class RunFile {
   private static final Pattern FORMAT = Pattern.compile("1 ([0-9]{1,18})\n");
 
+  /** The epochs between two recorded ones are left for runs that cannot write the file. */
+  private static final int STEP = 100;
+
   private RunFile() {}
 
   /**
@@ -30,6 +33,7 @@ final class RunFile {
    */
   static long next(Path store, long least, int since) {
     Path file = store.resolve(".run");
+    long unrecorded = least;
     long epoch = least;
     try {
       if (Files.exists(file)) {
@@ -42,14 +46,16 @@ final class RunFile {
               store
                   + " is of a machine that was replaced or removed. Switch this one off; if it is the new one, move its stores to a safe place");
         }
-        epoch = Math.max(epoch, Long.parseLong(last.group(1)) + 1);
+        unrecorded = Math.max(least, Long.parseLong(last.group(1)) + 1);
+        epoch = Math.max(least, Long.parseLong(last.group(1)) + STEP);
       }
       byte[] text = ("1 " + epoch + "\n").getBytes(ISO_8859_1);
       DurableFiles.replace(file, store.resolve(".run.partial"), out -> out.write(text));
+      return epoch;
     } catch (IOException e) {
       LoggerFactory.getLogger(RunFile.class)
           .warn("cannot record this start in {}: {}", file, e.getMessage());
+      return unrecorded;
     }
-    return epoch;
   }
 }
