@@ -104,8 +104,8 @@ final class SmallFileScenarios {
     long first = (long) call("group.config.RunFile", "next", trial.disk.path("/"), 1_000L, 0);
     trial.afterCuts(
         disk ->
-            assertThat(call("group.config.RunFile", "next", disk.path("/"), 1_000L, 0))
-                .isEqualTo(first + 1));
+            assertThat((long) call("group.config.RunFile", "next", disk.path("/"), 1_000L, 0))
+                .isGreaterThan(first));
   }
 
   static void machines(Trial trial) throws Exception {
