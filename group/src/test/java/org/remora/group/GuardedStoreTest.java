@@ -176,6 +176,22 @@ final class GuardedStoreTest {
     assertThat(store.archive.kept()).isEqualTo(4);
   }
 
+  /** A store whose caller waits for each write fills its file with zeros first. */
+  @ParameterizedTest
+  @ValueSource(ints = {10, 2 * MIB})
+  void aWriteIntoTheZerosDoesNotHideACut(int bytes) throws IOException {
+    Store store = filled();
+    store.archive.onKept(() -> {});
+    store.append(1, 10);
+    try (FileChannel file = FileChannel.open(store.file("records", 5), StandardOpenOption.WRITE)) {
+      assertThat(file.size()).isGreaterThan(100 * KIB);
+      file.truncate(50);
+    }
+    store.append(1, bytes);
+    store.awaitCheck();
+    assertThat(store.archive.kept()).isEqualTo(4);
+  }
+
   @Test
   void aLossWhileClosingLeavesNoNoteOfAnOrderlyStop() throws IOException {
     Store store = filled();

@@ -54,8 +54,8 @@ final class NeededFiles {
     }
   }
 
-  /** The records in a file now end at this size. */
-  void grew(long first, long bytes) {
+  /** A file of records must now have this size. */
+  void setSize(long first, long bytes) {
     files.computeIfPresent(first, (key, file) -> new Needed(key, file.stamp.withBytes(bytes)));
   }
 

@@ -174,6 +174,9 @@ final class RecordWriter {
   /** The size of the open file, as far as {@link #fillAhead} knows. */
   private long filled;
 
+  /** The size that the open file must have, with its zeros or the rest of a spare file. */
+  private long size;
+
   RecordWriter(
       Path directory,
       boolean forces,
@@ -501,10 +504,6 @@ final class RecordWriter {
       begin(item.number);
       return first;
     }
-    if (to.size() < end) {
-      // The next write would hide the cut from checkFiles, because it restores the size.
-      loseUnlessCovered(begunAt, " was shortened");
-    }
     buffer.clear();
     long from = end;
     long at = end;
@@ -530,9 +529,7 @@ final class RecordWriter {
       }
     }
     at = flush(to, at);
-    synchronized (this) {
-      needed.grew(begunAt, at);
-    }
+    needs(size);
     unforced = items.get(next - 1).number;
     keepUnlessDeferred();
     end = at;
@@ -584,10 +581,13 @@ final class RecordWriter {
       return;
     }
     try {
-      filled = Math.max(end, to.size());
+      checkSize(to);
+      filled = size;
       while (filled < end + AHEAD_BYTES) {
         filled += to.write(ByteBuffer.allocate(PIECE_BYTES), filled);
+        size = filled;
       }
+      needs(size);
     } catch (IOException noRoom) {
       filled = Long.MAX_VALUE; // The records go on without, and report a failure if they meet it.
     }
@@ -664,20 +664,47 @@ final class RecordWriter {
   }
 
   private long write(FileChannel to, ByteBuffer bytes, long at) throws IOException {
+    if (at + bytes.remaining() >= size) {
+      checkSize(to);
+    }
     long position = at;
     while (bytes.hasRemaining()) {
       position += to.write(bytes, position);
       reached = Math.max(reached, position);
+      size = Math.max(size, position);
       disk.begin();
     }
     return position;
+  }
+
+  /**
+   * Precedes each write at the end of the file, which would hide a cut from {@link #checkFiles}.
+   * Other writes go without it: after a stat, Linux updates the file's time with the next write,
+   * and forcing that write takes a third longer.
+   */
+  private void checkSize(FileChannel to) throws IOException {
+    if (size > 0 && to.size() < size) {
+      loseUnlessCovered(begunAt, " was shortened");
+    }
+  }
+
+  /** Cuts off the zeros, or the rest of a spare file. */
+  private void trim(FileChannel open) throws IOException {
+    checkSize(open);
+    size = reached;
+    needs(size);
+    open.truncate(size);
+  }
+
+  private synchronized void needs(long bytes) {
+    needed.setSize(begunAt, bytes);
   }
 
   private void begin(long number) throws IOException {
     FileChannel last = channel;
     if (last != null && unforced != 0) {
       closePrevious();
-      last.truncate(reached);
+      trim(last);
       previous = new Previous(last, file, begunAt, unforced);
       channel = null;
     }
@@ -697,7 +724,8 @@ final class RecordWriter {
     try {
       reached = 0;
       filled = 0;
-      FileStamp stamp = FileStamp.of(path).withBytes(0);
+      size = 0;
+      FileStamp stamp = FileStamp.of(path);
       closeLostNote();
       mask++; // the leftovers of other files must not match
       end = write(made, ArchiveFiles.header(number, mask), 0);
@@ -709,11 +737,12 @@ final class RecordWriter {
       if (forcedNote == null) {
         forcedNote = openForcedNote();
       }
+      size = Math.max(size, stamp.bytes());
       channel = made;
       file = path;
       begunAt = number;
       synchronized (this) {
-        needed.records(number, stamp);
+        needed.records(number, stamp.withBytes(0));
       }
     } catch (IOException e) {
       made.close();
@@ -770,7 +799,7 @@ final class RecordWriter {
     channel = null;
     if (open != null) {
       try (open) {
-        open.truncate(reached); // an overwritten file may be longer
+        trim(open);
       } catch (IOException e) {
         trouble = "closing a file in " + directory + " failed: " + IoErrors.reason(e);
       }
