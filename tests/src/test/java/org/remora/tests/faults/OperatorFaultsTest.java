@@ -1,6 +1,7 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.remora.tests.support.Await.await;
 
@@ -194,10 +195,12 @@ class OperatorFaultsTest {
     try (StoreCluster cluster = new StoreCluster(directory, 1, 0, 2, 0, false, LOG)) {
       Path store = Files.createDirectory(disk.resolve("store"));
       Files.createSymbolicLink(directory.resolve("replica-1.store"), store);
-      // Without the filler, the disk must have room for the two rings of entries that may wait.
-      Path filler = Files.write(disk.resolve("filler"), new byte[15 << 20]);
       cluster.startAll();
       StoreClient client = cluster.client(1, PATIENCE);
+      // The filler leaves nothing, because early snapshots let a small state live in little room.
+      Path filler = disk.resolve("filler");
+      assertThatThrownBy(() -> Files.write(filler, new byte[16 << 20]))
+          .hasMessageContaining("No space left");
       int written = 0;
       while (!cluster.logged("p1").contains("replica 1 cannot write to its store")) {
         client.set("large", written++ + "x".repeat(7_000));
