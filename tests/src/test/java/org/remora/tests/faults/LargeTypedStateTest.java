@@ -6,7 +6,9 @@ import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +52,12 @@ class LargeTypedStateTest {
   void noMemberDiesAndTheLeaderStays(boolean byzantine) throws Exception {
     GroupDirectory files = new GroupDirectory(directory.resolve("group"));
     GroupDirectory.remora("init", files.path().toString(), "--byzantine=" + byzantine);
+    if (!byzantine) {
+      // A leader may be silent for 650 ms, and a snapshot on its event loop would take seconds. The
+      // default of 130 ms runs out by chance while the restarted JVM takes the shared cores.
+      Files.writeString(
+          files.file(), "log:\n  heartbeat-micros: 50000\n", StandardOpenOption.APPEND);
+    }
     // The collector and the compiler are those that a user gets.
     List<String> jvm =
         List.of(
