@@ -98,7 +98,7 @@ final class Captures {
       taker.accept(
           new CapturedState(
               core.executor.lastApplied(),
-              core.executor.meters.capture(core.machine::capture),
+              core.executor.machine.meters.capture(core.machine::capture),
               core.context.region().name()));
     } catch (Throwable thrown) { // goes to the caller: a copy changes nothing
       copy.completeExceptionally(thrown);

@@ -351,8 +351,8 @@ final class HealthMonitor {
               : "it has not rejoined since its restart");
     }
     lies().forEach(lie -> all.add(lie.toString()));
-    if (!core.executor.checks.trouble().isEmpty()) {
-      all.add(core.executor.checks.trouble());
+    if (!core.executor.machine.trouble().isEmpty()) {
+      all.add(core.executor.machine.trouble());
     }
     if (!core.disk.shortage().isEmpty()) {
       all.add(core.disk.shortage());
@@ -380,7 +380,7 @@ final class HealthMonitor {
     // A leader decides alone. A client also needs f others, which decide only with a certificate.
     boolean certified = !status.leads() || core.mark.covered() >= appliedBefore;
     // During a pause neither a read nor an entry can end, whatever the other members do.
-    boolean works = core.executor.pauses.isPaused() || (hasRead() && progresses && certified);
+    boolean works = core.executor.machine.isPaused() || (hasRead() && progresses && certified);
     return works && hasSigners() && isLeaderUp();
   }
 

@@ -1,11 +1,9 @@
 package org.remora.byzantine.log;
 
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -15,6 +13,7 @@ import org.remora.byzantine.Report;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Poll;
+import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.request.RequestPool;
 import org.remora.crash.log.Backups;
 import org.remora.crash.log.CapturedState;
@@ -28,11 +27,12 @@ import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.log.SignedRequests;
 import org.remora.log.internal.Arguments;
+import org.remora.log.internal.LogEnd;
 import org.remora.log.internal.Meters;
 import org.remora.log.internal.ReleaseExchange;
 import org.remora.log.internal.Thrown;
+import org.remora.log.internal.WaitingCommands;
 import org.remora.memory.Calls;
-import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
@@ -54,7 +54,7 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
   private final Meters meters;
 
   /** The commands that wait for room, in their order. */
-  private final Set<Waiting> waiting = new LinkedHashSet<>();
+  private final WaitingCommands waiting = new WaitingCommands();
 
   /** The callers of {@link #close}. While there are any, new requests are refused. */
   private final List<CompletableFuture<@Nullable Void>> closing = new ArrayList<>();
@@ -77,24 +77,12 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
 
   LogAdapter(Core core) {
     this.core = core;
-    meters = core.executor.meters;
+    meters = core.executor.machine.meters;
     process = core.context.process();
     monitor = new HealthMonitor(core);
     captures = new Captures(core);
     core.observe(this::changed);
     calls = new Calls(process, this::processEnded, why -> closed(Status.stopped(why)));
-  }
-
-  /** A class and not a record, so that equal commands stay apart in the set. */
-  private static final class Waiting {
-    final Value command;
-    final CompletableFuture<Value> result;
-    Clock.@Nullable Timer timer;
-
-    Waiting(Value command, CompletableFuture<Value> result) {
-      this.command = command;
-      this.result = result;
-    }
   }
 
   /** The reason for the stop of a replica that was closed. */
@@ -131,6 +119,10 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
     if (kind == Meters.Feature.class) {
       return Optional.of(kind.cast(new Meters.Feature(meters, () -> calls.ask(this::lag))));
     }
+    if (kind == LogEnd.class) {
+      LogEnd end = () -> Optional.ofNullable(core.executor.successor()).map(Successor::note);
+      return Optional.of(kind.cast(end));
+    }
     if (kind == ReleaseExchange.class) {
       return Optional.of(kind.cast(core.releases));
     }
@@ -165,21 +157,20 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
               } else if (waiting.size() >= QUEUE_MAX) {
                 overloaded(result, "command rejected: " + QUEUE_MAX + " commands wait for room");
               } else {
-                hold(new Waiting(command, result), waitNanosMax);
+                hold(command, result, waitNanosMax);
               }
             }));
   }
 
-  private void hold(Waiting held, long nanos) {
-    waiting.add(held);
-    Runnable expiry =
+  private void hold(Value command, CompletableFuture<Value> result, long nanos) {
+    waiting.add(
+        command,
+        result,
+        expiry -> process.clock().after(nanos, expiry),
         () -> {
-          if (waiting.remove(held)) {
-            overloaded(held.result, "too many commands were unanswered for " + nanos + " ns");
-            changed();
-          }
-        };
-    held.timer = process.clock().after(nanos, expiry);
+          overloaded(result, "too many commands were unanswered for " + nanos + " ns");
+          changed();
+        });
   }
 
   private void send(Value command, CompletableFuture<Value> result) {
@@ -388,10 +379,7 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
   private void advance() {
     advances = false;
     while (!waiting.isEmpty() && !core.requests.isFull()) {
-      Waiting first = waiting.iterator().next();
-      waiting.remove(first);
-      Objects.requireNonNull(first.timer).cancel();
-      send(first.command, first.result);
+      waiting.sendFirst(this::send);
     }
     if (!closing.isEmpty() && pending == 0 && waiting.isEmpty()) {
       stop();
@@ -425,8 +413,7 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
   private void stopped(Throwable why) {
     monitor.stopped(
         why, isClosing(why) ? Reason.CLOSED : processEnded ? Reason.PROCESS_ENDED : Reason.FAILED);
-    waiting.forEach(each -> failsAsStopped(each.result));
-    waiting.clear();
+    waiting.failAll(this::failsAsStopped);
     copies.forEach(this::failsAsStopped);
     copies.clear();
     closing.forEach(done -> done.complete(null));

@@ -59,7 +59,7 @@ public final class Replica
   Replica(ProcessContext process, LogCore core) {
     this.process = process;
     this.core = core;
-    meters = core.state.machine().meters;
+    meters = core.state.machine().applier.meters;
     calls =
         new Calls(
             process, core::processEnded, why -> new ClosedReplicaException(LogCore.endOf(why)));
@@ -523,7 +523,7 @@ public final class Replica
 
   private void check(Value command) {
     Arguments.checkCommand(command, commandBytes());
-    core.state.machine().check(command);
+    core.state.machine().applier.check(command);
   }
 
   /**

@@ -3,6 +3,7 @@ package org.remora.crash.log;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import org.remora.crash.log.catchup.SnapshotSender;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
@@ -14,6 +15,8 @@ import org.remora.memory.Value;
  *
  * <p>The methods are called on the process's event loop, one at a time, and block everything else
  * there while they run. If a method throws, the process and the other replicas keep running.
+ *
+ * <p>A state machine that only wraps another one, say to trace it, must forward every method.
  *
  * <p><b>On both logs:</b>
  *
@@ -67,7 +70,7 @@ public interface StateMachine {
 
   /**
    * Applies a command whose sender matters. The logs call only this method; by default it calls
-   * {@link #apply(long, Value)}. A state machine that wraps another one must forward this method.
+   * {@link #apply(long, Value)}.
    *
    * @param origin the sender, equal at all replicas
    * @param index as for {@link #apply(long, Value)}
@@ -135,10 +138,25 @@ public interface StateMachine {
   /**
    * About how many bytes of results the crash log may keep for clients that could repeat a command;
    * unlimited by default. Beyond that it ends the sessions that were used longest ago, but keeps at
-   * least 64. The number must follow from the state alone, and a state machine that wraps another
-   * one must forward this method.
+   * least 64. The number must follow from the state alone.
    */
   default long keptResultBytesMax() {
     return Long.MAX_VALUE;
+  }
+
+  /**
+   * An optional ability, such as {@link CheckedMachine}. A machine has those that it implements.
+   * They are asked for at the start, on any thread, and must not change.
+   *
+   * <p>The log calls the result directly, also to restore the state. So a wrapper that changes
+   * commands or adds to snapshots must not forward this method. A member refuses to start with a
+   * wrapper that forwards it but not all other methods, or that hides a service which has versions
+   * or uses the time.
+   *
+   * @param kind the interface of the ability
+   * @return empty if this machine lacks it
+   */
+  default <T> Optional<T> feature(Class<T> kind) {
+    return kind.isInstance(this) ? Optional.of(kind.cast(this)) : Optional.empty();
   }
 }

@@ -395,7 +395,7 @@ public final class Core {
 
   /** A state was hashed, or a pause has ended. Continues with what has waited for that. */
   void resume() {
-    timeout.pauses.set(executor.pauses.isPaused());
+    timeout.pauses.set(executor.machine.isPaused());
     Node node = deferred;
     if (node != null) {
       decide(node);
@@ -421,7 +421,7 @@ public final class Core {
   private void stopped(Throwable why) {
     requests.fail(Status.stopped(why));
     reads.fail(Status.stopped(why));
-    executor.pauses.failHeld(Status.stopped(why));
+    executor.held.failAll(Status.stopped(why));
     feed.close();
     if (disk.exists()) {
       checkpoints.close();
@@ -644,7 +644,7 @@ public final class Core {
     checkpoints.forget();
     checkpoints.store();
     timeout.pauses.set(
-        executor.pauses.isPaused() || (deferred != null && executor.pauses.isLarge()));
+        executor.machine.isPaused() || (deferred != null && executor.machine.pausedBytes() > 0));
     fetcher.decided();
     reads.decided();
     feed.decided();

@@ -82,7 +82,7 @@ public final class Lifecycle {
   /** Brings the replica to the state that its disk describes, or stops it. */
   void recover() {
     core.executor.checks.amongLiars();
-    core.executor.pauses.allow(archive, () -> context.process().execute(this::pauseEnded));
+    core.executor.machine.allowPauses(archive, () -> context.process().execute(this::pauseEnded));
     RequestExecutor.Predecessor before = beginning;
     beginning = null;
     if (before != null && !restores(() -> core.executor.succeed(before))) {
@@ -185,14 +185,14 @@ public final class Lifecycle {
 
   /** Whether the next entry would block the event loop. A recovery has nothing else to do. */
   boolean awaitsPause() {
-    return core.executor.pauses.isPaused() && !disk.isRecovering();
+    return core.executor.machine.isPaused() && !disk.isRecovering();
   }
 
   private void pauseEnded() {
     if (!status.isStopped()
-        && !core.executor.pauses.isPaused()
-        && restores(core.executor.pauses::await)) {
-      core.executor.pauses.answerHeld();
+        && !core.executor.machine.isPaused()
+        && restores(core.executor.machine::awaitPause)) {
+      core.executor.held.answerAll();
       core.resume();
     }
   }
@@ -200,7 +200,7 @@ public final class Lifecycle {
   /** As below. Outside a recovery, a large state may still be loading afterwards. */
   boolean restores(Snapshot snapshot) {
     boolean restored = restores(() -> core.executor.restore(snapshot, !disk.isRecovering()));
-    core.timeout.pauses.set(core.executor.pauses.isPaused());
+    core.timeout.pauses.set(core.executor.machine.isPaused());
     return restored;
   }
 

@@ -444,8 +444,8 @@ public final class Learner {
     List<String> faults = new ArrayList<>();
     silent.forEach(p -> faults.add("replica " + p + " does not answer"));
     liars().forEach(p -> faults.add("replica " + p + " is proven Byzantine"));
-    if (!executor.checks.trouble().isEmpty()) {
-      faults.add(executor.checks.trouble());
+    if (!executor.machine.trouble().isEmpty()) {
+      faults.add(executor.machine.trouble());
     }
     if (!check.difference().isEmpty()) {
       faults.add(check.difference());

@@ -107,9 +107,9 @@ public final class Clients {
 
   private void serve(Request request, CompletableFuture<Value> reply) {
     if (request.number() == 0) {
-      executor.meters.read(timed -> ask(request, timed)).accept(reply);
+      executor.machine.meters.read(timed -> ask(request, timed)).accept(reply);
     } else {
-      executor.meters.command(timed -> requests.order(request, timed)).accept(reply);
+      executor.machine.meters.command(timed -> requests.order(request, timed)).accept(reply);
     }
   }
 
@@ -207,7 +207,7 @@ public final class Clients {
               }
               boolean answers =
                   thrown == null
-                      && !executor.pauses.isPaused()
+                      && !executor.machine.isPaused()
                       && (executor.knows(request) || !rules.readsForClientsOnly());
               // If the log has ended, the key is removed or the machine pauses, the client gets the
               // same from all replicas when it orders the question.

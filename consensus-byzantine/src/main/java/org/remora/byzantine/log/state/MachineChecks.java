@@ -10,20 +10,17 @@ import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.crash.log.CheckedMachine;
-import org.remora.crash.log.StateMachine;
+import org.remora.log.internal.Applier;
 import org.remora.log.internal.FieldHashes;
 import org.remora.log.internal.OutcomeHash;
-import org.remora.log.internal.PausingMachine;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /** Records what a {@link CheckedMachine} does in each entry. For other machines it does nothing. */
 public final class MachineChecks {
   private final Config config;
+  private final Applier applier;
   private final @Nullable CheckedMachine machine;
-
-  /** Null for other machines, because the explorer cannot compare replicas that hold one. */
-  private final @Nullable OutcomeHash hash;
 
   /** For each request of the current entry, the hash of its command's outcome; else 0. */
   private int[] hashes = new int[16];
@@ -33,10 +30,10 @@ public final class MachineChecks {
   private Value outcomes = Value.EMPTY;
   private boolean wantsState;
 
-  MachineChecks(Config config, StateMachine machine) {
+  MachineChecks(Config config, Applier applier) {
     this.config = config;
-    this.machine = machine instanceof CheckedMachine checked ? checked : null;
-    hash = this.machine == null ? null : new OutcomeHash();
+    this.applier = applier;
+    machine = applier.checked;
   }
 
   /** Whether the machine is a {@link CheckedMachine}. */
@@ -66,8 +63,8 @@ public final class MachineChecks {
   }
 
   void endCommand(Value result) {
-    if (hash != null) {
-      hashes[parts - 1] = hash.of(result.isBottom() ? Value.EMPTY : result);
+    if (machine != null) {
+      hashes[parts - 1] = applier.outcome(result.isBottom() ? Value.EMPTY : result);
     }
   }
 
@@ -121,12 +118,6 @@ public final class MachineChecks {
       all.next(); // The table of requests is the second part then.
     }
     return FieldHashes.encode(
-        machine.fieldHashes(machine instanceof PausingMachine ? all.inPieces() : all),
-        FieldHashes.BYTES_MAX);
-  }
-
-  /** As {@link CheckedMachine#trouble}. */
-  public String trouble() {
-    return machine == null ? "" : machine.trouble();
+        machine.fieldHashes(applier.canPause() ? all.inPieces() : all), FieldHashes.BYTES_MAX);
   }
 }

@@ -24,11 +24,9 @@ import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.format.UsedNumbers;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
-import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
-import org.remora.log.internal.Meters;
-import org.remora.log.internal.PausingMachine;
+import org.remora.log.internal.Applier;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Signer;
@@ -64,18 +62,17 @@ public final class RequestExecutor {
   /** The features that are on. */
   public final FeatureSwitch features;
 
-  /** The measurements of this replica. */
-  public final Meters meters = new Meters();
+  /** The state machine. */
+  public final Applier machine;
 
   /** The checks of a {@code CheckedMachine}. */
   public final MachineChecks checks;
 
-  /** The pauses of a {@link PausingMachine}. */
-  public final MachinePauses pauses;
+  /** The questions that wait for the end of the machine's pause. */
+  public final HeldQuestions held = new HeldQuestions();
 
   private final Config config;
   private final ByzantineLogRules rules;
-  private final StateMachine machine;
   private final Listener listener;
   private final Signer founders;
   private final Signatures signatures;
@@ -91,7 +88,7 @@ public final class RequestExecutor {
   private final Map<Integer, NavigableMap<Long, Applied>> bySender = new LinkedHashMap<>();
 
   /** The log that continues with this state; null until this log ends. */
-  private @Nullable Successor successor;
+  private volatile @Nullable Successor successor;
 
   /** The index of the entry that ended the log; 0 before that. */
   private long end;
@@ -132,6 +129,16 @@ public final class RequestExecutor {
       Signatures signatures,
       StateMachine machine,
       Listener listener) {
+    this(config, rules, founders, signatures, new Applier(machine), listener);
+  }
+
+  private RequestExecutor(
+      Config config,
+      ByzantineLogRules rules,
+      Signer founders,
+      Signatures signatures,
+      Applier machine,
+      Listener listener) {
     this.config = config;
     this.rules = rules;
     this.founders = founders;
@@ -141,7 +148,6 @@ public final class RequestExecutor {
     this.listener = listener;
     clients = new ClientTable(config, rules, founders);
     checks = new MachineChecks(config, machine);
-    pauses = new MachinePauses(machine);
     budget = new ResultBudget(config);
     for (int sender = 0; sender <= config.processes(); sender++) {
       sessions(sender).put(0L, new Applied(AHEAD_MAX));
@@ -218,8 +224,8 @@ public final class RequestExecutor {
         successor == null
             ? List.of(writer.toValue())
             : List.of(new ValueWriter().putValue(next).toValue(), writer.toValue());
-    Iterator<Value> state = meters.capture(machine::capture);
-    return machine instanceof PausingMachine
+    Iterator<Value> state = machine.capture();
+    return machine.canPause()
         ? new Snapshot.LastPartInPieces(own, state)
         : Parts.concat(List.of(own.iterator(), state));
   }
@@ -245,24 +251,18 @@ public final class RequestExecutor {
     restore(snapshot, false);
   }
 
-  /** As above; with {@code mayPause} as {@link PausingMachine#restoreSoon}. */
+  /** As above; with {@code mayPause} the machine may begin a pause. */
   public void restore(Snapshot snapshot, boolean mayPause) {
     Snapshot.Reader parts = snapshot.parts();
     restoreRequests(parts);
-    if (!(machine instanceof PausingMachine pausing)) {
-      machine.restore(parts);
-    } else if (mayPause) {
-      pausing.restoreSoon(parts.inPieces());
-    } else {
-      machine.restore(parts.inPieces());
-    }
+    machine.restore(machine.canPause() ? parts.inPieces() : parts, mayPause);
     lastApplied = snapshot.checkpoint.index();
   }
 
   /** Replaces the whole state by one that was captured after an entry. */
   public void restore(long index, Iterator<Value> parts) {
     restoreRequests(parts);
-    machine.restore(parts);
+    machine.restore(parts, false);
     lastApplied = index;
   }
 
@@ -335,8 +335,8 @@ public final class RequestExecutor {
     before = old.before + old.end;
     clients.succeed(old.clients);
     features.succeed(old.features);
-    if (machine instanceof CheckedMachine checked) {
-      checked.beginSuccessor();
+    if (machine.checked != null) {
+      machine.checked.beginSuccessor();
     }
     if (rules.keepsSessions()) {
       int shift = config.processes() - old.config.processes();
@@ -376,7 +376,7 @@ public final class RequestExecutor {
         : clients.has(sender - config.processes(), key);
   }
 
-  /** The log that continues with this state; null if this log has not ended. */
+  /** The log that continues with this state; null if this log has not ended. For any thread. */
   public @Nullable Successor successor() {
     return successor;
   }
@@ -609,10 +609,7 @@ public final class RequestExecutor {
       throw new MalformedValueException("a client has signed a malformed request");
     }
     return switch (operation.kind()) {
-      case QUESTION ->
-          machine instanceof CheckedMachine checked
-              ? checked.queryInLog(operation.content())
-              : machine.query(operation.content());
+      case QUESTION -> machine.queryInLog(operation.content());
       case COMMAND -> execute(Origin.client(client), index, operation.content());
       case END -> end(index, client, operation.content());
       case CLIENTS -> change(client, operation.content());
@@ -633,7 +630,7 @@ public final class RequestExecutor {
   private Value execute(Origin origin, long index, Value command) {
     checks.beginCommand();
     Value result = machine.apply(origin, before + index, copy(command));
-    checks.endCommand(Objects.requireNonNull(result, "no result"));
+    checks.endCommand(result);
     return result;
   }
 
@@ -686,11 +683,11 @@ public final class RequestExecutor {
 
   /** Queries the state machine, at once or after its pause. The future gets the outcome. */
   public void query(Value question, CompletableFuture<Value> answer) {
-    if (pauses.holds(answer, () -> query(question, answer))) {
+    if (machine.isPaused() && held.add(answer, () -> query(question, answer))) {
       return;
     }
     try {
-      answer.complete(Objects.requireNonNull(machine.query(question), "query returned null"));
+      answer.complete(machine.query(question));
     } catch (Throwable thrown) { // goes to the caller: a question changes nothing
       answer.completeExceptionally(thrown);
     }

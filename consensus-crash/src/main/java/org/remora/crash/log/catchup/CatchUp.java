@@ -273,7 +273,7 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
 
   @Override
   public void afterInstall(Runnable step) {
-    if (state.machine().isPaused()) {
+    if (state.machine().applier.isPaused()) {
       state.keeper().offload(step);
     } else {
       step.run();

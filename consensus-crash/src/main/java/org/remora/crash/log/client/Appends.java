@@ -2,10 +2,8 @@ package org.remora.crash.log.client;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.LogSettings;
@@ -16,7 +14,7 @@ import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.state.LocalSession;
 import org.remora.crash.log.state.Sessions;
-import org.remora.memory.Clock;
+import org.remora.log.internal.WaitingCommands;
 import org.remora.memory.Value;
 
 /**
@@ -54,7 +52,7 @@ public final class Appends {
   private @Nullable LocalSession own;
 
   /** Commands that wait for room in this replica's session, in their order. */
-  private final Set<Waiting> waitingForRoom = new LinkedHashSet<>();
+  private final WaitingCommands waitingForRoom = new WaitingCommands();
 
   private boolean admitSet;
 
@@ -62,21 +60,6 @@ public final class Appends {
     this.core = core;
     this.owner = owner;
     settings = core.settings();
-  }
-
-  /**
-   * A command that waits for room. A class and not a record, so that equal commands stay apart in
-   * the set.
-   */
-  private static final class Waiting {
-    final Value payload;
-    final CompletableFuture<Value> result;
-    Clock.@Nullable Timer timer;
-
-    Waiting(Value payload, CompletableFuture<Value> result) {
-      this.payload = payload;
-      this.result = result;
-    }
   }
 
   // ---- Requests.
@@ -141,20 +124,16 @@ public final class Appends {
               + ")");
       return;
     }
-    Waiting waiting = new Waiting(payload, result);
-    waitingForRoom.add(waiting);
-    waiting.timer =
-        core.after(
-            waitNanosMax,
-            () -> {
-              if (waitingForRoom.remove(waiting)) {
-                owner.overloaded(
-                    result,
-                    "the session still had too many unanswered commands after "
-                        + waitNanosMax
-                        + " ns");
-              }
-            });
+    waitingForRoom.add(
+        payload,
+        result,
+        expiry -> core.after(waitNanosMax, expiry),
+        () ->
+            owner.overloaded(
+                result,
+                "the session still had too many unanswered commands after "
+                    + waitNanosMax
+                    + " ns"));
     admitLater();
   }
 
@@ -176,13 +155,8 @@ public final class Appends {
 
   private void admit() {
     while (!core.isClosed() && !waitingForRoom.isEmpty() && ownSession().hasRoom()) {
-      Waiting first = waitingForRoom.iterator().next();
-      waitingForRoom.remove(first);
-      Clock.Timer timer = first.timer;
-      if (timer != null) {
-        timer.cancel();
-      }
-      append(ownSession(), Command.Kind.APPLY, first.payload, first.result);
+      waitingForRoom.sendFirst(
+          (payload, result) -> append(ownSession(), Command.Kind.APPLY, payload, result));
     }
   }
 
@@ -510,7 +484,6 @@ public final class Appends {
     opening.values().forEach(each -> each.completeExceptionally(why));
     byNumber.values().forEach(each -> each.fail(why));
     byId.values().forEach(each -> each.fail(why));
-    new ArrayList<>(waitingForRoom).forEach(each -> each.result.completeExceptionally(why));
-    waitingForRoom.clear();
+    waitingForRoom.failAll(result -> result.completeExceptionally(why));
   }
 }

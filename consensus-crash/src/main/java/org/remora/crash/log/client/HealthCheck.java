@@ -223,7 +223,7 @@ public final class HealthCheck {
       return with(status, found.health(), keeper.pendingResolution());
     }
     String fault =
-        Stream.of(machine.trouble(), keeper.shortage())
+        Stream.of(machine.applier.trouble(), keeper.shortage())
             .filter(text -> !text.isEmpty())
             .collect(Collectors.joining("; "));
     if (found.health().serves() && !fault.isEmpty()) {

@@ -121,7 +121,7 @@ public final class Reads {
   private void captureNow(CompletableFuture<CapturedState> answer) {
     CapturedState state;
     try {
-      state = new CapturedState(core.applied(), machine.capture(), log.get());
+      state = new CapturedState(core.applied(), machine.applier.capture(), log.get());
     } catch (Throwable thrown) { // goes to the caller, as in a query: nothing has changed
       answer.completeExceptionally(thrown);
       return;
@@ -166,7 +166,7 @@ public final class Reads {
       answer.completeExceptionally(owner.closedException());
     } else if (core.isDisputed()) {
       answer.completeExceptionally(new IllegalStateException(core.dispute()));
-    } else if (machine.isPaused()) {
+    } else if (machine.applier.isPaused()) {
       Read read = new Read(answer, true, answers);
       read.from = 1;
       add(read);
@@ -231,7 +231,7 @@ public final class Reads {
       Read read = each.getValue();
       if (read.from != 0
           && read.from <= (read.needsState ? core.applied() : core.decided()) + 1
-          && !(read.needsState && machine.isPaused())
+          && !(read.needsState && machine.applier.isPaused())
           && reads.remove(each.getKey()) != null) {
         read.answers.run();
       }

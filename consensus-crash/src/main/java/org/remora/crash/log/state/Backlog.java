@@ -54,7 +54,7 @@ final class Backlog {
 
   /** Whether a new entry would have to wait. */
   boolean exists() {
-    return !entries.isEmpty() || machine.isPaused();
+    return !entries.isEmpty() || machine.applier.isPaused();
   }
 
   boolean isFull() {
@@ -86,12 +86,12 @@ final class Backlog {
   }
 
   private void turn(long most) {
-    if (core.isClosed() || machine.isPaused()) {
+    if (core.isClosed() || machine.applier.isPaused()) {
       return;
     }
     machine.awaitPause(); // It returns at once, and stops the replica if a restore has failed.
     long rest = bytes - most;
-    while (bytes > rest && !entries.isEmpty() && !machine.isPaused() && !core.isClosed()) {
+    while (bytes > rest && !entries.isEmpty() && !machine.applier.isPaused() && !core.isClosed()) {
       applyFirst();
     }
     if (!core.isClosed()) {

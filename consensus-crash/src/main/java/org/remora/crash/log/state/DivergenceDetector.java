@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CheckedMachine;
-import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.LogMessage;
@@ -55,7 +54,10 @@ public final class DivergenceDetector implements Ballots.Owner {
       CheckedMachine machine, Outcomes outcomes, StateChecks states, EntryCache entries) {}
 
   DivergenceDetector(
-      LogContext core, ReplicatedState state, ReplicatedState.Owner owner, StateMachine machine) {
+      LogContext core,
+      ReplicatedState state,
+      ReplicatedState.Owner owner,
+      @Nullable CheckedMachine checked) {
     this.core = core;
     this.state = state;
     this.owner = owner;
@@ -63,7 +65,7 @@ public final class DivergenceDetector implements Ballots.Owner {
     failures = new FailureDigest(core, ballots);
     earlier = new EarlierReleases(core, failures);
     checks =
-        machine instanceof CheckedMachine checked
+        checked != null
             ? new Checks(
                 checked,
                 new Outcomes(core, ballots),

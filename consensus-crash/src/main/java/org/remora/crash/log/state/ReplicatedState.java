@@ -126,10 +126,10 @@ public final class ReplicatedState implements StateKeeper.Owner {
     cache = new EntryCache(settings.tailBytes(), archive::stage);
     sessions = new Sessions(settings, failure);
     keeper = new StateKeeper(core, this, archive);
-    divergence = new DivergenceDetector(core, this, owner, machine);
+    divergence = new DivergenceDetector(core, this, owner, this.machine.applier.checked);
     history = new History(settings.ring());
     backlog = new Backlog(core, this.machine, archive, this::applyDeferred, this::backlogShrank);
-    this.machine.allowPauses(archive, backlog::resume);
+    this.machine.applier.allowPauses(archive, () -> core.process().execute(backlog::resume));
     identity =
         new LogIdentity(
             0, core.process().processes(), core.process().memories(), configuration.memories());
@@ -157,7 +157,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
 
   @Override
   public long pausedBytes() {
-    return machine.pausedBytes();
+    return machine.applier.pausedBytes();
   }
 
   /** The members after the entry {@link #decided}. */
@@ -412,7 +412,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
     if (local != null && !core.isDisputed()) {
       local.answered(command.sequence(), session);
     }
-    while (sessions.holdMoreThan(machine.keptResultBytesMax())) {
+    while (sessions.holdMoreThan(machine.applier.keptResultBytesMax())) {
       owner.sessionEnded(sessions.endEldest());
     }
   }
@@ -527,7 +527,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
 
   @Override
   public Iterator<Value> capture() {
-    Iterator<Value> parts = machine.capture();
+    Iterator<Value> parts = machine.applier.capture();
     keeper.turns.announce();
     return parts;
   }
@@ -547,7 +547,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
    * user's code throws.
    */
   public Iterator<Value> snapshot() {
-    return machine.snapshot();
+    return machine.applier.snapshotParts();
   }
 
   /**

@@ -3,30 +3,25 @@ package org.remora.crash.log.state;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Iterator;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
-import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.Command;
 import org.remora.log.Origin;
-import org.remora.log.internal.Meters;
+import org.remora.log.internal.Applier;
 import org.remora.log.internal.OutcomeHash;
-import org.remora.log.internal.PausingMachine;
 import org.remora.log.internal.Thrown;
-import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls the user's state machine and handles its failures. An exception is returned as the result
- * of the command or read that caused it. The replica stops if {@code apply} throws a {@link
- * LinkageError} or a {@link VirtualMachineError} other than a stack overflow. It also stops if
- * {@code restore} throws anything. In both cases, the state machine's state is unknown. Only this
- * replica stops: the JVM and any other replicas in it keep running.
+ * Handles the failures of the user's state machine on the crash log. An exception is returned as
+ * the result of the command or read that caused it. The replica stops if {@code apply} throws a
+ * {@link LinkageError} or a {@link VirtualMachineError} other than a stack overflow. It also stops
+ * if {@code restore} throws anything. In both cases, the state machine's state is unknown. Only
+ * this replica stops: the JVM and any other replicas in it keep running.
  */
 public final class UserMachine {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -34,14 +29,12 @@ public final class UserMachine {
   /** The shortest time between two log lines about failed commands, or about failed reads. */
   private static final long LOG_NANOS = 1_000_000_000L;
 
-  /** The measurements of this replica. */
-  public final Meters meters = new Meters();
+  /** For the calls whose failures need no handling here. */
+  public final Applier applier;
 
   private final LogContext core;
-  private final StateMachine machine;
   private final Warnings commands = new Warnings("commands");
   private final Warnings reads = new Warnings("reads");
-  private final @Nullable OutcomeHash hash;
   private long restoredBytes;
 
   /** The entry of the last restore that may have begun a pause. */
@@ -50,44 +43,12 @@ public final class UserMachine {
   /** Wraps a state machine; only the event loop may call it from now on. */
   public UserMachine(LogContext core, StateMachine machine) {
     this.core = core;
-    this.machine = machine;
-    hash = machine instanceof CheckedMachine ? new OutcomeHash() : null;
-  }
-
-  /** As {@link CheckedMachine#check}, on any thread. */
-  public void check(Value command) {
-    if (machine instanceof CheckedMachine checked) {
-      checked.check(command);
-    }
-  }
-
-  /** As {@link CheckedMachine#trouble}. */
-  public String trouble() {
-    return machine instanceof CheckedMachine checked ? checked.trouble() : "";
-  }
-
-  /** As {@link PausingMachine#allowPauses}; {@code ended} runs on the event loop. */
-  void allowPauses(Archive archive, Runnable ended) {
-    if (machine instanceof PausingMachine pausing) {
-      pausing.allowPauses(archive, () -> core.process().execute(ended));
-    }
-  }
-
-  /** Whether a query would block. */
-  public boolean isPaused() {
-    return machine instanceof PausingMachine pausing && pausing.isPaused();
+    applier = new Applier(machine);
   }
 
   /** Waits for the end of a pause. Stops this replica if its restore has failed. */
   void awaitPause() {
-    if (machine instanceof PausingMachine pausing) {
-      var unused = restore(restoredIndex, pausing::awaitPause);
-    }
-  }
-
-  /** As {@link PausingMachine#pausedBytes}. */
-  long pausedBytes() {
-    return machine instanceof PausingMachine pausing ? pausing.pausedBytes() : 0;
+    var unused = restore(restoredIndex, applier::awaitPause);
   }
 
   /** The size of the last state that a checked machine has restored from parts. */
@@ -103,11 +64,9 @@ public final class UserMachine {
    */
   int apply(long index, Command command, Sessions.Session session) {
     try {
-      Value result =
-          Objects.requireNonNull(
-              machine.apply(Origin.TRUSTED, index, command.payload()), "no result");
+      Value result = applier.apply(Origin.TRUSTED, index, command.payload());
       session.done(command.sequence(), result, false);
-      return hash == null ? 0 : hash.of(result);
+      return applier.outcome(result);
     } catch (Throwable thrown) {
       if (Thrown.isOfThisJvm(thrown)) {
         // The error may have interrupted a change, at another point than in the other replicas.
@@ -155,15 +114,11 @@ public final class UserMachine {
     }
   }
 
-  long keptResultBytesMax() {
-    return machine.keptResultBytesMax();
-  }
-
   /** Answers a question. */
   public void query(Value question, CompletableFuture<Value> answer) {
     Value result;
     try {
-      result = Objects.requireNonNull(machine.query(question), "query returned null");
+      result = applier.query(question);
     } catch (Throwable thrown) { // goes to the caller: a question changes nothing
       if (!core.rules().containsQueryFailures()) {
         throw thrown;
@@ -175,33 +130,19 @@ public final class UserMachine {
     answer.complete(result);
   }
 
-  /** The bytes of a snapshot, in parts. Throws what the user's code throws. */
-  Iterator<Value> snapshot() {
-    return Objects.requireNonNull(machine.snapshotParts(), "snapshotParts returned null");
-  }
-
-  /** The present state, in parts that any thread may take. Throws what the user's code throws. */
-  public Iterator<Value> capture() {
-    return Objects.requireNonNull(meters.capture(machine::capture), "capture returned null");
-  }
-
   /** As below, with the parts of a captured state. It may begin a pause. */
   boolean restore(long index, Iterator<Value> parts) {
     MeasuredParts measured = new MeasuredParts(parts);
-    boolean restored;
-    if (machine instanceof PausingMachine pausing) {
-      restoredIndex = index;
-      restored = restore(index, () -> pausing.restoreSoon(measured));
-    } else {
-      restored = restore(index, () -> machine.restore(hash == null ? parts : measured));
-    }
+    restoredIndex = index;
+    boolean restored =
+        restore(index, () -> applier.restore(applier.checked == null ? parts : measured, true));
     restoredBytes = measured.bytes();
     return restored;
   }
 
   /** Replaces the state; false if that failed, and this replica has stopped. */
   boolean restore(long index, Value state) {
-    return restore(index, () -> machine.restore(state));
+    return restore(index, () -> applier.restore(state));
   }
 
   private boolean restore(long index, Runnable replaces) {
