@@ -163,10 +163,10 @@ public final class Main implements Runnable {
   public static int run(PrintWriter out, PrintWriter err, String... args) {
     // Numbers must not depend on the locale.
     Locale.setDefault(Locale.ROOT);
-    if (args.length > 0 && LOGGING.containsKey(args[0]) && System.getProperty(LOG_LEVEL) == null) {
+    if (System.getProperty(LOG_LEVEL) == null) {
       // The property is read when the first logger is created. That has not happened yet if the JVM
       // was started for this command.
-      System.setProperty(LOG_LEVEL, LOGGING.get(args[0]));
+      System.setProperty(LOG_LEVEL, args.length > 0 ? LOGGING.getOrDefault(args[0], "off") : "off");
     }
     if (args.length > 0 && args[0].equals("client") && System.getProperty(TLS_LOG_LEVEL) == null) {
       // The only warning before the client's certificate expires.

@@ -110,6 +110,7 @@ public record Run(List<Measurement> measurements, List<Double> warmUp, Optional<
     // the kernel clears pages.
     command.addAll(
         List.of("-Xms1g", "-Xmx4g", "-XX:+AlwaysPreTouch", "-Djava.net.preferIPv4Stack=true"));
+    command.add("-Dorg.slf4j.simpleLogger.defaultLogLevel=off");
     command.addAll(contender.jvmOptions());
     command.add("-cp");
     command.add(

@@ -90,6 +90,7 @@ public final class MemoryProcess implements AutoCloseable {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
     command.addAll(JVM_OPTIONS);
+    command.add("-Dorg.slf4j.simpleLogger.defaultLogLevel=off");
     command.addAll(options);
     command.add("-cp");
     command.add(System.getProperty("java.class.path", ""));
