@@ -28,4 +28,8 @@ module org.remora.group {
       org.remora.apps,
       org.remora.ordering,
       org.remora.store;
+  exports org.remora.group.spi to
+      org.remora.admin;
+
+  uses org.remora.group.spi.HostProvider;
 }

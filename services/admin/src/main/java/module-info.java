@@ -33,4 +33,7 @@ module org.remora.admin {
   exports org.remora.admin.spi to
       org.remora.apps,
       org.remora.ordering;
+
+  provides org.remora.group.spi.HostProvider with
+      org.remora.admin.embedded.EmbeddedHosts;
 }

@@ -6,11 +6,13 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.Ownership;
 import org.remora.group.database.DatabaseMachine;
+import org.remora.log.internal.Arguments;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
@@ -22,22 +24,27 @@ import org.remora.memory.disk.FileArchive;
  * @param <D> the application's class that implements the database
  */
 public final class DatabaseMember<D extends Database> extends Member {
-  private final DatabaseMachine machine;
+  private final AutoCloseable database;
 
-  private DatabaseMember(Member member, DatabaseMachine machine) {
-    super(member);
-    this.machine = machine;
+  private DatabaseMember(Lifetime lifetime, AutoCloseable database) {
+    super(lifetime);
+    this.database = database;
   }
 
   static <D extends Database> DatabaseMember<D> start(
       MemberStarter starter, DatabaseService<D> service, D database) throws IOException {
-    DatabaseMachine machine = null;
+    AtomicBoolean isClosed = new AtomicBoolean();
+    AutoCloseable once =
+        () -> {
+          if (!isClosed.getAndSet(true)) {
+            database.close();
+          }
+        };
     try {
-      machine = service.machine(database);
-      return new DatabaseMember<>(starter.start(machine), machine);
+      return new DatabaseMember<>(starter.launch(() -> service.machine(database), once), once);
     } catch (IOException | RuntimeException e) {
       try {
-        (machine == null ? database : (AutoCloseable) machine::close).close();
+        once.close();
       } catch (Exception alsoInClose) {
         e.addSuppressed(alsoInClose);
       }
@@ -45,10 +52,19 @@ public final class DatabaseMember<D extends Database> extends Member {
     }
   }
 
+  private static DatabaseMachine machine(MemberParts parts) {
+    return parts.machine.feature(DatabaseMachine.class).orElseThrow();
+  }
+
+  private DatabaseMachine machine() {
+    return machine(parts());
+  }
+
   /** Opens the machine's database, if it has one. The store's lock keeps a second start away. */
   static void open(StateMachine machine, Group group, Supplier<String> log, Archive store)
       throws IOException {
-    if (!(machine instanceof DatabaseMachine stored)) {
+    DatabaseMachine stored = machine.feature(DatabaseMachine.class).orElse(null);
+    if (stored == null) {
       return;
     }
     Runnable request = () -> {};
@@ -69,8 +85,8 @@ public final class DatabaseMember<D extends Database> extends Member {
 
   /** For a test group, after the member has ended. */
   void closeDatabase() {
-    try {
-      machine.close();
+    try (database) {
+      machine().close();
     } catch (Exception e) {
       throw new IllegalStateException("cannot close the database of member " + number(), e);
     }
@@ -78,19 +94,27 @@ public final class DatabaseMember<D extends Database> extends Member {
 
   /** As {@link Replicated#submit(Command)}. This member's database has committed by the answer. */
   public <R extends @Nullable Object> CompletableFuture<R> submit(Command<D, R> command) {
-    return result(command, log().append(machine.schema().encode(command)));
+    return append(command, 0);
   }
 
   /** As {@link Replicated#submit(Command, Duration)}. */
   public <R extends @Nullable Object> CompletableFuture<R> submit(
       Command<D, R> command, Duration waitMax) {
     long nanos = TimeUnit.NANOSECONDS.convert(waitMax);
-    return result(command, log().append(machine.schema().encode(command), nanos));
+    Arguments.checkWait(nanos);
+    return append(command, nanos);
+  }
+
+  private <R extends @Nullable Object> CompletableFuture<R> append(
+      Command<D, R> command, long waitNanosMax) {
+    Value encoded = machine().schema().encode(command);
+    return result(command, lifetime.command(parts -> parts.append(encoded, waitNanosMax)));
   }
 
   /** As {@link Replicated#read}. */
   public <R extends @Nullable Object> CompletableFuture<R> read(Query<D, R> query) {
-    return result(query, log().read(machine.schema().encode(query)));
+    Value encoded = machine().schema().encode(query);
+    return result(query, lifetime.query(parts -> parts.read(encoded)));
   }
 
   /**
@@ -98,16 +122,20 @@ public final class DatabaseMember<D extends Database> extends Member {
    * until the log has confirmed all commands that the database has.
    */
   public <R extends @Nullable Object> CompletableFuture<R> readStale(Query<D, R> query) {
-    Value encoded = machine.schema().encode(query);
+    Value encoded = machine().schema().encode(query);
     // On the Byzantine log the machine would reload the database to answer this.
-    return machine.isAhead()
-        ? CompletableFuture.failedFuture(DatabaseMachine.unconfirmed())
-        : result(query, log().readStale(encoded));
+    return result(
+        query,
+        lifetime.query(
+            parts ->
+                machine(parts).isAhead()
+                    ? CompletableFuture.failedFuture(DatabaseMachine.unconfirmed())
+                    : parts.readStale(encoded)));
   }
 
   /** The number of commands that this member's database has, including refused ones. */
   public long position() {
-    return machine.position();
+    return machine().position();
   }
 
   @SuppressWarnings({"unchecked", "NullAway"}) // The schema has the codec of R, which may be null.
@@ -116,7 +144,7 @@ public final class DatabaseMember<D extends Database> extends Member {
     return answer.handle(
         (bytes, thrown) -> {
           if (thrown == null) {
-            return (R) machine.schema().result(request, bytes);
+            return (R) machine().schema().result(request, bytes);
           }
           Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
           throw new CompletionException(cause == null ? thrown : DatabaseMachine.original(cause));

@@ -1,12 +1,12 @@
 package org.remora.group;
 
 import java.io.IOException;
-import java.util.Objects;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
 import org.remora.group.member.Resources;
+import org.remora.group.member.Wrappers;
 import org.remora.log.Log;
 import org.remora.memory.release.Release;
 import org.remora.socket.SocketGuest;
@@ -66,7 +66,7 @@ public final class LearnerStarter {
    *     transport is RDMA and a replica lacks the address {@code learners}
    */
   public Member start(StateMachine machine) throws IOException {
-    Objects.requireNonNull(machine);
+    Wrappers.check(machine);
     LoggerFactory.getLogger(Member.class)
         .info("learner {} runs Remora {}", client, Release.CURRENT.version());
     SocketGuest guest = Starts.guest(group, byzantine.ofLearner(client), callerRuns);
@@ -77,7 +77,7 @@ public final class LearnerStarter {
       StateLimit.amongLiars(machine, byzantine.log().replicas());
       Log log = byzantine.learn(client, guest, machine, held::watch);
       return LimitKeeper.start(
-          new Member(group, guest, log, null, held, machine, null),
+          new Member(new MemberParts(group, guest, log, null, held, machine, null)),
           Runtime.getRuntime().maxMemory());
     } catch (RuntimeException e) {
       held.close(true);

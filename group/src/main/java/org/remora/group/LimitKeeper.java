@@ -70,7 +70,7 @@ final class LimitKeeper {
   static Member start(Member member, long heap) {
     LimitSetting setting = GroupFile.of(member.group()).stateLimit();
     StateLimit limit = member.stateLimit().orElse(null);
-    if (member.keeper != null && member.log() instanceof Replica replica) {
+    if (member.parts().keeper != null && member.log() instanceof Replica replica) {
       // A typed service has no limit, and needs the rest of its heap for snapshots.
       replica.limitRingBytes(Math.max(1, heap / (2 * RING_DIVISOR)));
     }
@@ -85,7 +85,7 @@ final class LimitKeeper {
   }
 
   private void check() {
-    if (member.resources.isClosing()) {
+    if (member.parts().resources.isClosing()) {
       return;
     }
     if (member.log() instanceof Replica replica) {

@@ -5,22 +5,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Backups;
 import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.ReplicaMetrics;
-import org.remora.crash.log.StateMachine;
-import org.remora.group.member.LeaderThread;
-import org.remora.group.member.Resources;
-import org.remora.group.service.ServiceKeeper;
-import org.remora.group.service.ServiceMachine;
 import org.remora.log.Log;
-import org.remora.log.LogStatus;
 import org.remora.memory.Node;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.metrics.DiskMetrics;
@@ -32,109 +25,63 @@ import org.remora.memory.metrics.DiskMetrics;
  *
  * <p>The state machine, listeners, and callbacks on the log's futures run on the member's event
  * loop. A call that would block there throws an {@link IllegalStateException} at once.
+ *
+ * <p>If the group has {@code open-admin: true}, as from {@code remora init}, a replica also serves
+ * its admin port, and follows the changes of a Byzantine group's machines. Each change begins a new
+ * log, so {@link #log}, {@link #node} and {@link #group} then return other objects. Typed requests,
+ * subscriptions and leaders' tasks go on by themselves.
  */
 public class Member implements AutoCloseable {
-  private static final long HAND_OVER_SECONDS_MAX = 5;
+  final Lifetime lifetime;
 
-  /** A service also saves its state, which may be large. Only a blocked command takes this long. */
-  private static final long SAVE_SECONDS_MAX = 300;
-
-  private static final long POLL_MILLIS = 10;
-
-  private final Group group;
-  private final Node node;
-  private final Log log;
-  private final @Nullable ReplicaMetrics metrics;
-  private final AtomicBoolean aborted;
-  private final @Nullable StateLimit stateLimit;
-
-  /** Parts that are added later are closed before the log. */
-  final Resources resources;
-
-  /** Null unless the state machine is that of a {@link Service}. */
-  final @Nullable ServiceKeeper keeper;
-
-  /** The machines of a Byzantine group; null unless a host runs this member. */
-  volatile @Nullable Machines administered;
-
-  Member(
-      Group group,
-      Node node,
-      Log log,
-      @Nullable ReplicaMetrics metrics,
-      Resources resources,
-      StateMachine machine,
-      @Nullable ServiceMachine restored) {
-    this.group = group;
-    stateLimit = machine instanceof StateLimit.Machine limited ? limited.stateLimit() : null;
-    this.node = node;
-    this.log = log;
-    this.metrics = metrics;
-    this.resources = resources;
-    aborted = new AtomicBoolean();
-    resources.add(this::handOver);
-    keeper =
-        machine instanceof ServiceMachine typed
-            ? new ServiceKeeper(typed, restored, node, log, resources::failure)
-            : null;
-    if (keeper != null) {
-      resources.watch(keeper::failure);
-      resources.add(keeper);
-      keeper.start();
-    }
+  Member(Lifetime lifetime) {
+    this.lifetime = lifetime;
   }
 
-  /** Another view of a running member. */
-  Member(Member same) {
-    group = same.group;
-    node = same.node;
-    log = same.log;
-    metrics = same.metrics;
-    resources = same.resources;
-    aborted = same.aborted;
-    stateLimit = same.stateLimit;
-    keeper = same.keeper;
-    administered = same.administered;
+  final MemberParts parts() {
+    return lifetime.parts();
   }
 
   /** The number of this member's replica, from 1. */
   public final int number() {
-    return log.process();
+    return log().process();
   }
 
   /** The size and the limit of the state; empty unless it is a {@link StateLimit.Machine}. */
   public final Optional<StateLimit> stateLimit() {
-    return Optional.ofNullable(stateLimit);
+    return Optional.ofNullable(parts().stateLimit);
   }
 
   /**
    * Adds, replaces and removes the machines of the group.
    *
-   * @throws UnsupportedOperationException at a learner, and on the Byzantine log unless a {@code
-   *     ServiceHost} runs this member
+   * @throws UnsupportedOperationException at a learner, and on the Byzantine log unless the group
+   *     has {@code open-admin: true}, or a {@code ServiceHost} runs this member
    */
   public final Machines machines() {
-    Machines machines = resources.machines == null ? administered : resources.machines;
+    MemberParts parts = parts();
+    Machines machines =
+        parts.resources.machines == null ? parts.administered : parts.resources.machines;
     if (machines == null) {
       throw new UnsupportedOperationException(
-          "a Byzantine group changes its machines only if its replicas run in a ServiceHost. Ask one of those, or use MachineClient");
+          "a Byzantine group changes its machines only if its replicas have admin ports: set 'open-admin: true', or run them in a ServiceHost");
     }
     return machines;
   }
 
-  /** The group, as it was at this member's start. */
+  /** The group, as it was at the start of this member's {@link #log}. */
   public final Group group() {
-    return group;
+    return parts().group;
   }
 
   /** The log, at this member's replica. */
   public final Log log() {
-    return log;
+    return parts().log;
   }
 
   /** The process of the replica, for its event loop and its clock. The member closes it. */
   public final Node node() {
-    return node;
+    return parts().node;
   }
 
   /**
@@ -142,17 +89,17 @@ public class Member implements AutoCloseable {
    * feature {@link org.remora.log.FaultStatus} instead.
    */
   public final Optional<ReplicaMetrics> metrics() {
-    return Optional.ofNullable(metrics);
+    return Optional.ofNullable(parts().metrics);
   }
 
   /** The measurements of the replica's store; empty if it has none. */
   public final Optional<DiskMetrics> storeMetrics() {
-    return Optional.ofNullable(resources.store);
+    return Optional.ofNullable(parts().resources.store);
   }
 
   /** The measurements of the journal; empty unless this member hosts a memory that has one. */
   public final Optional<DiskMetrics> journalMetrics() {
-    return Optional.ofNullable(resources.journal);
+    return Optional.ofNullable(parts().resources.journal);
   }
 
   /**
@@ -161,7 +108,17 @@ public class Member implements AutoCloseable {
    * reports a part that did not stop cleanly.
    */
   public final Optional<String> failure() {
-    return resources.failure();
+    return lifetime.failure();
+  }
+
+  /**
+   * Completes when the member has been closed, or when a Byzantine group has removed or replaced
+   * its machine. It fails with a {@link ClosedReplicaException} within about a second of a {@link
+   * #failure}. Close the member in any case. In a seeded {@link TestGroup}, waiting for it does not
+   * run the simulation.
+   */
+  public final CompletableFuture<@Nullable Void> ended() {
+    return lifetime.ended();
   }
 
   /**
@@ -172,30 +129,7 @@ public class Member implements AutoCloseable {
    * @throws ClosedReplicaException if the member has stopped
    */
   public final void awaitReady(Duration timeout) throws InterruptedException, TimeoutException {
-    long nanos = TimeUnit.NANOSECONDS.convert(timeout);
-    long start = resources.platform.nanoTime();
-    String waitsFor = "it is still restoring its state, or its state machine does not return";
-    do {
-      Optional<String> failure = failure();
-      if (failure.isPresent() || resources.isClosing()) {
-        throw new ClosedReplicaException(failure.orElse("the member is closed"));
-      }
-      try {
-        long left = nanos - (resources.platform.nanoTime() - start);
-        LogStatus status = log.summary().get(Math.max(left, 1_000_000_000), TimeUnit.NANOSECONDS);
-        waitsFor = status.health().serves() ? serviceWaitsFor() : status.detail();
-        if (status.health().serves() && waitsFor.isEmpty()) {
-          return;
-        }
-      } catch (ExecutionException e) {
-        throw new ClosedReplicaException(failure().orElse(String.valueOf(e.getCause())));
-      } catch (TimeoutException e) {
-        break;
-      }
-      resources.platform.sleep(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
-    } while (resources.platform.nanoTime() - start < nanos);
-    throw new TimeoutException(
-        "replica " + number() + " is not ready after " + timeout.toMillis() + " ms: " + waitsFor);
+    lifetime.awaitReady(timeout);
   }
 
   /**
@@ -213,11 +147,12 @@ public class Member implements AutoCloseable {
    */
   public final long backup(Path file) throws IOException, InterruptedException {
     Objects.requireNonNull(file);
-    if (node.isEventLoop()) {
+    if (node().isEventLoop()) {
       throw new IllegalStateException("a backup would block the event loop: use another thread");
     }
     Backups backups =
-        log.feature(Backups.class)
+        log()
+            .feature(Backups.class)
             .orElseThrow(
                 () ->
                     new UnsupportedOperationException(
@@ -240,19 +175,13 @@ public class Member implements AutoCloseable {
    * <p><b>The task can still run at two members at once</b>, because a leader learns of its
    * successor only after a delay. Use the term as a fencing token, as {@link
    * org.remora.log.LeadershipListener} describes. That also holds for the task's own commands: the
-   * log accepts them from any replica.
+   * log accepts them from any replica. At a member that follows changes of machines, each successor
+   * adds 2<sup>40</sup> to the terms that the task gets, so that they keep rising.
    *
    * @throws UnsupportedOperationException in a seeded {@link TestGroup}, which has one thread
    */
   public final void whileLeading(LeaderTask task) {
-    if (resources.platform.isSimulated()) {
-      throw new UnsupportedOperationException(
-          "a leader's task needs a thread, so it cannot run under a seed: use"
-              + " log().watchLeadership, or a test group without a seed");
-    }
-    LeaderThread thread = new LeaderThread(log, Objects.requireNonNull(task));
-    thread.start();
-    log.watchLeadership(resources.add(thread));
+    lifetime.whileLeading(Objects.requireNonNull(task));
   }
 
   /**
@@ -266,7 +195,7 @@ public class Member implements AutoCloseable {
    */
   @Override
   public final void close() {
-    resources.close(!node.isEventLoop() && !LeaderThread.isCurrent(log));
+    lifetime.close(false);
   }
 
   /**
@@ -274,19 +203,6 @@ public class Member implements AutoCloseable {
    * Pending commands may or may not take effect. Otherwise as {@link #close}.
    */
   public final void abort() {
-    aborted.set(true);
-    close();
-  }
-
-  /** What a typed service waits for before it takes requests; empty for nothing. */
-  final String serviceWaitsFor() {
-    return keeper == null ? "" : keeper.waitsFor();
-  }
-
-  private void handOver() throws InterruptedException, ExecutionException, TimeoutException {
-    if (aborted.get() || node.failure().isPresent()) {
-      return;
-    }
-    log.close().get(keeper == null ? HAND_OVER_SECONDS_MAX : SAVE_SECONDS_MAX, TimeUnit.SECONDS);
+    lifetime.close(true);
   }
 }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -33,7 +34,9 @@ import org.remora.group.member.FaultLogger;
 import org.remora.group.member.MachineChanges;
 import org.remora.group.member.Resources;
 import org.remora.group.member.RosterKeeper;
+import org.remora.group.member.Wrappers;
 import org.remora.group.service.ServiceMachine;
+import org.remora.group.spi.HostProvider;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
 import org.remora.log.internal.ReleaseExchange;
@@ -45,6 +48,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.memory.files.JournalNote;
+import org.remora.memory.platform.Platform;
 import org.remora.memory.release.Release;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
@@ -244,7 +248,7 @@ public final class MemberStarter {
    * @throws IllegalArgumentException as {@link Service#machine}, before anything is started
    */
   public <S> Replicated<S> start(Service<S> service) throws IOException {
-    return new Replicated<>(start(service.machine()), service);
+    return new Replicated<>(new Member(launch(service::machine, () -> {})), service);
   }
 
   /**
@@ -264,37 +268,74 @@ public final class MemberStarter {
    * Starts the member, and returns without waiting for the others. If it throws, nothing is left
    * running.
    *
-   * @param machine in its initial state; the member restores into it what its store has
+   * <p>With {@code open-admin: true} in the group, the member opens its admin port and follows
+   * changes of machines, if the program has the artifact {@code remora-admin}. At its first start
+   * after a change of a Byzantine group's machines, it waits here for the group's state and
+   * memories.
+   *
+   * @param machine in its initial state; the member restores into it what its store has, and the
+   *     state with which each successor begins
    * @throws IOException if an address or a store cannot be used
    * @throws GroupException if a setting, key or certificate cannot be used
+   * @throws IllegalArgumentException for a wrapper that {@link StateMachine#feature} rules out
    */
   public Member start(StateMachine machine) throws IOException {
-    Objects.requireNonNull(machine);
+    Wrappers.check(machine);
+    return new Member(launch(() -> machine, () -> {}));
+  }
+
+  /**
+   * Starts the member, in a host if the group asks for that and none has called.
+   *
+   * @param shared outlives the state machines, and is closed last
+   */
+  Lifetime launch(Supplier<StateMachine> next, AutoCloseable shared) throws IOException {
+    if (!group.opensAdmin() || machines != null) {
+      return startParts(next.get(), shared);
+    }
+    var unused = group.admins(); // It throws if an address is missing.
+    HostProvider provider =
+        ServiceLoader.load(HostProvider.class, HostProvider.class.getClassLoader())
+            .findFirst()
+            .orElse(null);
+    if (provider == null || Platform.current().isSimulated()) {
+      LOG.warn(
+          "replica {} has no admin port, so 'remora client' cannot reach it: {}",
+          self,
+          provider == null
+              ? "add the artifact remora-admin to this program, or remove 'open-admin' from "
+                  + group
+              : "it runs in a simulation");
+      return startParts(next.get(), shared);
+    }
+    MemberStarter copy = in(group); // The host marks its starter, and this one may be used again.
+    copy.backup = backup;
+    return HostedLifetime.start(provider, copy, next, shared);
+  }
+
+  private MemberParts startParts(StateMachine machine, AutoCloseable shared) throws IOException {
     LOG.info("replica {} runs Remora {}", self, Release.CURRENT.version());
     ServiceMachine restored = readBackup(machine);
-    if (machine instanceof ServiceMachine typed) {
-      typed.join();
-    }
+    machine.feature(ServiceMachine.class).ifPresent(ServiceMachine::join);
     ByzantineGroup byzantine = group.byzantine();
     group.lossAtRestart(self).ifPresent(loss -> LOG.warn("replica {}: {}", self, loss));
     Resources held = new Resources(self);
-    if (machine instanceof DatabaseMachine stored) {
-      held.add(stored::close); // last, because the store reads its views
+    held.add(shared);
+    DatabaseMachine stored = machine.feature(DatabaseMachine.class).orElse(null);
+    if (stored != null) {
+      held.add(stored::close); // after the store, which reads its views
       held.watch(stored::failure);
     }
     boolean started = false;
     try {
-      Member member =
+      MemberParts parts =
           byzantine == null
               ? startCrash(machine, restored, held)
               : startByzantine(byzantine, machine, restored, held);
-      LimitKeeper.start(member, heapBytes);
-      member
-          .log()
-          .feature(ReleaseExchange.class)
-          .ifPresent(each -> member.node().execute(each::start));
+      LimitKeeper.start(new Member(parts), heapBytes);
+      parts.log.feature(ReleaseExchange.class).ifPresent(each -> parts.node.execute(each::start));
       started = true;
-      return member;
+      return parts;
     } finally {
       if (!started) {
         held.close(true);
@@ -307,7 +348,8 @@ public final class MemberStarter {
     if (backup == null) {
       return null;
     }
-    if (!(machine instanceof ServiceMachine typed)) {
+    ServiceMachine typed = machine.feature(ServiceMachine.class).orElse(null);
+    if (typed == null) {
       throw new GroupException("restoreFrom needs a Service; use forRestore for a state machine");
     }
     // A liar's command may overtake the backup in the log, and must then be applied to the backup.
@@ -317,8 +359,8 @@ public final class MemberStarter {
     return restored;
   }
 
-  private Member startCrash(StateMachine machine, @Nullable ServiceMachine restored, Resources held)
-      throws IOException {
+  private MemberParts startCrash(
+      StateMachine machine, @Nullable ServiceMachine restored, Resources held) throws IOException {
     loadRoster();
     LogIdentity identity = Ownership.ofReplica(group, self, held::offload);
     String signs =
@@ -368,7 +410,7 @@ public final class MemberStarter {
     if (metrics != null) {
       metrics.observe(replica, ReplicaMetrics.PERIOD_NANOS);
     }
-    return serve(new Member(group, node, replica, metrics, held, machine, restored), null);
+    return serve(new MemberParts(group, node, replica, metrics, held, machine, restored), null);
   }
 
   private void loadRoster() {
@@ -389,7 +431,7 @@ public final class MemberStarter {
     }
   }
 
-  private Member startByzantine(
+  private MemberParts startByzantine(
       ByzantineGroup byzantine,
       StateMachine machine,
       @Nullable ServiceMachine restored,
@@ -424,7 +466,7 @@ public final class MemberStarter {
     ByzantineGroup.Joined joined = joiner.join(node, machine, archive, held::watch);
     Log log = joined.log();
     FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
-    Member member = new Member(group, node, log, null, held, machine, restored);
+    MemberParts member = new MemberParts(group, node, log, null, held, machine, restored);
     member.administered = machines == null ? null : machines.apply(group);
     return serve(member, joined.answers());
   }
@@ -434,20 +476,20 @@ public final class MemberStarter {
    *
    * @param signed null on the crash log
    */
-  private Member serve(Member member, @Nullable Function<Value, CompletableFuture<Value>> signed)
+  private MemberParts serve(
+      MemberParts member, @Nullable Function<Value, CompletableFuture<Value>> signed)
       throws IOException {
     MachineChanges changes = member.resources.machines;
     Supplier<Roster> roster = changes == null ? group::roster : changes::roster;
     Function<Value, CompletableFuture<Value>> answers =
         member.keeper == null
             ? signed
-            : new Reception(group, member.node(), member.log(), member.keeper, signed)
-                    .following(roster)
+            : new Reception(group, member.node, member.log, member.keeper, signed).following(roster)
                 ::answer;
     SocketGuest.Port port =
         answers == null
             ? null
-            : Starts.serveGuests(group, member.node(), Reception.callBytesMax(group), answers);
+            : Starts.serveGuests(group, member.node, Reception.callBytesMax(group), answers);
     if (port != null) {
       member.resources.add(port);
       member.resources.watch(() -> port.failure().map(why -> "the port for learners: " + why));

@@ -8,6 +8,7 @@ import org.remora.group.client.Feed;
 import org.remora.group.config.GroupFile;
 import org.remora.group.service.Events;
 import org.remora.group.service.ServiceKeeper;
+import org.remora.log.internal.Arguments;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
@@ -27,7 +28,7 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
   private final Service<S> service;
 
   Replicated(Member member, Service<S> service) {
-    super(member);
+    super(member.lifetime);
     this.service = service;
   }
 
@@ -46,9 +47,7 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
    */
   @Override
   public <R extends @Nullable Object> CompletableFuture<R> submit(Command<S, R> command) {
-    Value encoded = service.encode(command);
-    return (keeper == null ? log().append(encoded) : keeper.submit(encoded, 0))
-        .thenApply(bytes -> service.result(command, bytes));
+    return append(command, 0);
   }
 
   /**
@@ -58,12 +57,16 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
    */
   public <R extends @Nullable Object> CompletableFuture<R> submit(
       Command<S, R> command, Duration waitMax) {
-    Value encoded = service.encode(command);
     long nanos = TimeUnit.NANOSECONDS.convert(waitMax);
-    // The log refuses a time that is not positive.
-    return (keeper == null || nanos < 1
-            ? log().append(encoded, nanos)
-            : keeper.submit(encoded, nanos))
+    Arguments.checkWait(nanos);
+    return append(command, nanos);
+  }
+
+  private <R extends @Nullable Object> CompletableFuture<R> append(
+      Command<S, R> command, long waitNanosMax) {
+    Value encoded = service.encode(command);
+    return lifetime
+        .command(parts -> parts.append(encoded, waitNanosMax))
         .thenApply(bytes -> service.result(command, bytes));
   }
 
@@ -71,29 +74,39 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
   @Override
   public <R extends @Nullable Object> CompletableFuture<R> read(Query<S, R> query) {
     Value encoded = service.encode(query);
-    return (keeper == null ? log().read(encoded) : keeper.read(encoded))
+    return lifetime
+        .query(parts -> parts.read(encoded))
         .thenApply(bytes -> service.result(query, bytes));
   }
 
   /** Answers a query from this replica's state as it is, which may lag by any time. */
   public <R extends @Nullable Object> CompletableFuture<R> readStale(Query<S, R> query) {
     Value encoded = service.encode(query);
-    return (keeper == null ? log().readStale(encoded) : keeper.readStale(encoded))
+    return lifetime
+        .query(parts -> parts.readStale(encoded))
         .thenApply(bytes -> service.result(query, bytes));
   }
 
   @Override
   public <E> Subscription subscribe(
       Class<E> type, long after, Subscription.Listener<? super E> listener) {
-    ServiceKeeper own = keeper();
+    var unused = keeper(parts());
     Feed.Source source =
-        new Feed.Source(own.eventWaits::after, own::readAsItIs, node(), resources.platform);
+        new Feed.Source(
+            position -> lifetime.query(parts -> keeper(parts).eventWaits.after(position)),
+            this::readEvents,
+            node(),
+            parts().resources.platform);
     return new Feed<>(source, service.schema().events(), type, after, listener);
   }
 
   @Override
   public CompletableFuture<Long> lastEvent() {
-    return keeper().readAsItIs(Events.NEWEST).thenApply(page -> Events.Page.decode(page).end());
+    return readEvents(Events.NEWEST).thenApply(page -> Events.Page.decode(page).end());
+  }
+
+  private CompletableFuture<Value> readEvents(Value question) {
+    return lifetime.query(parts -> keeper(parts).readAsItIs(question));
   }
 
   /**
@@ -101,7 +114,7 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
    * #readStale}.
    */
   public int version() {
-    return keeper().version();
+    return keeper(parts()).version();
   }
 
   /**
@@ -109,7 +122,7 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
    * member stops.
    */
   public CompletableFuture<@Nullable Void> upgraded() {
-    return keeper().upgraded();
+    return lifetime.<@Nullable Void>query(parts -> keeper(parts).upgraded());
   }
 
   /**
@@ -126,14 +139,15 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
     for (int member : members) {
       GroupFile.of(group()).number("the number of the member", member, group().replicas().size());
     }
-    keeper().upgradeWithout(ProcessSet.of(members));
+    keeper(parts()).upgradeWithout(ProcessSet.of(members));
     return upgraded();
   }
 
-  private ServiceKeeper keeper() {
+  private static ServiceKeeper keeper(MemberParts parts) {
+    ServiceKeeper keeper = parts.keeper;
     if (keeper == null) {
       throw new IllegalStateException(
-          "a service has no versions or events if its state machine is wrapped");
+          "a service has no versions or events if a wrapper of its state machine does not forward feature(Class)");
     }
     return keeper;
   }

@@ -288,7 +288,8 @@ public final class Service<S> {
   /**
    * A new state machine in the initial state, for either log. It takes the bytes of {@link
    * #encode(Command)} and {@link #encode(Query)}, and refuses all others. Versions, time and timers
-   * need a {@link Member} that was started with this very object, not with a wrapper.
+   * need a {@link Member} that was started with it, or with a wrapper that {@linkplain
+   * StateMachine#feature forwards every method}.
    *
    * @throws IllegalArgumentException if the state, a command, a query or a result has a type that
    *     cannot be encoded. The message names the field

@@ -83,8 +83,8 @@ public final class StateLimit {
 
   /**
    * Names the number of replicas of a Byzantine log to a new machine, and returns the machine. A
-   * {@link Member} does that itself. Call it for a machine that is wrapped or runs without one, if
-   * any replica of its group votes: otherwise it rejects the votes, and its state differs.
+   * {@link Member} does that itself. Call it for a machine that runs without one, if any replica of
+   * its group votes: otherwise it rejects the votes, and its state differs.
    */
   public static StateMachine amongLiars(StateMachine machine, int replicas) {
     return amongLiars(machine, ProcessSet.all(Math.max(0, replicas)));
@@ -92,12 +92,8 @@ public final class StateLimit {
 
   /** As above, with the replicas' numbers. These have gaps where machines were removed. */
   public static StateMachine amongLiars(StateMachine machine, ProcessSet replicas) {
-    if (machine instanceof Machine limited) {
-      limited.stateLimit().replicas = replicas;
-    }
-    if (machine instanceof CheckedMachine checked) {
-      checked.amongLiars(replicas);
-    }
+    machine.feature(Machine.class).ifPresent(limited -> limited.stateLimit().replicas = replicas);
+    machine.feature(CheckedMachine.class).ifPresent(checked -> checked.amongLiars(replicas));
     return machine;
   }
 

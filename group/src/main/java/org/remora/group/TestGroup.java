@@ -483,7 +483,8 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
         "the members are not ready",
         all ->
             all.stream().allMatch(each -> each.health().serves())
-                    && reachable().stream().allMatch(each -> each.serviceWaitsFor().isEmpty())
+                    && reachable().stream()
+                        .allMatch(each -> each.parts().serviceWaitsFor().isEmpty())
                 ? all
                 : null);
   }

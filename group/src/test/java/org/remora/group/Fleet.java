@@ -93,7 +93,7 @@ final class Fleet {
         site.cluster
             .machine(host)
             .run(() -> (snapshots ? starter.forTests() : starter).start(Counter.SERVICE));
-    member.resources.machines.mutate(rules);
+    member.parts().resources.machines.mutate(rules);
     return member;
   }
 
@@ -135,7 +135,7 @@ final class Fleet {
   /** Checks that a member still calls each memory that it counts. */
   void checkCalled(int number) {
     Member member = members.get(number);
-    ProcessSet removed = member.resources.machines.roster().removed();
+    ProcessSet removed = member.parts().resources.machines.roster().removed();
     assertThat(configurations.get(number).memories().stream().filter(removed::contains))
         .as("removed memories that count")
         .isEmpty();

@@ -113,6 +113,9 @@ final class Arrival {
     }
     notes.println("  copy: " + String.join(" ", files));
     notes.println("  run:  " + command);
+    if (BackupAction.mayBeOwnProgram(group)) {
+      notes.println("        or, if the group runs your own program, that as member " + number);
+    }
     ordering.lines().forEach(notes::println);
     notes.flush();
     Optional<String> lack = watch(parent, group, number, kind == Kind.ADDED);

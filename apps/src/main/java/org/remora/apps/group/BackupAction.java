@@ -20,6 +20,7 @@ import org.remora.coordination.CoordinationState;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.OfflineBackup;
+import org.remora.group.config.GroupFile;
 import org.remora.memory.disk.StateFile;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreServer;
@@ -207,7 +208,13 @@ final class BackupAction implements Callable<Integer> {
   /** Reads the whole backup. Returns the number of its keys if the group runs the store. */
   private Optional<Long> check(StateFile backup) throws IOException {
     if (isStore()) {
-      return Optional.of(StoreBackup.open(backup.path()).check().keys());
+      try {
+        return Optional.of(StoreBackup.open(backup.path()).check().keys());
+      } catch (IOException notOfStore) {
+        if (!mayBeOwnProgram(parent.group())) {
+          throw notOfStore;
+        }
+      }
     }
     backup.check();
     return Optional.empty();
@@ -215,6 +222,11 @@ final class BackupAction implements Callable<Integer> {
 
   private boolean isStore() {
     return isStore(parent.group());
+  }
+
+  /** Whether the group may run a program of its user, although its file names the store. */
+  static boolean mayBeOwnProgram(Group group) {
+    return isStore(group) && GroupFile.of(group).opensAdmin();
   }
 
   static boolean isStore(Group group) {

@@ -20,6 +20,7 @@ import org.remora.group.config.Seat;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.disk.StateFile;
 import org.remora.store.backup.Restoration;
+import org.remora.store.backup.StoreBackup;
 
 /**
  * {@code remora client restore FILE --on N,N}: chooses the first members of a restored crash log.
@@ -91,7 +92,8 @@ final class Refounding {
 
   private static void check(Group group, Path backup) {
     try {
-      if (BackupAction.isStore(group)) {
+      if (BackupAction.isStore(group)
+          && (!BackupAction.mayBeOwnProgram(group) || isOfStore(backup))) {
         new Restoration(backup, group.settings()).check();
       } else if (group.service().orElse("").equals("coordination")) {
         Backup.read(backup, new CoordinationState());
@@ -100,6 +102,15 @@ final class Refounding {
       }
     } catch (IOException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static boolean isOfStore(Path backup) {
+    try {
+      StoreBackup.open(backup).check();
+      return true;
+    } catch (IOException damagedOrOfAnotherService) {
+      return false;
     }
   }
 }

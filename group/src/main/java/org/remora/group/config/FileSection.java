@@ -25,6 +25,9 @@ public enum FileSection {
       `majority` or `leader` | The stores that must have an entry before the crash log overwrites \
       it in the memories. With `majority`, commands wait while most replicas are down or behind. \
       With `leader` one replica is enough, but the loss of its store then loses answered commands.
+      open-admin | `false` | `true` or `false` | Whether a replica in your own program opens its admin port, \
+      and follows changes of machines. `init` writes `true` for the default service. \
+      The program needs `remora-admin`.
       key-file | none | path | The shared key: at least 16 random bytes, in hexadecimal. Either \
       this or `tls` is required.
       tls | none | section | Certificates, in place of `key-file`. Only the crash log over RDMA has \

@@ -51,6 +51,7 @@ public final class GroupFile implements Group {
   private final Configuration members;
   private final LogSection log;
   private final LimitSetting stateLimit;
+  private final boolean opensAdmin;
   private final RdmaSection rdma;
   private final Stores stores;
   private final Bindings bindings;
@@ -115,6 +116,7 @@ public final class GroupFile implements Group {
     rdma = RdmaSection.of(top);
     stateLimit =
         top.has("state-limit") ? top.value("state-limit", LimitSetting::parse) : LimitSetting.OFF;
+    opensAdmin = is("open-admin", top);
     stores =
         new Stores(
             top,
@@ -545,6 +547,11 @@ public final class GroupFile implements Group {
         .map(host -> host.toLowerCase(Locale.ROOT))
         .sorted()
         .toList();
+  }
+
+  /** The setting {@code open-admin}; false by default. */
+  public boolean opensAdmin() {
+    return opensAdmin;
   }
 
   /** The setting {@code state-limit}; off by default. */

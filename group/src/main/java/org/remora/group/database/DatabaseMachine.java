@@ -503,7 +503,10 @@ public final class DatabaseMachine implements StateMachine {
     throw new UnsupportedOperationException("the snapshot is not that of a DatabaseService");
   }
 
-  /** Closes the views and the database, after the log has stopped. No effect the second time. */
+  /**
+   * Closes the views, after the log has stopped. The database stays open. No effect the second
+   * time.
+   */
   public void close() throws Exception {
     if (isClosed) {
       return;
@@ -515,8 +518,6 @@ public final class DatabaseMachine implements StateMachine {
       database.rollback(); // Some drivers commit when they are closed.
     } catch (Exception e) { // usual after a failure, which may have ended the transaction
       LOG.warn("cannot roll back before closing the database: {}", e.toString());
-    } finally {
-      database.close();
     }
   }
 }

@@ -70,9 +70,7 @@ public final class LongestStore {
     }
     StoreCheck longest =
         Collections.max(usable.values(), Comparator.comparingLong(StoreCheck::last));
-    if (machine instanceof ServiceMachine typed) {
-      typed.join();
-    }
+    machine.feature(ServiceMachine.class).ifPresent(ServiceMachine::join);
     try {
       longest.read(ReplicatedLog.replay(machine, group.settings()));
     } catch (IOException | RuntimeException e) {

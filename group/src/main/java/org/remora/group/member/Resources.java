@@ -82,6 +82,11 @@ public final class Resources {
     return closing.get();
   }
 
+  /** Whether all parts are closed. */
+  public boolean isClosed() {
+    return closed.isDone();
+  }
+
   /**
    * Closes all parts on a thread of their own. The calling thread may be interrupted, which would
    * close a store's file before its last write, or it may be one that a part waits for.

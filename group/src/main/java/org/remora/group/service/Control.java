@@ -17,6 +17,9 @@ final class Control {
   /** Format 2 of a request. Alone, it is the question that has an empty answer. */
   static final Value MARK = Value.of(new byte[] {(byte) 0x83, 2});
 
+  /** The question that finds a machine behind a wrapper. It is never sent. */
+  static final Value PROBE = Value.of("Remora: does this state machine wrap a typed service?");
+
   /**
    * Begins to keep a {@link Frame}. Has a byte that says whether the sender has seen no command.
    */

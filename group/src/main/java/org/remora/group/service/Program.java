@@ -41,7 +41,12 @@ public record Program(
 
   /** Whether the service works as written only after the group has agreed on it. */
   boolean needsAgreement() {
-    return version() > 1 || usesTime || hasRefusals;
+    return needsMember() || hasRefusals;
+  }
+
+  /** Whether replicas go wrong unless their members vote and report their clocks. */
+  boolean needsMember() {
+    return version() > 1 || usesTime;
   }
 
   /** Names a transient field that nothing rebuilds, if there is one. */

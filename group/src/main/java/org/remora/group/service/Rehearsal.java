@@ -61,7 +61,8 @@ public final class Rehearsal {
 
   /** Watches a machine that has not joined its group yet. Others than typed ones are ignored. */
   public <M extends StateMachine> M watch(int member, M machine) {
-    if (machine instanceof ServiceMachine typed) {
+    ServiceMachine typed = machine.feature(ServiceMachine.class).orElse(null);
+    if (typed != null) {
       Run run = new Run(member, typed);
       typed.watcher = run;
       runs.add(run);

@@ -96,6 +96,15 @@ public final class ServiceKeeper implements AutoCloseable {
 
   private String logged = "";
 
+  /** The cause of the failure of a request that never reached the log. */
+  public static final class NotSentException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private NotSentException() {
+      super("the request was not sent", null, false, false);
+    }
+  }
+
   /**
    * Prepares the keeper of a machine that has joined its group.
    *
@@ -149,9 +158,11 @@ public final class ServiceKeeper implements AutoCloseable {
   private void stop(String why) {
     isStopped = true;
     ClosedReplicaException closed = new ClosedReplicaException(why);
-    ready.fail(closed);
-    settled.fail(closed);
-    timely.fail(closed);
+    ClosedReplicaException notSent = new ClosedReplicaException(why);
+    notSent.initCause(new NotSentException());
+    ready.fail(notSent);
+    settled.fail(notSent);
+    timely.fail(notSent);
     eventWaits.fail(closed);
     upgraded.completeExceptionally(closed);
   }
@@ -562,7 +573,11 @@ public final class ServiceKeeper implements AutoCloseable {
     progress = now;
     if (!now.equals(logged) && (machine.agreed.isOwn() || isGraceOver())) {
       logged = now;
-      LOG.info("replica {}: {}", log.process(), now);
+      if (machine.agreed.isOwn()) {
+        LOG.info("replica {}: {}", log.process(), now);
+      } else {
+        LOG.warn("replica {}: {}", log.process(), now);
+      }
     }
   }
 }

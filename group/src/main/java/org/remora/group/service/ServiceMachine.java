@@ -11,6 +11,7 @@ import java.util.SortedMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CheckedMachine;
+import org.remora.crash.log.StateMachine;
 import org.remora.group.Command;
 import org.remora.group.Query;
 import org.remora.group.Service;
@@ -45,6 +46,11 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
   private static final int TIMERS_MAX = 1024;
 
   private static final Value FAILED = Value.of("failed");
+
+  private static final Value NEEDS_MEMBER = Value.of("this service needs a member");
+
+  /** Spares the state machines of all other programs the question of {@link #isHiddenIn}. */
+  private static volatile boolean anyNeedsMember;
 
   final Program program;
   Frame frame = new Frame();
@@ -101,6 +107,23 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
     // A new replica begins as a restored one does, and shares no object with another one.
     state = new StateHolder(program.restore(program.schema().initial()));
     snapshots = new Snapshots(this, state);
+    if (program.needsMember()) {
+      anyNeedsMember = true;
+    }
+  }
+
+  /**
+   * Whether a machine wraps a service that has versions or uses the time, and keeps its member from
+   * finding it. Its replicas would migrate alone, and its clock would stand still.
+   */
+  public static boolean isHiddenIn(StateMachine machine) {
+    try {
+      return anyNeedsMember
+          && machine.feature(ServiceMachine.class).isEmpty()
+          && NEEDS_MEMBER.equals(machine.query(Control.PROBE));
+    } catch (RuntimeException | AssertionError unknownQuestion) {
+      return false;
+    }
   }
 
   /**
@@ -480,6 +503,9 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
   public Value query(Value question) {
     if (question.equals(Control.MARK)) {
       return Value.EMPTY;
+    }
+    if (!hasJoined && program.needsMember() && question.equals(Control.PROBE)) {
+      return NEEDS_MEMBER;
     }
     if (Events.isQuestion(question)) {
       return frame.events.answer(question);

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.embedded.EmbeddedService;
 import org.remora.admin.machines.Ports;
 import org.remora.admin.metrics.MetricsPage;
 import org.remora.admin.signed.SignedRoutes;
@@ -117,6 +118,10 @@ public final class AdminServer implements AutoCloseable {
     private volatile String machines = "";
     final List<InetSocketAddress> addresses = new ArrayList<>();
     final MetricsPage page;
+
+    /** Null before {@link #start}. */
+    @Nullable AdminServer started;
+
     private final List<Route> routes = new ArrayList<>();
     private final List<String> open = new ArrayList<>();
     private Supplier<Optional<String>> waitsFor = Optional::empty;
@@ -261,7 +266,8 @@ public final class AdminServer implements AutoCloseable {
     }
 
     /**
-     * Starts to serve, as by {@link HttpPort#start}.
+     * Starts to serve, as by {@link HttpPort#start}. It replaces a port at the same address that
+     * the member has opened by itself.
      *
      * @throws IOException if it cannot listen
      * @throws IllegalArgumentException if there is no address, or an open path has no route
@@ -285,9 +291,11 @@ public final class AdminServer implements AutoCloseable {
         }
       }
       all.replaceAll(route -> open.contains(route.pattern()) ? route.open() : route);
+      EmbeddedService.giveWay(log, addresses);
       HttpPort port = HttpPort.start(name, addresses, access, all);
       port.machines = () -> machines;
-      return new AdminServer(port);
+      started = new AdminServer(port);
+      return started;
     }
 
     private CompletableFuture<Response> health() {

@@ -2,6 +2,8 @@ package org.remora.admin;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Objects;
@@ -9,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.embedded.EmbeddedService;
 import org.remora.admin.metrics.MetricsPage;
 import org.remora.admin.signed.Follower;
 import org.remora.admin.signed.SignedMachines;
@@ -210,6 +213,14 @@ abstract class Role {
           addresses.isEmpty() ? null : SignedRoutes.between(group(), self, addresses)) {
         if (follower != null && !follower.fetchState(self, () -> stops.test(0))) {
           return false;
+        }
+        // A quorum had followed before this store was made. A program may start several members on
+        // one thread, and would wait here for a memory that it has yet to start.
+        Path store = group().storeOf(self);
+        if (hosted instanceof EmbeddedService
+            && store != null
+            && Files.isDirectory(ByzantineGroup.of(group()).storeAt(store))) {
+          return true;
         }
         // A memory that follows after this replica's start counts as emptied, and must be refilled.
         // So a replica that moves first waits for all that answer, but one may never follow.

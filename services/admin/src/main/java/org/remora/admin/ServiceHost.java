@@ -315,7 +315,7 @@ public final class ServiceHost implements AutoCloseable {
             port.page.add(memory);
           }
           service.open(running, port);
-          admin = port.addresses.isEmpty() ? null : port.start();
+          admin = port.started != null || port.addresses.isEmpty() ? port.started : port.start();
           isOpen = true;
           preparation = new FutureTask<>(() -> prepare(service));
           Thread preparing = new Thread(preparation, "remora-prepare " + role.name);

@@ -2,12 +2,9 @@
  * The admin port that every service has, on either log: health, metrics, status, members, resize,
  * backup and recovery after losses, over HTTP.
  *
- * <pre>{@code
- * try (Member member = group.member(1).start(machine);
- *     AdminServer admin = AdminServer.start(member)) {
- *   ...
- * }
- * }</pre>
+ * <p>With this artifact on its class path, a member opens the port by itself if its group has
+ * {@code open-admin: true}. A service with routes of its own runs in a {@link
+ * org.remora.admin.ServiceHost}.
  *
  * <ul>
  *   <li>{@link org.remora.admin.AdminServer} serves the port, and {@link
