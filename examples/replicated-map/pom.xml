@@ -28,6 +28,12 @@
       <artifactId>remora-group</artifactId>
     </dependency>
     <dependency>
+      <!-- The admin port, for "remora client". -->
+      <groupId>org.remora</groupId>
+      <artifactId>remora-admin</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
       <!-- Needed only if the group file has a section "byzantine". -->
       <groupId>org.remora</groupId>
       <artifactId>remora-consensus-byzantine</artifactId>

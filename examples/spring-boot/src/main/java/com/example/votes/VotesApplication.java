@@ -4,7 +4,6 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
-import org.remora.admin.AdminServer;
 import org.remora.group.Group;
 import org.remora.group.Replicated;
 import org.springframework.beans.factory.annotation.Value;
@@ -15,7 +14,7 @@ import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.annotation.Bean;
 
-/** One member of a group. At the end Spring closes the web server, the admin port and the member. */
+/** One member of a group. At the end Spring closes the web server, and then the member with its admin port. */
 @SpringBootApplication
 public class VotesApplication {
   public static void main(String[] args) {
@@ -28,11 +27,6 @@ public class VotesApplication {
       @Value("${remora.group}") String file, @Value("${remora.member}") int number)
       throws IOException {
     return Group.read(Path.of(file)).member(number).start(Votes.SERVICE);
-  }
-
-  @Bean
-  AdminServer admin(Replicated<Votes> member) throws IOException {
-    return AdminServer.start(member);
   }
 
   /** The Byzantine log has no meters. Its figures are on the admin port. */
