@@ -306,8 +306,8 @@
           <artifactId>maven-shade-plugin</artifactId>
           <version>3.6.2</version>
           <!-- A module that names this plugin gets a private copy of the library ${relocated}, which the application's
-               dependency management cannot replace. The sources use the library's own names. It stays a dependency,
-               for programs that get it through us. -->
+               dependency management cannot replace. The sources use the library's own names. The dependency is optional,
+               so that applications do not get the library a second time. -->
           <executions>
             <execution>
               <goals>

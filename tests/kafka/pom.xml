@@ -18,10 +18,10 @@
       <version>${project.version}</version>
       <scope>test</scope>
       <exclusions>
-        <!-- Kafka brings an older Netty. The servers of this test open no admin port. -->
+        <!-- Kafka needs its own version. Only "remora qualify" uses ours. -->
         <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>*</artifactId>
+          <groupId>com.fasterxml.jackson.core</groupId>
+          <artifactId>jackson-databind</artifactId>
         </exclusion>
       </exclusions>
     </dependency>

@@ -16,8 +16,8 @@ module org.remora.group {
   requires static java.sql; // also for the exceptions of a Database
   requires static java.xml;
   requires java.logging;
-  requires com.fasterxml.jackson.databind;
-  requires com.fasterxml.jackson.dataformat.cbor;
+  requires static com.fasterxml.jackson.databind; // this and the next are copied into the jar
+  requires static com.fasterxml.jackson.dataformat.cbor;
   requires org.slf4j;
   requires org.snakeyaml.engine.v2;
 

@@ -10,12 +10,12 @@ module org.remora.admin {
   requires transitive com.fasterxml.jackson.core;
   requires transitive java.net.http;
   requires transitive micrometer.core;
-  requires io.netty.buffer;
-  requires io.netty.codec;
-  requires io.netty.codec.http;
-  requires io.netty.common;
-  requires io.netty.handler;
-  requires io.netty.transport;
+  requires static io.netty.buffer; // Netty is copied into the jar
+  requires static io.netty.codec;
+  requires static io.netty.codec.http;
+  requires static io.netty.common;
+  requires static io.netty.handler;
+  requires static io.netty.transport;
   requires static jdk.jfr; // this and the next two for the copy of Netty in the jar
   requires jdk.unsupported;
   requires java.logging;
