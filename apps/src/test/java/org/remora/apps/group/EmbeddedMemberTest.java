@@ -340,7 +340,7 @@ class EmbeddedMemberTest {
     List<Long> answers =
         duringReplacement(
             4, () -> first.submit(new Count()), () -> members.get(2).submit(new Count()));
-    long total = 1 + answers.size();
+    long total = 1L + answers.size();
     assertThat(answers).containsExactlyInAnyOrderElementsOf(upTo(2, total));
     assertThat(liar.ended().get()).isNull();
     await("the events").until(() -> events, all -> all.size() >= total);

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CheckedMachine;
@@ -50,7 +51,7 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
   private static final Value NEEDS_MEMBER = Value.of("this service needs a member");
 
   /** Spares the state machines of all other programs the question of {@link #isHiddenIn}. */
-  private static volatile boolean anyNeedsMember;
+  private static final AtomicBoolean ANY_NEEDS_MEMBER = new AtomicBoolean();
 
   final Program program;
   Frame frame = new Frame();
@@ -108,7 +109,7 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
     state = new StateHolder(program.restore(program.schema().initial()));
     snapshots = new Snapshots(this, state);
     if (program.needsMember()) {
-      anyNeedsMember = true;
+      ANY_NEEDS_MEMBER.set(true);
     }
   }
 
@@ -118,7 +119,7 @@ public final class ServiceMachine implements CheckedMachine, PausingMachine {
    */
   public static boolean isHiddenIn(StateMachine machine) {
     try {
-      return anyNeedsMember
+      return ANY_NEEDS_MEMBER.get()
           && machine.feature(ServiceMachine.class).isEmpty()
           && NEEDS_MEMBER.equals(machine.query(Control.PROBE));
     } catch (RuntimeException | AssertionError unknownQuestion) {
