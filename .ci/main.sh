@@ -3,6 +3,7 @@
 # each part, and these variables:
 #
 #   parts       the names of its parts, in their order. NAME-1 to NAME-N divide the test classes of part_NAME
+#   beside      optional: a part that runs in the background, at the lowest priority, beside the later ones
 #   resumes     yes if the results of an earlier run on the same sources count
 #
 # Each part has a folder in target/ci/SCRIPT, with its log, the seconds of its test classes, and its failed reports.
@@ -94,10 +95,10 @@ run() {
   timeout -k 60 "$limit" "$script" --inside "$name" </dev/null >"$out/log" 2>&1 &
   pid=$!
   set +m
-  trap 'kill "$pid"; wait; exit 130' INT TERM HUP
+  trap 'kill "$pid" ${background:-} 2>/dev/null; wait; exit 130' INT TERM HUP
   tail -n +1 -s 0.1 -f --pid="$pid" "$out/log" &
   wait "$pid" || status=$?
-  wait
+  wait $!
   trap - INT TERM HUP
   # A process that the part has left would disturb the next one.
   kill -KILL -- "-$pid" 2>/dev/null || true
@@ -118,16 +119,22 @@ run() {
   echo "== $name: $result after $((SECONDS - start)) s"
 }
 
+# As run, but returns at once. The output follows that of the other parts.
+run_beside() {
+  (renice -n 19 -p "$BASHPID" >/dev/null && run "$1") >"$state/$1.output" 2>&1 &
+  background=$!
+}
+
 # Prints the failures and the table last, where the end of a long log is all that is seen. Fails if a part did.
 table() {
   local name
   for name in "$@"; do cat "$state/$name/failures"; done
-  for name in "$@"; do cat "$state/$name/row"; done | awk '
+  for name in "$@"; do cat "$state/$name/row"; done | awk -v overlap="${background:+$beside}" -v elapsed=$SECONDS '
     function row(name, p, f, s, seconds, result) { printf "%-18s %7d %7d %7d %7.1f  %s\n", name, p, f, s, seconds / 60, result }
     BEGIN { printf "%-18s %7s %7s %7s %7s  %s\n", "part", "passed", "failed", "skipped", "minutes", "result" }
     { row($1, $2, $3, $4, $5, $6 ($7 ? " " $7 : "")); p += $2; f += $3; s += $4; seconds += $5 }
     $6 != "passed" && $6 != "skipped" { bad = 1 }
-    END { row("all", p, f, s, seconds, bad ? "failed" : "passed"); print p " passed, " f " failed, " s " skipped"; exit bad }'
+    END { row("all", p, f, s, overlap ? elapsed : seconds, bad ? "failed" : "passed"); print p " passed, " f " failed, " s " skipped"; exit bad }'
 }
 
 # Identifies the commit and all changes to it.
@@ -137,13 +144,13 @@ sources() {
 }
 
 # Runs the named parts, or all. Each runs once, with the fixed seed; nothing runs again because it failed. They run one
-# after another, because tests with real processes have time limits.
+# after another, because tests with real processes have time limits. Only $beside uses the time in which they wait.
 main() {
   if [ "${1:-}" = --inside ]; then
     inside "$2"
     return
   fi
-  local name chosen=() now=
+  local name chosen=() now= background=
   for name in "$@"; do
     if [ -z "$(named "$name")" ]; then
       echo "usage: $0 [PART].., where the parts are: ${parts[*]}" >&2
@@ -160,7 +167,13 @@ main() {
   fi
   for name in "${chosen[@]}"; do
     # A skipped part has no result: its JDK may have been installed since.
-    if [ $# -gt 0 ] || ! grep -qsv ' skipped$' "$state/$name/row"; then run "$name"; fi
+    if [ $# -eq 0 ] && grep -qsv ' skipped$' "$state/$name/row"; then continue; fi
+    if [ "$name" = "${beside:-}" ] && [ "$name" != "${chosen[-1]}" ]; then run_beside "$name"; else run "$name"; fi
   done
+  if [ -n "$background" ]; then
+    trap 'kill "$background"; wait; exit 130' INT TERM HUP
+    wait "$background"
+    cat "$state/$beside.output"
+  fi
   table "${chosen[@]}"
 }

@@ -26,6 +26,7 @@ class CiPartsTest {
       cd "$(dirname "$0")/.."
       read -ra parts <<<"$PARTS"
       resumes=$RESUMES
+      beside=background
       . .ci/main.sh
       prepare() { mkdir -p target; }
       report() {
@@ -44,6 +45,7 @@ class CiPartsTest {
         [ -e target/quick ] || bash -c 'echo $$ >target/pid && exec sleep 100' || status=$?
         add_up "$status" target/TEST-slow.xml
       }
+      part_background() { until [ -e target/TEST-good.xml ]; do sleep 0.1; done; [ "$(nice)" = 19 ] && part_bad; }
       part_tier() { for class in a.ATest a.BTest b.CTest b.DTest; do grep -qx $class "$omitted" || report $class 0 ''; done; count 1 0 0; }
       main "$@"
       """;
@@ -80,6 +82,15 @@ class CiPartsTest {
             """);
     assertThat(top.resolve("target/ci/fake/bad/TEST-bad.xml")).exists();
     assertThat(top.resolve("target/ci/fake/absent/log")).content(UTF_8).contains("no such JDK");
+  }
+
+  @Test
+  void aPartInTheBackgroundHoldsNoOtherUpAndItsFailureCounts() throws Exception {
+    assertThat(end(start("background good"))).isEqualTo(1);
+    assertThat(started()).containsExactly("good", "bad");
+    assertThat(output())
+        .contains("== background: failed")
+        .endsWith("5 passed, 1 failed, 2 skipped\n");
   }
 
   @Test
