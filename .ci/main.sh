@@ -121,7 +121,7 @@ run() {
 
 # As run, but returns at once. The output follows that of the other parts.
 run_beside() {
-  (renice -n 19 -p "$BASHPID" >/dev/null && run "$1") >"$state/$1.output" 2>&1 &
+  (renice -n 19 -p "$BASHPID" || true; run "$1") >"$state/$1.output" 2>&1 &
   background=$!
 }
 
@@ -172,7 +172,7 @@ main() {
   done
   if [ -n "$background" ]; then
     trap 'kill "$background"; wait; exit 130' INT TERM HUP
-    wait "$background"
+    wait "$background" || true # The table fails without its row.
     cat "$state/$beside.output"
   fi
   table "${chosen[@]}"

@@ -13,6 +13,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -72,6 +74,7 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
     /** A log that was handed over to another group file has no successor to wait for. */
     boolean isOver() {
       return isStopping
+          || parts.failure().isPresent() // It may have missed the end. The host finds that out.
           || parts
               .log
               .feature(LogEnd.class)
@@ -126,12 +129,13 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
     }
     failure = why.orElse(null);
     RuntimeException closed = new ClosedReplicaException(why.orElse("the member is closed"));
+    // First, because a callback of ended may wait for a thread that waits for a request.
+    (last == null ? first : last.next).completeExceptionally(closed);
     if (why.isPresent()) {
       ended.completeExceptionally(closed);
     } else {
       ended.complete(null);
     }
-    (last == null ? first : last.next).completeExceptionally(closed);
   }
 
   // ---- The host's calls.
@@ -228,8 +232,19 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
 
   @Override
   public synchronized void whileLeading(LeaderTask task) {
-    tasks.add(task);
-    lead(parts(), task);
+    // Each log has another thread for the task, and the former one may still run.
+    Lock running = new ReentrantLock();
+    LeaderTask alone =
+        term -> {
+          running.lockInterruptibly();
+          try {
+            task.run(term);
+          } finally {
+            running.unlock();
+          }
+        };
+    tasks.add(alone);
+    lead(parts(), alone);
   }
 
   private void lead(MemberParts parts, LeaderTask task) {

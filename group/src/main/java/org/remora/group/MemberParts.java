@@ -180,9 +180,9 @@ final class MemberParts implements Lifetime {
     resources.close(mayWaitForClose());
   }
 
-  /** Closing waits for the event loop and for the leader's tasks, so those must not wait for it. */
+  /** False on the threads that closing waits for. */
   boolean mayWaitForClose() {
-    return !node.isEventLoop() && !LeaderThread.isCurrent(log);
+    return !node.isEventLoop() && !LeaderThread.isCurrent(log) && !resources.isCloser();
   }
 
   /** What a typed service waits for before it takes requests; empty for nothing. */

@@ -8,10 +8,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.LoggingListener;
 import org.remora.crash.log.Replica;
@@ -273,15 +275,29 @@ public final class MemberStarter {
    * after a change of a Byzantine group's machines, it waits here for the group's state and
    * memories.
    *
-   * @param machine in its initial state; the member restores into it what its store has, and the
-   *     state with which each successor begins
+   * @param machine in its initial state; the member restores into it what its store has. Unless it
+   *     is a service's, the member fails at a change of a Byzantine group's machines, because the
+   *     successor needs a new one
    * @throws IOException if an address or a store cannot be used
    * @throws GroupException if a setting, key or certificate cannot be used
    * @throws IllegalArgumentException for a wrapper that {@link StateMachine#feature} rules out
    */
   public Member start(StateMachine machine) throws IOException {
     Wrappers.check(machine);
-    return new Member(launch(() -> machine, () -> {}));
+    AtomicBoolean isUsed = new AtomicBoolean();
+    Supplier<StateMachine> once =
+        () -> {
+          // A service gets all that differs in a successor from its log. Another machine may have
+          // been built for the former group, and would differ from one that starts later.
+          if (isUsed.getAndSet(true) && machine.feature(ServiceMachine.class).isEmpty()) {
+            throw new ClosedReplicaException(
+                "the group's machines have changed: start replica "
+                    + self
+                    + " again, with a new state machine. A ServiceHost does that by itself");
+          }
+          return machine;
+        };
+    return new Member(launch(once, () -> {}));
   }
 
   /**

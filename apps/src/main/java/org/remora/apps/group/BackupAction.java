@@ -21,6 +21,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.OfflineBackup;
 import org.remora.group.config.GroupFile;
+import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreServer;
@@ -124,6 +125,12 @@ final class BackupAction implements Callable<Integer> {
     }
     try (OutputStream out = Files.newOutputStream(to)) {
       offline = OfflineBackup.write(group, machine, named, out);
+    }
+    // The store skips the commands of another program, so its state would be empty.
+    if (mayBeOwnProgram(group)
+        && KeyValueStore.Summary.decode(machine.query(Value.BOTTOM)).isNew()) {
+      throw new BadInputException(
+          "--from-stores: the stores have no command of the key-value store. For a program of your own, call OfflineBackup.write with its state machine");
     }
   }
 

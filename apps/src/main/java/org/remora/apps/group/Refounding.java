@@ -80,6 +80,10 @@ final class Refounding {
                     + seats.get(number - 1).at().getHostString()
                     + ": "
                     + MachineFiles.command(group, number)));
+    if (BackupAction.mayBeOwnProgram(group) && !isOfStore(backup)) {
+      lines.add(
+          "The backup is not of the key-value store: start your own program instead, one with restoreFrom.");
+    }
     lines.add("Copy it to the clients too. Another run of this command writes another list.");
     return parent.print(
         object -> {

@@ -26,6 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.admin.AdminServer;
 import org.remora.apps.Ran;
+import org.remora.bench.Digest;
 import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.crash.log.ClosedReplicaException;
@@ -52,6 +54,7 @@ import org.remora.group.Replicated;
 import org.remora.group.Service;
 import org.remora.memory.Value;
 import org.remora.store.KeyValueStore;
+import org.remora.subjects.DigestMachine;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 
@@ -323,7 +326,13 @@ class EmbeddedMemberTest {
 
   @Test
   void requestsEventsAndLeadersTasksOutliveTheReplacementOfALiar() throws Exception {
-    Group group = init("--byzantine --members 4");
+    init("--byzantine --members 4");
+    // On real hosts, init writes an admin address beside that for clients.
+    String text =
+        Pattern.compile("    clients: .*\n")
+            .matcher(Files.readString(file()))
+            .replaceAll(line -> "$0    admin: tcp:127.0.0.1:" + Ports.reserve() + "\n");
+    Group group = Group.read(Files.writeString(file(), text));
     List<Replicated<Counter>> members = new ArrayList<>();
     List<Long> terms = new CopyOnWriteArrayList<>();
     for (int number = 1; number <= 3; number++) {
@@ -375,20 +384,49 @@ class EmbeddedMemberTest {
   }
 
   @Test
-  void aStateMachineOfBytesFollowsAReplacement() throws Exception {
+  void aStateMachineOfBytesIsNotUsedInASuccessor() throws Exception {
     Group group = init("--byzantine --members 4");
-    List<Member> members = new ArrayList<>();
-    for (int number = 1; number <= 4; number++) {
-      members.add(own(group.member(number).start(new KeyValueStore())));
+    List<FutureTask<Member>> restarts = new ArrayList<>();
+    own(group.member(4).start(new KeyValueStore()));
+    for (int number = 1; number <= 3; number++) {
+      Member member = own(group.member(number).start(new KeyValueStore()));
+      Callable<Member> supervisor =
+          () -> {
+            assertThatThrownBy(member.ended()::get)
+                .hasMessageContaining("with a new state machine");
+            return Group.read(file()).member(member.number()).start(new KeyValueStore());
+          };
+      restarts.add(new FutureTask<>(supervisor));
+      new Thread(restarts.get(number - 1)).start();
     }
-    Member first = members.get(0);
-    first.awaitReady(WAIT);
-    Group before = first.group();
     replace(4);
-    await("the successor").until(() -> !first.group().equals(before));
-    first.awaitReady(WAIT);
-    assertThat(first.log().read(Value.BOTTOM).get())
-        .isEqualTo(members.get(1).log().readStale(Value.BOTTOM).get());
+    for (FutureTask<Member> restart : restarts) {
+      own(restart.get()).awaitReady(WAIT);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theCallbackOfAHeldRequestMayCloseTheMember(boolean isEarlier) throws Exception {
+    Group group = init("--members 3");
+    Replicated<Counter> alone =
+        (isEarlier ? asOfEarlierReleases() : group).member(1).start(COUNTER);
+    CompletableFuture<Long> held =
+        alone.submit(new Count()).whenComplete((any, why) -> alone.close());
+    alone.close();
+    assertThatThrownBy(held::get).hasCauseInstanceOf(ClosedReplicaException.class);
+  }
+
+  @Test
+  void theStoresOfAProgramGiveNoEmptyBackupOfTheKeyValueStore() throws Exception {
+    try (Member member =
+        init("--members 1").member(1).start(new DigestMachine(new Digest(), List.of()))) {
+      member.log().append(Value.of("a command of the program")).get();
+    }
+    Path backup = directory.resolve("backup");
+    Ran ran = Ran.remora("client --group " + file() + " backup " + backup + " --from-stores");
+    assertThat(ran.err()).contains("OfflineBackup.write");
+    assertThat(backup).doesNotExist();
   }
 
   private static List<Long> upTo(long first, long last) {

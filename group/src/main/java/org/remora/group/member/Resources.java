@@ -34,6 +34,7 @@ public final class Resources {
   private final List<Supplier<Optional<String>>> failures = new CopyOnWriteArrayList<>();
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
+  private volatile @Nullable Thread closer;
 
   /** No parts yet, for the member with this number. */
   public Resources(int member) {
@@ -82,6 +83,13 @@ public final class Resources {
     return closing.get();
   }
 
+  /**
+   * Whether the calling thread is closing the parts. It then runs the callbacks of failed requests.
+   */
+  public boolean isCloser() {
+    return !platform.isSimulated() && Thread.currentThread().equals(closer);
+  }
+
   /** Whether all parts are closed. */
   public boolean isClosed() {
     return closed.isDone();
@@ -105,6 +113,7 @@ public final class Resources {
   }
 
   private void closeAll() {
+    closer = Thread.currentThread();
     try {
       closeParts();
     } finally {

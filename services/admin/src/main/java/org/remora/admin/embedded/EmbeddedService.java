@@ -2,18 +2,24 @@ package org.remora.admin.embedded;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.Access;
 import org.remora.admin.AdminServer;
 import org.remora.admin.HostedService;
+import org.remora.admin.signed.Follower;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
+import org.remora.group.GroupException;
 import org.remora.group.Member;
 import org.remora.group.spi.HostProvider;
 import org.remora.log.Log;
+import org.remora.log.internal.LogEnd;
 
 /**
  * The service of a member that a program has started by itself. Its admin port gives way if the
@@ -26,8 +32,11 @@ public final class EmbeddedService implements HostedService {
 
   private final HostProvider.Listener listener;
   private volatile boolean hasGivenWay;
-  private List<InetSocketAddress> addresses = List.of();
+  private volatile List<InetSocketAddress> addresses = List.of();
   private @Nullable Log log;
+
+  /** Why this machine cannot ask the others for a successor; null if it can. */
+  private @Nullable String cannotFollow;
 
   EmbeddedService(HostProvider.Listener listener) {
     this.listener = listener;
@@ -36,17 +45,26 @@ public final class EmbeddedService implements HostedService {
   /** Closes the port that a member has opened by itself, if it has one of these numbers. */
   public static void giveWay(Log log, List<InetSocketAddress> wanted) {
     OpenPort open = OPEN.get(log);
-    if (open != null
-        && wanted.stream().anyMatch(each -> each.getPort() == open.server.address().getPort())) {
+    if (open != null && !Collections.disjoint(ports(wanted), ports(open.service.addresses))) {
       open.service.hasGivenWay = true;
       OPEN.remove(log);
       open.server.close();
     }
   }
 
+  private static List<Integer> ports(List<InetSocketAddress> addresses) {
+    return addresses.stream().map(InetSocketAddress::getPort).toList();
+  }
+
   @Override
   public List<InetSocketAddress> adminAddresses(Group group, int replica) {
-    addresses = hasGivenWay ? List.of() : HostedService.super.adminAddresses(group, replica);
+    List<InetSocketAddress> all =
+        new ArrayList<>(HostedService.super.adminAddresses(group, replica));
+    // If the file names the store, signed requests and the other members come to its clients' port.
+    if (group.toleratesLies() && !Follower.ports(group).equals(group.admins())) {
+      group.boundClients(replica).ifPresent(all::add);
+    }
+    addresses = hasGivenWay ? List.of() : all;
     return addresses;
   }
 
@@ -57,8 +75,15 @@ public final class EmbeddedService implements HostedService {
 
   @Override
   public void open(Member member, AdminServer.Builder port) throws IOException {
+    log = member.log();
+    try {
+      if (member.log().toleratesLies()) {
+        var unused = Access.ofClient(member.group());
+      }
+    } catch (GroupException e) {
+      cannotFollow = e.getMessage();
+    }
     if (!addresses.isEmpty()) {
-      log = member.log();
       OPEN.put(member.log(), new OpenPort(this, port.start()));
     }
     listener.started(member);
@@ -67,6 +92,16 @@ public final class EmbeddedService implements HostedService {
   @Override
   public Optional<String> obstacle() {
     return listener.waitsFor();
+  }
+
+  /** Requests would otherwise wait for ever. */
+  @Override
+  public Optional<String> failure() {
+    return cannotFollow == null || log == null
+        ? Optional.empty()
+        : log.feature(LogEnd.class)
+            .flatMap(LogEnd::note)
+            .map(note -> "its log has ended, and it cannot follow: " + cannotFollow);
   }
 
   @Override
