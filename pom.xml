@@ -57,6 +57,7 @@
     <slf4j.version>2.0.17</slf4j.version>
     <relocated.under>shaded.remora</relocated.under>
     <jackson.version>2.22.4</jackson.version>
+    <netty.version>4.2.21.Final</netty.version>
     <micrometer.version>1.17.0</micrometer.version>
     <protobuf.version>4.36.2</protobuf.version>
     <grpc.version>1.85.1</grpc.version>

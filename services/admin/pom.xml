@@ -36,7 +36,7 @@
       <!-- Not managed by the parent: ZooKeeper, Kafka and the peers of the benchmarks keep their own Netty. -->
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-http</artifactId>
-      <version>4.2.21.Final</version>
+      <version>${netty.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>

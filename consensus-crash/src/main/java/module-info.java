@@ -14,6 +14,8 @@ module org.remora.crash {
   exports org.remora.crash.internal to
       org.remora.byzantine;
   exports org.remora.crash.log;
+  exports org.remora.crash.log.machine to
+      org.remora.byzantine;
   exports org.remora.crash.log.testing to
       org.remora.checking;
   exports org.remora.log;

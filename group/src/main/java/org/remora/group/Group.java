@@ -181,6 +181,11 @@ public interface Group {
     return GroupFile.of(this).learners(replica);
   }
 
+  /** The setting {@code open-admin}: whether a {@link Member} opens its admin port by itself. */
+  default boolean opensAdmin() {
+    return GroupFile.of(this).opensAdmin();
+  }
+
   /** The admin ports of the replicas. Each replica must have one. */
   default List<InetSocketAddress> admins() {
     return GroupFile.of(this).admins();

@@ -20,7 +20,6 @@ import org.remora.coordination.CoordinationState;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.OfflineBackup;
-import org.remora.group.config.GroupFile;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
 import org.remora.store.KeyValueStore;
@@ -233,7 +232,7 @@ final class BackupAction implements Callable<Integer> {
 
   /** Whether the group may run a program of its user, although its file names the store. */
   static boolean mayBeOwnProgram(Group group) {
-    return isStore(group) && GroupFile.of(group).opensAdmin();
+    return isStore(group) && group.opensAdmin();
   }
 
   static boolean isStore(Group group) {

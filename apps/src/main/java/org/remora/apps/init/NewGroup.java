@@ -18,7 +18,6 @@ import org.remora.apps.group.OrdererFiles;
 import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
-import org.remora.group.config.GroupFile;
 import org.remora.group.config.Trust;
 import org.remora.socket.Endpoint;
 
@@ -272,7 +271,7 @@ record NewGroup(
     if (!isByzantine()) {
       text.append("kept-by: majority # writes wait while most replicas are down or behind\n");
     }
-    if (service.equals(GroupFile.DEFAULT_SERVICE)) {
+    if (isStore()) {
       text.append("open-admin: true # 'remora client' also reaches replicas in your own program\n");
     }
     if (isOverRdma()) {

@@ -549,7 +549,7 @@ public final class GroupFile implements Group {
         .toList();
   }
 
-  /** The setting {@code open-admin}; false by default. */
+  @Override
   public boolean opensAdmin() {
     return opensAdmin;
   }

@@ -10,7 +10,7 @@ import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.crash.log.CheckedMachine;
-import org.remora.log.internal.Applier;
+import org.remora.crash.log.machine.Applier;
 import org.remora.log.internal.FieldHashes;
 import org.remora.log.internal.OutcomeHash;
 import org.remora.memory.Value;

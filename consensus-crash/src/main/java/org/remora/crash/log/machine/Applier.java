@@ -1,4 +1,4 @@
-package org.remora.log.internal;
+package org.remora.crash.log.machine;
 
 import java.util.Iterator;
 import java.util.Objects;
@@ -6,6 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
+import org.remora.log.internal.Meters;
+import org.remora.log.internal.OutcomeHash;
+import org.remora.log.internal.PausingMachine;
+import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 
