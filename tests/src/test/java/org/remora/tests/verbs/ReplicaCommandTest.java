@@ -100,7 +100,9 @@ class ReplicaCommandTest {
 
   private Path group(Path directory) throws Exception {
     Files.writeString(directory.resolve("key"), SECRET);
-    StringBuilder yaml = new StringBuilder("key-file: key\ntransport: rdma\nmemories:\n");
+    // The memories share the replicas' hosts, so by default writes would wait for two replicas.
+    StringBuilder yaml =
+        new StringBuilder("key-file: key\nkept-by: leader\ntransport: rdma\nmemories:\n");
     for (int number = 1; number <= MEMBERS; number++) {
       yaml.append("  - listen: tcp:%s:%d\n".formatted(Pair.address(number), PORT + number));
     }
