@@ -46,6 +46,7 @@ final class DamagedFilesTest {
     assertThat(run.path("replica/damaged-1.txt")).exists();
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({
     "false,STOP",
