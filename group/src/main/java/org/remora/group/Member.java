@@ -29,7 +29,8 @@ import org.remora.memory.metrics.DiskMetrics;
  * <p>If the group has {@code open-admin: true}, as from {@code remora init}, a replica also serves
  * its admin port, and follows the changes of a Byzantine group's machines. Each change begins a new
  * log, so {@link #log}, {@link #node} and {@link #group} then return other objects. Typed requests,
- * subscriptions and leaders' tasks go on by themselves.
+ * subscriptions and leaders' tasks go on by themselves. A member with a state machine of bytes
+ * fails at such a change instead.
  */
 public class Member implements AutoCloseable {
   final Lifetime lifetime;
