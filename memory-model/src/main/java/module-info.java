@@ -13,6 +13,15 @@ module org.remora.memory {
       org.remora.ordering,
       org.remora.socket,
       org.remora.verbs;
+  exports org.remora.memory.hash to
+      org.remora.admin,
+      org.remora.byzantine,
+      org.remora.coordination,
+      org.remora.group,
+      org.remora.ordering,
+      org.remora.sim,
+      org.remora.socket,
+      org.remora.testing;
   exports org.remora.memory.instances to
       org.remora.byzantine,
       org.remora.crash;

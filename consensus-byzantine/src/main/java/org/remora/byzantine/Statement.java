@@ -1,9 +1,9 @@
 package org.remora.byzantine;
 
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.hash.Sha256;
 
 /**
  * The message that a signature covers. Besides the content's hash, it includes the context: the
@@ -35,7 +35,7 @@ public record Statement(Kind kind, int instance, int subject, long round, Value 
   private static final Value NAME = Value.of("Remora");
 
   /** Copied for each digest, because to find the implementation takes longer. Never updated. */
-  private static final MessageDigest SHA = sha();
+  private static final MessageDigest SHA = Sha256.create();
 
   /** The size of a digest, in bytes. */
   public static final int DIGEST_BYTES = 32;
@@ -121,14 +121,6 @@ public record Statement(Kind kind, int instance, int subject, long round, Value 
       return Value.of(sha.digest());
     } catch (CloneNotSupportedException e) {
       throw new IllegalStateException("this Java runtime cannot clone a SHA-256 MessageDigest", e);
-    }
-  }
-
-  private static MessageDigest sha() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java runtime lacks SHA-256", e);
     }
   }
 }

@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.group.client.Dispatcher;
 import org.remora.group.client.Feed;
 import org.remora.group.config.GroupFile;
+import org.remora.group.database.DatabaseMachine;
 import org.remora.group.service.Events;
+import org.remora.memory.Value;
 
 /**
  * A client of a {@link Service} that is no member, and holds no state. Made by {@code
@@ -105,16 +107,19 @@ public final class Client<S> implements ServiceAccess<S> {
 
   @Override
   public <R extends @Nullable Object> CompletableFuture<R> submit(Command<S, R> command) {
-    return dispatcher
-        .send(service.encode(command), true, timeoutNanos)
+    return send(service.encode(command), true)
         .thenApply(bytes -> decoded(() -> service.result(command, bytes)));
   }
 
   @Override
   public <R extends @Nullable Object> CompletableFuture<R> read(Query<S, R> query) {
-    return dispatcher
-        .send(service.encode(query), false, timeoutNanos)
+    return send(service.encode(query), false)
         .thenApply(bytes -> decoded(() -> service.result(query, bytes)));
+  }
+
+  private CompletableFuture<Value> send(Value request, boolean isCommand) {
+    CompletableFuture<Value> answer = dispatcher.send(request, isCommand, timeoutNanos);
+    return service.program().isInDatabase() ? DatabaseMachine.withOriginalFailure(answer) : answer;
   }
 
   /** An {@link IllegalArgumentException} of the codec would say that the request had no effect. */

@@ -65,6 +65,24 @@ public interface Database extends AutoCloseable {
     return Failures.isFailure(thrown);
   }
 
+  /**
+   * Whether equal data always gives equal parts in a {@link View}, at all members and with all
+   * their programs. The Byzantine log needs that in any case. The crash log compares the members'
+   * data only if this is true; by default it compares only their results.
+   */
+  default boolean sortsViews() {
+    return false;
+  }
+
+  /**
+   * The size of the application's data in the open transaction, for a {@code state-limit} with a
+   * size; negative if it is unknown, as by default. It is called before and after each command, so
+   * keep a count in a table. It must follow from the data alone, not from the size of a file.
+   */
+  default long bytes() throws Exception {
+    return -1;
+  }
+
   /** The data at one moment, in parts. Any thread may use it, but only one at a time. */
   interface View extends AutoCloseable {
     /**

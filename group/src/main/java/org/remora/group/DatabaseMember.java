@@ -4,17 +4,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.Ownership;
 import org.remora.group.database.DatabaseMachine;
-import org.remora.log.internal.Arguments;
 import org.remora.memory.Archive;
-import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 
 /**
@@ -23,16 +20,22 @@ import org.remora.memory.disk.FileArchive;
  *
  * @param <D> the application's class that implements the database
  */
-public final class DatabaseMember<D extends Database> extends Member {
+public final class DatabaseMember<D extends Database> extends Member implements ServiceAccess<D> {
+  private final Replicated<D> typed;
   private final AutoCloseable database;
 
-  private DatabaseMember(Lifetime lifetime, AutoCloseable database) {
+  private DatabaseMember(Lifetime lifetime, DatabaseService<D> service, AutoCloseable database) {
     super(lifetime);
+    typed = new Replicated<>(new Member(lifetime), service.typed);
     this.database = database;
   }
 
   static <D extends Database> DatabaseMember<D> start(
-      MemberStarter starter, DatabaseService<D> service, D database) throws IOException {
+      MemberStarter starter,
+      DatabaseService<D> service,
+      D database,
+      UnaryOperator<StateMachine> watch)
+      throws IOException {
     AtomicBoolean isClosed = new AtomicBoolean();
     AutoCloseable once =
         () -> {
@@ -41,7 +44,8 @@ public final class DatabaseMember<D extends Database> extends Member {
           }
         };
     try {
-      return new DatabaseMember<>(starter.launch(() -> service.machine(database), once), once);
+      return new DatabaseMember<>(
+          starter.launch(() -> watch.apply(service.machine(database)), once), service, once);
     } catch (IOException | RuntimeException e) {
       try {
         once.close();
@@ -93,28 +97,20 @@ public final class DatabaseMember<D extends Database> extends Member {
   }
 
   /** As {@link Replicated#submit(Command)}. This member's database has committed by the answer. */
+  @Override
   public <R extends @Nullable Object> CompletableFuture<R> submit(Command<D, R> command) {
-    return append(command, 0);
+    return DatabaseMachine.withOriginalFailure(typed.submit(command));
   }
 
   /** As {@link Replicated#submit(Command, Duration)}. */
   public <R extends @Nullable Object> CompletableFuture<R> submit(
       Command<D, R> command, Duration waitMax) {
-    long nanos = TimeUnit.NANOSECONDS.convert(waitMax);
-    Arguments.checkWait(nanos);
-    return append(command, nanos);
+    return DatabaseMachine.withOriginalFailure(typed.submit(command, waitMax));
   }
 
-  private <R extends @Nullable Object> CompletableFuture<R> append(
-      Command<D, R> command, long waitNanosMax) {
-    Value encoded = machine().schema().encode(command);
-    return result(command, lifetime.command(parts -> parts.append(encoded, waitNanosMax)));
-  }
-
-  /** As {@link Replicated#read}. */
+  @Override
   public <R extends @Nullable Object> CompletableFuture<R> read(Query<D, R> query) {
-    Value encoded = machine().schema().encode(query);
-    return result(query, lifetime.query(parts -> parts.read(encoded)));
+    return DatabaseMachine.withOriginalFailure(typed.read(query));
   }
 
   /**
@@ -122,32 +118,47 @@ public final class DatabaseMember<D extends Database> extends Member {
    * until the log has confirmed all commands that the database has.
    */
   public <R extends @Nullable Object> CompletableFuture<R> readStale(Query<D, R> query) {
-    Value encoded = machine().schema().encode(query);
     // On the Byzantine log the machine would reload the database to answer this.
-    return result(
-        query,
-        lifetime.query(
-            parts ->
+    return DatabaseMachine.withOriginalFailure(
+        typed.readStale(
+            query,
+            (parts, encoded) ->
                 machine(parts).isAhead()
                     ? CompletableFuture.failedFuture(DatabaseMachine.unconfirmed())
                     : parts.readStale(encoded)));
   }
 
-  /** The number of commands that this member's database has, including refused ones. */
-  public long position() {
-    return machine().position();
+  @Override
+  public <E> Subscription subscribe(
+      Class<E> type, long after, Subscription.Listener<? super E> listener) {
+    return typed.subscribe(type, after, listener);
   }
 
-  @SuppressWarnings({"unchecked", "NullAway"}) // The schema has the codec of R, which may be null.
-  private <R extends @Nullable Object> CompletableFuture<R> result(
-      Object request, CompletableFuture<Value> answer) {
-    return answer.handle(
-        (bytes, thrown) -> {
-          if (thrown == null) {
-            return (R) machine().schema().result(request, bytes);
-          }
-          Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
-          throw new CompletionException(cause == null ? thrown : DatabaseMachine.original(cause));
-        });
+  @Override
+  public CompletableFuture<Long> lastEvent() {
+    return typed.lastEvent();
+  }
+
+  /** As {@link Replicated#version}. */
+  public int version() {
+    return typed.version();
+  }
+
+  /** As {@link Replicated#upgraded}. */
+  public CompletableFuture<@Nullable Void> upgraded() {
+    return typed.upgraded();
+  }
+
+  /** As {@link Replicated#upgradeWithout}. */
+  public CompletableFuture<@Nullable Void> upgradeWithout(int... members) {
+    return typed.upgradeWithout(members);
+  }
+
+  /**
+   * The number of commands that this member's database has, including refused ones. Timers,
+   * migrations and the parts of a restored backup count as commands.
+   */
+  public long position() {
+    return machine().position();
   }
 }

@@ -1,13 +1,9 @@
 package org.remora.group;
 
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
+import java.time.Duration;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import org.remora.group.codec.Conversion;
-import org.remora.group.codec.Schema;
 import org.remora.group.database.DatabaseMachine;
 
 /**
@@ -22,26 +18,19 @@ import org.remora.group.database.DatabaseMachine;
  * }
  * }</pre>
  *
- * <p>Each command is one transaction, so it may throw after it has changed something. There are no
- * versions, and no {@link Context}.
+ * <p>Each command is one transaction, so it may throw after it has changed something. Versions, the
+ * {@link Context}, events and {@linkplain Group#client(DatabaseService) clients} work as those of a
+ * {@code Service} do.
  *
  * @param <D> the application's class that implements the database
  */
+@SuppressWarnings("overloads") // as in Service
 public final class DatabaseService<D extends Database> {
-  private final List<Class<?>> requests;
-  private final Map<Class<?>, Conversion> conversions;
-  private final List<Class<? extends RuntimeException>> refusals;
-  private final Service.Senders<D> senders;
+  /** It has no initial state, and no machine of its own. */
+  final Service<D> typed;
 
-  private DatabaseService(
-      List<Class<?>> requests,
-      Map<Class<?>, Conversion> conversions,
-      List<Class<? extends RuntimeException>> refusals,
-      Service.Senders<D> senders) {
-    this.requests = requests;
-    this.conversions = conversions;
-    this.refusals = refusals;
-    this.senders = senders;
+  private DatabaseService(Service<D> typed) {
+    this.typed = typed;
   }
 
   /**
@@ -51,60 +40,65 @@ public final class DatabaseService<D extends Database> {
    *     subtypes
    */
   public static <D extends Database> DatabaseService<D> of(Class<?>... requests) {
-    return new DatabaseService<>(
-        List.of(requests), Map.of(), List.of(), (sender, command, database) -> true);
+    return new DatabaseService<>(Service.inDatabase(requests));
   }
 
   /** As {@link Service#withType}. */
-  @SuppressWarnings("unchecked") // The codec passes only values of these classes.
   public <T, E> DatabaseService<D> withType(
       Class<T> type,
       Class<E> encoded,
       Function<? super T, ? extends E> encode,
       Function<? super E, ? extends T> decode) {
-    if (conversions.containsKey(type) || type.equals(encoded)) {
-      throw new IllegalArgumentException(type.getName() + " needs one encoding, as another type");
-    }
-    Map<Class<?>, Conversion> more = new HashMap<>(conversions);
-    more.put(
-        type,
-        new Conversion(
-            encoded, ((Function<Object, ?>) encode)::apply, ((Function<Object, ?>) decode)::apply));
-    return new DatabaseService<>(requests, more, refusals, senders);
+    return new DatabaseService<>(typed.withType(type, encoded, encode, decode));
   }
 
   /** As {@link Service#withRefusal}. The command's changes are undone. */
   public DatabaseService<D> withRefusal(Class<? extends RuntimeException> type) {
-    List<Class<? extends RuntimeException>> more = new ArrayList<>(refusals);
-    more.add(Objects.requireNonNull(type));
-    return new DatabaseService<>(requests, conversions, more, senders);
+    return new DatabaseService<>(typed.withRefusal(type));
   }
 
   /** As {@link Service#withSenders}. The rule may read the database. */
   public DatabaseService<D> withSenders(Service.Senders<D> rule) {
-    Objects.requireNonNull(rule);
-    return new DatabaseService<>(
-        requests,
-        conversions,
-        refusals,
-        (sender, command, database) ->
-            senders.allow(sender, command, database) && rule.allow(sender, command, database));
+    return new DatabaseService<>(typed.withSenders(rule));
+  }
+
+  /** As {@link Service#withEvents}. */
+  public DatabaseService<D> withEvents(Class<?>... types) {
+    return new DatabaseService<>(typed.withEvents(types));
+  }
+
+  /** As {@link Service#withClockPeriod}. A report of a clock does not use the database. */
+  public DatabaseService<D> withClockPeriod(Duration period) {
+    return new DatabaseService<>(typed.withClockPeriod(period));
+  }
+
+  /** As {@link Service#version(int)}. */
+  public DatabaseService<D> version(int number) {
+    return new DatabaseService<>(typed.version(number));
+  }
+
+  /**
+   * As {@link Service#version(int, Consumer)}. The migration is one transaction. Each member first
+   * tries it and rolls it back, so it must use no statement that commits by itself, as many
+   * databases' {@code ALTER TABLE} does. Add new tables and columns before the member starts.
+   */
+  public DatabaseService<D> version(int number, Consumer<? super D> migration) {
+    return new DatabaseService<>(typed.version(number, migration));
+  }
+
+  /** As {@link #version(int, Consumer)}, with a migration that may use the time or set timers. */
+  public DatabaseService<D> version(int number, BiConsumer<? super D, Context> migration) {
+    return new DatabaseService<>(typed.version(number, migration));
   }
 
   /** Checks the types. Does not use the database yet. */
-  @SuppressWarnings("unchecked") // The rule gets only this database and its commands.
   DatabaseMachine machine(D database) {
-    // A schema has a codec for the state. This one is never encoded, so a constant stands for it.
-    Map<Class<?>, Conversion> all = new HashMap<>(conversions);
-    all.put(database.getClass(), new Conversion(String.class, any -> "", any -> database));
-    Schema schema =
-        new Schema(
-            new Schema.Declared(() -> database, requests, Map.of(), all, refusals, List.of()));
-    if (schema.usesContext()) {
+    Class<?> declared = typed.schema().stateClass();
+    if (!declared.isInstance(database)) {
       throw new IllegalArgumentException(
-          "a command of a DatabaseService has no Context: put the time or an id into its fields");
+          "the requests are for a database of the type %s, but this one is a %s"
+              .formatted(declared.getName(), database.getClass().getName()));
     }
-    return new DatabaseMachine(
-        database, schema, (Service.Senders<Object>) (Service.Senders<?>) senders);
+    return new DatabaseMachine(database, typed.program());
   }
 }

@@ -1,20 +1,26 @@
 package org.remora.group;
 
 import java.util.BitSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.remora.group.service.Electorate;
+import org.remora.group.service.Voters;
 import org.remora.log.Origin;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
 /**
- * The state of {@link Decisions#SERVICE}, with the requests that members and clients can send to
- * it. {@link Decisions} states the guarantees.
+ * The state of {@link Decisions#SERVICE}, or a field of another state, with the requests that
+ * members and clients can send to it. {@link Decisions} states the guarantees.
  */
 @SuppressWarnings("exports") // Programs need not name Electorate.
 public final class DecisionTable implements Electorate {
+  static final List<Class<?>> REQUESTS =
+      List.of(Propose.class, Read.class, Forget.class, Answered.class);
+
   /** The heap that a decision needs besides its name and its value, rounded up. */
   private static final int DECISION_BYTES = 256;
 
@@ -47,7 +53,8 @@ public final class DecisionTable implements Electorate {
     }
   }
 
-  DecisionTable() {}
+  /** An empty table, for a field of the state of a service {@link Service#withDecisions}. */
+  public DecisionTable() {}
 
   /**
    * Sets how many bytes of decisions each replica and client of a Byzantine log may have proposed;
@@ -163,8 +170,7 @@ public final class DecisionTable implements Electorate {
       }
       if (sender.kind() == Origin.Kind.REPLICA) {
         entry.votes |= 1 << sender.number();
-        // One of f + 1 replicas is correct.
-        if (Integer.bitCount(entry.votes) <= (replicas - 1) / 2) {
+        if (!new Voters(ProcessSet.all(replicas)).includeCorrect(Integer.bitCount(entry.votes))) {
           return false;
         }
       }

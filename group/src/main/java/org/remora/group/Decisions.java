@@ -46,7 +46,7 @@ public final class Decisions implements AutoCloseable {
    * options, a learner or a client. {@link DecisionTable} has its requests.
    */
   public static final Service<DecisionTable> SERVICE =
-      Service.of(DecisionTable::new, Propose.class, Read.class, Forget.class, Answered.class);
+      Service.of(DecisionTable::new, DecisionTable.REQUESTS.toArray(Class<?>[]::new));
 
   /** The log is full only if the application also submits commands at the same member. */
   private static final Duration ROOM_WAIT = Duration.ofDays(1);
@@ -62,17 +62,17 @@ public final class Decisions implements AutoCloseable {
   private final Replicated<DecisionTable> member;
   private final CallQueue calls;
 
-  private Decisions(Replicated<DecisionTable> member) {
+  Decisions(Replicated<DecisionTable> member) {
     this.member = member;
     calls = new CallQueue(member.node());
-    if (member.log() instanceof Replica replica) {
-      member.node().execute(() -> replica.limitRingBytes(RING_BYTES));
-    }
   }
 
   /** The decisions at a running member or learner of {@link #SERVICE}. Closing them closes it. */
   public static Decisions of(Replicated<DecisionTable> member) {
-    return new Decisions(Objects.requireNonNull(member));
+    if (member.log() instanceof Replica replica) {
+      member.node().execute(() -> replica.limitRingBytes(RING_BYTES));
+    }
+    return member.decisions();
   }
 
   /** The member, for its health, its backups and {@link Member#awaitReady}. */

@@ -129,6 +129,17 @@ public interface Group {
     return Client.start(this, service, number);
   }
 
+  /** As {@link #client(Service)}, for a service in a database. The client needs no database. */
+  default <D extends Database> Client<D> client(DatabaseService<D> service) throws IOException {
+    return client(service.typed);
+  }
+
+  /** As {@link #client(Service, int)}, for a service in a database. */
+  default <D extends Database> Client<D> client(DatabaseService<D> service, int number)
+      throws IOException {
+    return client(service.typed, number);
+  }
+
   /**
    * Starts a memory that runs apart from the replicas, as {@code remora memory} does.
    *

@@ -25,7 +25,7 @@ import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.Replacement;
-import org.remora.group.service.ServiceKeeper;
+import org.remora.group.service.RequestGates;
 import org.remora.group.spi.HostProvider;
 import org.remora.log.internal.LogEnd;
 import org.remora.memory.LoopFuture;
@@ -190,7 +190,7 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
         newest(),
         send,
         cause ->
-            cause instanceof ServiceKeeper.NotSentException || cause instanceof LogEndedException);
+            cause instanceof RequestGates.NotSentException || cause instanceof LogEndedException);
   }
 
   @Override

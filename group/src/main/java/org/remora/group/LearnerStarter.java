@@ -76,9 +76,9 @@ public final class LearnerStarter {
     try {
       StateLimit.amongLiars(machine, byzantine.log().replicas());
       Log log = byzantine.learn(client, guest, machine, held::watch);
-      return LimitKeeper.start(
-          new Member(new MemberParts(group, guest, log, null, held, machine, null)),
-          Runtime.getRuntime().maxMemory());
+      MemberParts parts = new MemberParts(group, guest, log, null, held, machine);
+      parts.start(null, Runtime.getRuntime().maxMemory());
+      return new Member(parts);
     } catch (RuntimeException e) {
       held.close(true);
       throw e;

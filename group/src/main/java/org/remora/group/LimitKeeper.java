@@ -7,6 +7,8 @@ import org.remora.crash.log.Replica;
 import org.remora.group.StateLimit.Vote;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.LimitSetting;
+import org.remora.group.database.DatabaseMachine;
+import org.remora.group.service.VoteSender;
 import org.remora.log.Origin;
 import org.remora.memory.ProcessSet;
 import org.slf4j.Logger;
@@ -39,66 +41,91 @@ final class LimitKeeper {
   private static final double WARNS_FROM = 0.8;
   private static final double WARNS_UNTIL = 0.7;
 
-  private final Member member;
+  /** A typed service's state may take this part of the other heap, because it streams snapshots. */
+  private static final int TYPED_SHARES = 2;
+
+  private final MemberParts member;
   private final StateLimit limit;
   private final long heap;
+  private final VoteSender sender;
 
   /** The largest state that this heap holds safely. */
   private final long room;
 
   private final Vote wanted;
-  private boolean isVoting;
   private boolean hasWarned;
   private long refusedAt = Long.MIN_VALUE / 2;
   private OptionalLong logged = OptionalLong.empty();
 
-  private LimitKeeper(Member member, StateLimit limit, LimitSetting setting, long heap) {
+  private LimitKeeper(MemberParts member, StateLimit limit, LimitSetting setting, long heap) {
     this.member = member;
     this.limit = limit;
     this.heap = heap;
-    room = Math.max(LimitSetting.BYTES_MIN, (heap - RESERVED_BYTES) / SHARES);
-    if (!setting.isOn()) {
-      wanted = Vote.ABSENT;
-    } else if (setting.bytes() > 0) {
+    sender = new VoteSender(member.node, member.log, thrown -> {});
+    DatabaseMachine database = member.machine.feature(DatabaseMachine.class).orElse(null);
+    int shares = member.keeper == null ? SHARES : TYPED_SHARES;
+    room =
+        database != null
+            ? StateLimit.NONE
+            : Math.max(LimitSetting.BYTES_MIN, (heap - RESERVED_BYTES) / shares);
+    if (setting.bytes() > 0 && (database == null || database.hasSize())) {
       wanted = new Vote(setting.bytes(), setting.bytes(), heap);
-    } else {
+    } else if (setting.isOn() && database == null) {
       wanted = new Vote(room, room / FLOOR_DIVISOR, heap);
+    } else if (member.keeper != null && member.log instanceof Replica) {
+      // The heap bounds the results that the crash log keeps, also without a limit.
+      wanted = new Vote(StateLimit.NONE, StateLimit.NONE, heap);
+    } else {
+      wanted = Vote.ABSENT;
+    }
+    if (setting.bytes() > 0 && database != null && !database.hasSize()) {
+      warnOfSetting(member, "its database reports no size. Implement Database.bytes");
     }
   }
 
-  /** Begins the checks for a new replica or learner, and returns it. They end with the member. */
-  static Member start(Member member, long heap) {
-    LimitSetting setting = GroupFile.of(member.group()).stateLimit();
-    StateLimit limit = member.stateLimit().orElse(null);
-    if (member.parts().keeper != null && member.log() instanceof Replica replica) {
-      // A typed service has no limit, and needs the rest of its heap for snapshots.
+  /** Begins the checks for a new replica or learner. They end with the member. */
+  static void start(MemberParts member, long heap) {
+    LimitSetting setting = GroupFile.of(member.group).stateLimit();
+    if (member.stateLimit == null) {
+      if (setting.isOn()) {
+        warnOfSetting(member, "its state machine has no limit. Implement StateLimit.Machine");
+      }
+      return;
+    }
+    LimitKeeper keeper = new LimitKeeper(member, member.stateLimit, setting, heap);
+    if (member.keeper == null) {
+      member.node.execute(keeper::check);
+      return;
+    }
+    if (member.log instanceof Replica replica) {
+      // A typed service needs the rest of its heap for its state and for snapshots.
       replica.limitRingBytes(Math.max(1, heap / (2 * RING_DIVISOR)));
     }
-    if (limit != null) {
-      member.node().execute(new LimitKeeper(member, limit, setting, heap)::check);
-    } else if (setting.isOn()) {
-      LOG.warn(
-          "replica {} ignores 'state-limit': its state machine has no limit. Remove that line",
-          member.number());
-    }
-    return member;
+    var unused = member.keeper.limited().thenRun(() -> member.node.execute(keeper::check));
+  }
+
+  private static void warnOfSetting(MemberParts member, String why) {
+    LOG.warn(
+        "replica {} ignores 'state-limit': {}, or remove that line", member.log.process(), why);
   }
 
   private void check() {
-    if (member.parts().resources.isClosing()) {
+    if (member.resources.isClosing()) {
       return;
     }
-    if (member.log() instanceof Replica replica) {
-      limitRing(replica);
+    if (member.log instanceof Replica replica) {
+      if (member.keeper == null) {
+        limitRing(replica);
+      }
       if (!wanted.equals(Vote.ABSENT) || !limit.votes().isEmpty()) {
         // The future fails only if the replica has stopped.
         var unused = replica.members().thenAccept(now -> voteAmong(now.replicas()));
       }
-    } else if (member.log().origin().kind() == Origin.Kind.REPLICA) {
-      vote(member.number(), wanted);
+    } else if (member.log.origin().kind() == Origin.Kind.REPLICA) {
+      vote(member.log.process(), wanted);
     }
     report();
-    member.node().clock().after(PERIOD_NANOS, this::check);
+    member.node.clock().after(PERIOD_NANOS, this::check);
   }
 
   /** Refused commands pass through the ring too, so the limit alone would not protect the heaps. */
@@ -112,8 +139,8 @@ final class LimitKeeper {
 
   /** Also withdraws the votes of removed replicas. One that is added again votes again. */
   private void voteAmong(ProcessSet members) {
-    if (members.contains(member.number())) {
-      vote(member.number(), wanted);
+    if (members.contains(member.log.process())) {
+      vote(member.log.process(), wanted);
       limit.votes().keySet().stream()
           .filter(voter -> !members.contains(voter))
           .findFirst()
@@ -122,26 +149,13 @@ final class LimitKeeper {
   }
 
   private void vote(int replica, Vote vote) {
-    if (isVoting || limit.votes().getOrDefault(replica, Vote.ABSENT).equals(vote)) {
-      return;
+    if (!limit.votes().getOrDefault(replica, Vote.ABSENT).equals(vote)) {
+      sender.send(vote.command(replica));
     }
-    isVoting = true;
-    var unused =
-        member
-            .log()
-            .append(vote.command(replica), PERIOD_NANOS)
-            .whenComplete(
-                (result, failure) -> {
-                  isVoting = false;
-                  if (failure != null) {
-                    LOG.debug(
-                        "replica {} will repeat its vote on the limit", member.number(), failure);
-                  }
-                });
   }
 
   private void report() {
-    int self = member.number();
+    int self = member.log.process();
     OptionalLong bytes = limit.bytes();
     if (!bytes.equals(logged)) {
       logged = bytes;
@@ -171,7 +185,7 @@ final class LimitKeeper {
       }
     }
     hasWarned = isLarge;
-    long now = member.node().clock().now();
+    long now = member.node.clock().now();
     if (limit.takeRefused() && now - refusedAt >= REFUSAL_NANOS) {
       refusedAt = now;
       LOG.warn(

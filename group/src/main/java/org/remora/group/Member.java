@@ -13,7 +13,9 @@ import org.remora.crash.log.Backups;
 import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.ReplicaMetrics;
+import org.remora.group.service.ServiceKeeper;
 import org.remora.log.Log;
+import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.metrics.DiskMetrics;
@@ -48,7 +50,10 @@ public class Member implements AutoCloseable {
     return log().process();
   }
 
-  /** The size and the limit of the state; empty unless it is a {@link StateLimit.Machine}. */
+  /**
+   * The size and the limit of the state; empty unless it is a service's, or a {@link
+   * StateLimit.Machine}.
+   */
   public final Optional<StateLimit> stateLimit() {
     return Optional.ofNullable(parts().stateLimit);
   }
@@ -164,6 +169,35 @@ public class Member implements AutoCloseable {
       return state.index();
     } catch (ExecutionException e) {
       throw new IOException("cannot capture the state: " + e.getCause(), e.getCause());
+    }
+  }
+
+  /**
+   * Fills a running group of a {@link Service} or a {@link DatabaseService} from a backup, as
+   * {@code remora client restore} does, and migrates it to the service's version. The group must
+   * not have had a command yet. Call it at one member of a crash log, and at f + 1 correct replicas
+   * of a Byzantine one at the same time. It waits until the group has the backup; an interrupt
+   * withdraws it. A repeat with the same backup has no effect.
+   *
+   * @throws IOException if the file is damaged or not of this service, the group has other data, or
+   *     the member has stopped
+   * @throws IllegalStateException on the event loop, and at a learner
+   * @throws UnsupportedOperationException for a state machine of bytes
+   */
+  public final void restore(Path file) throws IOException, InterruptedException {
+    LoopFuture.checkMayWait(node());
+    ServiceKeeper keeper = parts().keeper;
+    if (keeper == null) {
+      throw new UnsupportedOperationException(
+          "this member's state machine cannot restore a backup");
+    }
+    CompletableFuture<@Nullable Void> restored = keeper.restore(file);
+    try {
+      restored.get();
+    } catch (ExecutionException e) {
+      throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
+    } finally {
+      restored.cancel(false);
     }
   }
 

@@ -1,5 +1,6 @@
 package org.remora.group;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -13,8 +14,9 @@ import org.remora.crash.log.ReplicaMetrics;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.member.LeaderThread;
 import org.remora.group.member.Resources;
+import org.remora.group.service.ServiceBackup;
+import org.remora.group.service.ServiceCore;
 import org.remora.group.service.ServiceKeeper;
-import org.remora.group.service.ServiceMachine;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.memory.Node;
@@ -58,8 +60,7 @@ final class MemberParts implements Lifetime {
       Log log,
       @Nullable ReplicaMetrics metrics,
       Resources resources,
-      StateMachine machine,
-      @Nullable ServiceMachine restored) {
+      StateMachine machine) {
     this.group = group;
     this.node = node;
     this.log = log;
@@ -70,15 +71,25 @@ final class MemberParts implements Lifetime {
         machine.feature(StateLimit.Machine.class).map(StateLimit.Machine::stateLimit).orElse(null);
     resources.add(this::handOver);
     keeper =
-        machine
-            .feature(ServiceMachine.class)
-            .map(typed -> new ServiceKeeper(typed, restored, node, log, resources::failure))
+        ServiceCore.of(machine)
+            .map(core -> new ServiceKeeper(core, node, log, resources::failure))
             .orElse(null);
     if (keeper != null) {
       resources.watch(keeper::failure);
       resources.add(keeper);
-      keeper.start();
     }
+  }
+
+  /**
+   * Begins the member's own work on its service and its limit.
+   *
+   * @param backup the group must begin with it; else null
+   */
+  void start(@Nullable ServiceBackup backup, long heapBytes) throws IOException {
+    if (keeper != null) {
+      keeper.start(backup);
+    }
+    LimitKeeper.start(this, heapBytes);
   }
 
   @Override
@@ -89,17 +100,17 @@ final class MemberParts implements Lifetime {
   /** Appends a command; {@code waitNanosMax} is the longest wait for room, or 0 for none. */
   CompletableFuture<Value> append(Value command, long waitNanosMax) {
     if (keeper != null) {
-      return keeper.submit(command, waitNanosMax);
+      return keeper.requests.submit(command, waitNanosMax);
     }
     return waitNanosMax > 0 ? log.append(command, waitNanosMax) : log.append(command);
   }
 
   CompletableFuture<Value> read(Value query) {
-    return keeper == null ? log.read(query) : keeper.read(query);
+    return keeper == null ? log.read(query) : keeper.requests.read(query);
   }
 
   CompletableFuture<Value> readStale(Value query) {
-    return keeper == null ? log.readStale(query) : keeper.readStale(query);
+    return keeper == null ? log.readStale(query) : keeper.requests.readStale(query);
   }
 
   @Override

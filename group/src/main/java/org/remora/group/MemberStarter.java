@@ -37,7 +37,8 @@ import org.remora.group.member.MachineChanges;
 import org.remora.group.member.Resources;
 import org.remora.group.member.RosterKeeper;
 import org.remora.group.member.Wrappers;
-import org.remora.group.service.ServiceMachine;
+import org.remora.group.service.ServiceBackup;
+import org.remora.group.service.ServiceCore;
 import org.remora.group.spi.HostProvider;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
@@ -172,10 +173,11 @@ public final class MemberStarter {
   }
 
   /**
-   * Fills a new group of a {@link Service} from a backup, through the log, and migrates it to the
-   * service's version. Give it to one member of a crash log, and to every replica of a Byzantine
-   * one. Send no command to another member before this one {@linkplain Member#awaitReady is ready}.
-   * Later starts do not need the backup, and the same one has no effect on them.
+   * Fills a new group of a {@link Service} or a {@link DatabaseService} from a backup, through the
+   * log, and migrates it to the service's version. Give it to one member of a crash log, and to
+   * every replica of a Byzantine one. Send no command to another member before this one {@linkplain
+   * Member#awaitReady is ready}. Later starts do not need the backup, and the same one has no
+   * effect on them.
    *
    * <p>{@code start} throws an {@link IOException} if the file is damaged or not of that service.
    * The member stops with a {@linkplain Member#failure failure} if the group has other data.
@@ -263,7 +265,7 @@ public final class MemberStarter {
    */
   public <D extends Database> DatabaseMember<D> start(DatabaseService<D> service, D database)
       throws IOException {
-    return DatabaseMember.start(this, service, database);
+    return DatabaseMember.start(this, service, database, machine -> machine);
   }
 
   /**
@@ -289,7 +291,7 @@ public final class MemberStarter {
         () -> {
           // A service gets all that differs in a successor from its log. Another machine may have
           // been built for the former group, and would differ from one that starts later.
-          if (isUsed.getAndSet(true) && machine.feature(ServiceMachine.class).isEmpty()) {
+          if (isUsed.getAndSet(true) && ServiceCore.of(machine).isEmpty()) {
             throw new ClosedReplicaException(
                 "the group's machines have changed: start replica "
                     + self
@@ -331,8 +333,8 @@ public final class MemberStarter {
 
   private MemberParts startParts(StateMachine machine, AutoCloseable shared) throws IOException {
     LOG.info("replica {} runs Remora {}", self, Release.CURRENT.version());
-    ServiceMachine restored = readBackup(machine);
-    machine.feature(ServiceMachine.class).ifPresent(ServiceMachine::join);
+    ServiceBackup restored = readBackup(machine);
+    ServiceCore.of(machine).ifPresent(ServiceCore::join);
     ByzantineGroup byzantine = group.byzantine();
     group.lossAtRestart(self).ifPresent(loss -> LOG.warn("replica {}: {}", self, loss));
     Resources held = new Resources(self);
@@ -345,10 +347,8 @@ public final class MemberStarter {
     boolean started = false;
     try {
       MemberParts parts =
-          byzantine == null
-              ? startCrash(machine, restored, held)
-              : startByzantine(byzantine, machine, restored, held);
-      LimitKeeper.start(new Member(parts), heapBytes);
+          byzantine == null ? startCrash(machine, held) : startByzantine(byzantine, machine, held);
+      parts.start(restored, heapBytes);
       parts.log.feature(ReleaseExchange.class).ifPresent(each -> parts.node.execute(each::start));
       started = true;
       return parts;
@@ -359,24 +359,19 @@ public final class MemberStarter {
     }
   }
 
-  /** A machine with the state of the backup; null without one. */
-  private @Nullable ServiceMachine readBackup(StateMachine machine) throws IOException {
+  private @Nullable ServiceBackup readBackup(StateMachine machine) throws IOException {
     if (backup == null) {
       return null;
     }
-    ServiceMachine typed = machine.feature(ServiceMachine.class).orElse(null);
+    ServiceCore typed = ServiceCore.of(machine).orElse(null);
     if (typed == null) {
       throw new GroupException("restoreFrom needs a Service; use forRestore for a state machine");
     }
     // A liar's command may overtake the backup in the log, and must then be applied to the backup.
-    ServiceMachine restored = group.toleratesLies() ? typed : typed.sibling();
-    restored.restore(backup);
-    restored.join();
-    return restored;
+    return typed.readBackup(backup, group.toleratesLies());
   }
 
-  private MemberParts startCrash(
-      StateMachine machine, @Nullable ServiceMachine restored, Resources held) throws IOException {
+  private MemberParts startCrash(StateMachine machine, Resources held) throws IOException {
     loadRoster();
     LogIdentity identity = Ownership.ofReplica(group, self, held::offload);
     String signs =
@@ -426,7 +421,7 @@ public final class MemberStarter {
     if (metrics != null) {
       metrics.observe(replica, ReplicaMetrics.PERIOD_NANOS);
     }
-    return serve(new MemberParts(group, node, replica, metrics, held, machine, restored), null);
+    return serve(new MemberParts(group, node, replica, metrics, held, machine), null);
   }
 
   private void loadRoster() {
@@ -447,11 +442,7 @@ public final class MemberStarter {
     }
   }
 
-  private MemberParts startByzantine(
-      ByzantineGroup byzantine,
-      StateMachine machine,
-      @Nullable ServiceMachine restored,
-      Resources held)
+  private MemberParts startByzantine(ByzantineGroup byzantine, StateMachine machine, Resources held)
       throws IOException {
     Starts.requirePresent(group, self);
     if (listener != null) {
@@ -482,7 +473,7 @@ public final class MemberStarter {
     ByzantineGroup.Joined joined = joiner.join(node, machine, archive, held::watch);
     Log log = joined.log();
     FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
-    MemberParts member = new MemberParts(group, node, log, null, held, machine, restored);
+    MemberParts member = new MemberParts(group, node, log, null, held, machine);
     member.administered = machines == null ? null : machines.apply(group);
     return serve(member, joined.answers());
   }

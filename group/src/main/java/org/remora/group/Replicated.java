@@ -3,6 +3,7 @@ package org.remora.group;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.client.Feed;
 import org.remora.group.config.GroupFile;
@@ -26,6 +27,7 @@ import org.remora.memory.Value;
  */
 public final class Replicated<S> extends Member implements ServiceAccess<S> {
   private final Service<S> service;
+  private @Nullable Decisions decisions;
 
   Replicated(Member member, Service<S> service) {
     super(member.lifetime);
@@ -81,9 +83,14 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
 
   /** Answers a query from this replica's state as it is, which may lag by any time. */
   public <R extends @Nullable Object> CompletableFuture<R> readStale(Query<S, R> query) {
+    return readStale(query, MemberParts::readStale);
+  }
+
+  <R extends @Nullable Object> CompletableFuture<R> readStale(
+      Query<S, R> query, BiFunction<MemberParts, Value, CompletableFuture<Value>> read) {
     Value encoded = service.encode(query);
     return lifetime
-        .query(parts -> parts.readStale(encoded))
+        .query(parts -> read.apply(parts, encoded))
         .thenApply(bytes -> service.result(query, bytes));
   }
 
@@ -106,7 +113,7 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
   }
 
   private CompletableFuture<Value> readEvents(Value question) {
-    return lifetime.query(parts -> keeper(parts).readAsItIs(question));
+    return lifetime.query(parts -> keeper(parts).requests.readAsItIs(question));
   }
 
   /**
@@ -141,6 +148,23 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
     }
     keeper(parts()).upgradeWithout(ProcessSet.of(members));
     return upgraded();
+  }
+
+  /**
+   * The decisions at this member, always the same object. Closing them closes the member.
+   *
+   * @throws IllegalStateException unless the service is {@linkplain Service#withDecisions one with
+   *     decisions}
+   */
+  @SuppressWarnings("unchecked") // The service takes the table's requests.
+  public synchronized Decisions decisions() {
+    if (!service.hasDecisions()) {
+      throw new IllegalStateException("this service has no decisions: see Service.withDecisions");
+    }
+    if (decisions == null) {
+      decisions = new Decisions((Replicated<DecisionTable>) this);
+    }
+    return decisions;
   }
 
   private static ServiceKeeper keeper(MemberParts parts) {

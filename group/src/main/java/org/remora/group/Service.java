@@ -15,6 +15,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.codec.Conversion;
@@ -60,7 +61,9 @@ import org.remora.memory.Value;
  */
 @SuppressWarnings("overloads") // A lambda is neither a command nor a query: it has no name.
 public final class Service<S> {
-  private final Supplier<? extends S> initial;
+  /** Null for a {@link DatabaseService}. */
+  private final @Nullable Supplier<? extends S> initial;
+
   private final List<Class<?>> requests;
   private final Consumer<Options<S>> settings;
   private final Options<S> options = new Options<>();
@@ -74,6 +77,8 @@ public final class Service<S> {
     final List<Class<?>> events = new ArrayList<>();
     final NavigableMap<Integer, BiConsumer<Object, Context>> migrations = new TreeMap<>();
     final List<Consumer<Object>> afterRestore = new ArrayList<>();
+    final List<Class<?>> whenFull = new ArrayList<>();
+    @Nullable UnaryOperator<Object> decisions;
     Senders<S> senders = (sender, command, state) -> true;
     @Nullable Duration clockPeriod;
     boolean migratesInContext;
@@ -97,7 +102,9 @@ public final class Service<S> {
   }
 
   private Service(
-      Supplier<? extends S> initial, List<Class<?>> requests, Consumer<Options<S>> settings) {
+      @Nullable Supplier<? extends S> initial,
+      List<Class<?>> requests,
+      Consumer<Options<S>> settings) {
     this.initial = initial;
     this.requests = requests;
     this.settings = settings;
@@ -118,6 +125,10 @@ public final class Service<S> {
    */
   public static <S> Service<S> of(Supplier<? extends S> initial, Class<?>... requests) {
     return new Service<>(Objects.requireNonNull(initial), List.of(requests), none -> {});
+  }
+
+  static <S> Service<S> inDatabase(Class<?>... requests) {
+    return new Service<>(null, List.of(requests), none -> {});
   }
 
   /**
@@ -179,6 +190,35 @@ public final class Service<S> {
   public Service<S> withEvents(Class<?>... types) {
     List<Class<?>> added = List.of(types);
     return with(next -> next.events.addAll(added));
+  }
+
+  /**
+   * This service with commands that also run when the state has reached its {@code state-limit}.
+   * Name those that delete data. All others are then refused, except for timers.
+   *
+   * @param commands a sealed interface stands for all its subtypes
+   */
+  public Service<S> allowWhenFull(Class<?>... commands) {
+    List<Class<?>> added = List.of(commands);
+    return with(next -> next.whenFull.addAll(added));
+  }
+
+  /**
+   * This service with {@link Decisions}, which {@link Replicated#decisions} then offers. It gets
+   * the requests of {@link DecisionTable}, so none of its own may have one of their names. Rules
+   * about {@linkplain #withSenders senders} see those commands too. A running group adds the field
+   * with a {@linkplain #version(int) version}.
+   *
+   * @param table returns the field of the state that holds the decisions
+   */
+  @SuppressWarnings("unchecked") // It gets only states.
+  public Service<S> withDecisions(Function<? super S, DecisionTable> table) {
+    Objects.requireNonNull(table);
+    return with(next -> next.decisions = state -> table.apply((S) state));
+  }
+
+  boolean hasDecisions() {
+    return options.decisions != null || schema().stateClass() == DecisionTable.class;
   }
 
   /**
@@ -343,18 +383,22 @@ public final class Service<S> {
 
   /** The schema is made at the first use, when all comparators have their names. */
   @SuppressWarnings("unchecked") // The rule gets only states and their commands.
-  private Program program() {
+  Program program() {
     Program known = program;
     if (known == null) {
+      List<Class<?>> all = new ArrayList<>(requests);
+      all.addAll(options.decisions == null ? List.of() : DecisionTable.REQUESTS);
       Schema schema =
           new Schema(
               new Schema.Declared(
                   initial,
-                  requests,
+                  all,
                   options.comparators,
                   options.conversions,
                   options.refusals,
-                  options.events));
+                  options.events,
+                  options.decisions == null ? null : DecisionTable.class,
+                  options.whenFull));
       known =
           new Program(
               schema,
@@ -363,7 +407,9 @@ public final class Service<S> {
               options.afterRestore,
               options.migratesInContext || schema.usesContext(),
               !options.refusals.isEmpty(),
-              options.clockPeriod);
+              options.clockPeriod,
+              initial == null,
+              options.decisions == null ? UnaryOperator.identity() : options.decisions);
       program = known;
     }
     return known;

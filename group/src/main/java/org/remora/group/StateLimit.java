@@ -1,6 +1,5 @@
 package org.remora.group;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -9,6 +8,7 @@ import java.util.TreeMap;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.LimitSetting;
+import org.remora.group.service.Voters;
 import org.remora.log.Origin;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -32,12 +32,17 @@ public final class StateLimit {
   private static final Value MARK = Value.of(new byte[] {-1, 'l', 'i', 'm', 'i', 't', 0, 1});
 
   private static final int VOTE_BYTES = Integer.BYTES + 3 * Long.BYTES;
-  private static final long NONE = Long.MAX_VALUE;
+  static final long NONE = Long.MAX_VALUE;
+
+  /** Kept results take this part of the smallest heap. Replicas with another one would differ. */
+  private static final int RESULT_DIVISOR = 16;
 
   private final NavigableMap<Integer, Vote> votes = new TreeMap<>();
 
-  /** The replicas of a Byzantine log; otherwise empty. */
-  private ProcessSet replicas = ProcessSet.none();
+  private Voters voters = Voters.TRUSTED;
+
+  /** The smallest heap among the votes; 0 without one. */
+  private long heap;
 
   private volatile long size;
   private volatile long limit = NONE;
@@ -55,6 +60,20 @@ public final class StateLimit {
   public interface Machine extends StateMachine {
     /** The limit, always the same object. */
     StateLimit stateLimit();
+  }
+
+  /**
+   * A typed service has refused a command, because its state is full. The command's sender gets a
+   * {@link org.remora.crash.log.CommandFailedException} whose message begins with this class's
+   * name.
+   */
+  public static final class FullException extends IllegalStateException {
+    private static final long serialVersionUID = 1;
+
+    /** An exception with the size and the cure. */
+    public FullException(String detail) {
+      super("the state is full, with " + detail);
+    }
   }
 
   /**
@@ -92,9 +111,22 @@ public final class StateLimit {
 
   /** As above, with the replicas' numbers. These have gaps where machines were removed. */
   public static StateMachine amongLiars(StateMachine machine, ProcessSet replicas) {
-    machine.feature(Machine.class).ifPresent(limited -> limited.stateLimit().replicas = replicas);
+    machine.feature(Machine.class).ifPresent(limited -> limited.stateLimit().amongLiars(replicas));
     machine.feature(CheckedMachine.class).ifPresent(checked -> checked.amongLiars(replicas));
     return machine;
+  }
+
+  /** As {@link #amongLiars(StateMachine, ProcessSet)}, for this limit alone. */
+  public void amongLiars(ProcessSet replicas) {
+    voters = new Voters(replicas);
+  }
+
+  /**
+   * A value for {@link StateMachine#keptResultBytesMax}: a sixteenth of the smallest heap that a
+   * replica has named in its vote; 0 without votes.
+   */
+  public long keptResultBytes() {
+    return heap / RESULT_DIVISOR;
   }
 
   /** The size of the state in bytes, as the machine estimates its need for heap. */
@@ -131,16 +163,12 @@ public final class StateLimit {
 
   /** Applies a command if it is a vote, and returns whether it is one. Clients have no vote. */
   public boolean apply(Origin sender, Value command) {
-    if (command.length() != MARK.length() + VOTE_BYTES
-        || !isMarked(command)
-        || sender.kind() == Origin.Kind.CLIENT) {
+    if (command.length() != MARK.length() + VOTE_BYTES || !isMarked(command)) {
       return false;
     }
     ValueReader reader = new ValueReader(from(command, MARK.length()));
     int replica = reader.takeInt();
-    // A liar must not vote for another replica.
-    if (sender.kind() == Origin.Kind.REPLICA
-        && (replica != sender.number() || !replicas.contains(replica))) {
+    if (!voters.mayVoteAs(sender, replica)) {
       return false;
     }
     Vote vote = Vote.take(reader);
@@ -154,24 +182,17 @@ public final class StateLimit {
   }
 
   private void count() {
-    // After the removal of a replica, the state has a vote that nobody could withdraw.
     List<Vote> valid =
         votes.entrySet().stream()
-            .filter(vote -> replicas.isEmpty() || replicas.contains(vote.getKey()))
+            .filter(vote -> voters.count(vote.getKey()))
             .map(Map.Entry::getValue)
             .toList();
     long least = valid.stream().mapToLong(Vote::bytes).min().orElse(NONE);
-    if (!replicas.isEmpty()) {
-      // One of the f + 1 highest floors is a correct replica's.
-      long floor =
-          valid.stream()
-              .map(Vote::floor)
-              .sorted(Comparator.reverseOrder())
-              .skip((replicas.size() - 1) / 2)
-              .findFirst()
-              .orElse(NONE);
-      least = Math.max(least, floor);
+    if (voters.mayLie()) {
+      least =
+          Math.max(least, voters.highestOfCorrect(valid.stream().map(Vote::floor)).orElse(NONE));
     }
+    heap = valid.stream().mapToLong(Vote::heap).min().orElse(0);
     limit = Math.max(least, LimitSetting.BYTES_MIN);
   }
 

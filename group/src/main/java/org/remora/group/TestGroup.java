@@ -97,6 +97,18 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
         Replicated.of(starter.start(rehearsal.watch(starter.number(), service.machine())), service);
   }
 
+  private static <D extends Database> Launcher<DatabaseMember<D>> launcher(
+      DatabaseService<D> service, IntFunction<? extends D> databases) {
+    Objects.requireNonNull(service);
+    Objects.requireNonNull(databases);
+    return (starter, rehearsal) ->
+        DatabaseMember.start(
+            starter,
+            service,
+            databases.apply(starter.number()),
+            machine -> rehearsal.watch(starter.number(), machine));
+  }
+
   private TestGroup(Builder<M> from, TestMachines machines) {
     size = from.size;
     launcher = from.launcher;
@@ -137,10 +149,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
    */
   public static <D extends Database> Builder<DatabaseMember<D>> of(
       int members, DatabaseService<D> service, IntFunction<? extends D> databases) {
-    Objects.requireNonNull(service);
-    Objects.requireNonNull(databases);
-    return new Builder<>(
-        members, (starter, rehearsal) -> starter.start(service, databases.apply(starter.number())));
+    return new Builder<>(members, launcher(service, databases));
   }
 
   /**
@@ -353,6 +362,11 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     return client;
   }
 
+  /** As {@link #client(Service)}, for a service in a database. */
+  public <D extends Database> Client<D> client(DatabaseService<D> program) throws IOException {
+    return client(program.typed);
+  }
+
   /** Waits until a member that is not isolated leads, and all such members follow it. */
   public M leader() throws InterruptedException {
     return leader(TIMEOUT);
@@ -498,12 +512,24 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
   @SuppressWarnings(
       "unchecked") // M is Replicated or Member; a request of another service is refused.
   public <S> Replicated<S> upgrade(int number, Service<S> program) throws IOException {
+    return (Replicated<S>) upgrade(number, (Launcher<M>) launcher(program));
+  }
+
+  /** As {@link #upgrade(int, Service)}, for a service in a database. */
+  @SuppressWarnings("unchecked") // As above.
+  public <D extends Database> DatabaseMember<D> upgrade(
+      int number, DatabaseService<D> program, IntFunction<? extends D> databases)
+      throws IOException {
+    return (DatabaseMember<D>) upgrade(number, (Launcher<M>) launcher(program, databases));
+  }
+
+  private M upgrade(int number, Launcher<M> program) throws IOException {
     forgetCrashed();
-    upgrades.put(checkedMember(number), (Launcher<M>) launcher(program));
+    upgrades.put(checkedMember(number), program);
     if (running.containsKey(number)) {
       stop(number);
     }
-    return (Replicated<S>) restart(number);
+    return restart(number);
   }
 
   /**

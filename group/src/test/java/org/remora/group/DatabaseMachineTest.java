@@ -60,7 +60,7 @@ class DatabaseMachineTest {
   /** The result, or the failure as the logs keep it. */
   private static Object apply(DatabaseMachine machine, Command<Stock, ?> command) {
     try {
-      return machine.apply(1, machine.schema().encode(command));
+      return machine.apply(1, Stock.SERVICE.typed.schema().encode(command));
     } catch (RuntimeException refusal) {
       return Thrown.text(refusal);
     }
@@ -84,7 +84,10 @@ class DatabaseMachineTest {
 
   private static Object all(DatabaseMachine machine) {
     Stock.All query = new Stock.All();
-    return machine.schema().result(query, machine.query(machine.schema().encode(query)));
+    return Stock.SERVICE
+        .typed
+        .schema()
+        .result(query, machine.query(Stock.SERVICE.typed.schema().encode(query)));
   }
 
   @Test
@@ -212,8 +215,8 @@ class DatabaseMachineTest {
         .hasMessageContaining("it belongs to log one, but this member to log two");
     group = "bank";
     assertThatThrownBy(() -> start(files)).hasMessageContaining("belongs to group shop");
-    files.notes.put(0L, new byte[] {0, 0, 0, 2});
-    assertThatThrownBy(() -> start(files)).hasMessageContaining("version 2");
+    files.notes.put(0L, new byte[] {0, 0, 0, 3});
+    assertThatThrownBy(() -> start(files)).hasMessageContaining("version 3");
     files.notes.put(0L, new byte[] {0, 0, 0, 1, 9});
     assertThatThrownBy(() -> start(files)).hasMessageContaining("damaged");
     files.notes.clear();
@@ -396,13 +399,9 @@ class DatabaseMachineTest {
   @Test
   void malformedBytesAreRefusedButANewerCommandStopsATrustingMember() throws Exception {
     DatabaseMachine machine = start(files);
-    Value add = machine.schema().encode(new Stock.Add(1, 1));
-    Value newer =
-        DatabaseService.<Stock>of(Newer.class)
-            .machine(new Stock(new Stock.Files()))
-            .schema()
-            .encode(new Newer());
-    Value query = machine.schema().encode(new Stock.All());
+    Value add = Stock.SERVICE.typed.schema().encode(new Stock.Add(1, 1));
+    Value newer = DatabaseService.<Stock>of(Newer.class).typed.schema().encode(new Newer());
+    Value query = Stock.SERVICE.typed.schema().encode(new Stock.All());
 
     for (Value bad : List.of(Value.EMPTY, add.slice(0, add.length() - 2), query, newer)) {
       assertThatThrownBy(() -> machine.apply(Origin.client(1), 1, bad))
@@ -421,7 +420,7 @@ class DatabaseMachineTest {
             .withSenders((sender, command, stock) -> sender.equals(Origin.client(1)))
             .machine(new Stock(files));
     machine.open(new DatabaseMachine.Place(group, () -> "", true, store, null, () -> {}));
-    Value add = machine.schema().encode(new Stock.Add(1, 1));
+    Value add = Stock.SERVICE.typed.schema().encode(new Stock.Add(1, 1));
 
     machine.apply(Origin.client(1), 1, add);
     assertThatThrownBy(() -> machine.apply(Origin.replica(1), 1, add))

@@ -212,21 +212,6 @@ class DatabaseTest {
     }
   }
 
-  record Timed() implements Command.InContext<Stock, Long> {
-    @Override
-    public Long applyTo(Stock stock, Context context) {
-      return context.now().toEpochMilli();
-    }
-  }
-
-  @Test
-  void aContextIsRefusedAtTheStart() {
-    DatabaseService<Stock> timed = DatabaseService.of(Timed.class);
-    assertThatThrownBy(TestGroup.of(1, timed, member -> new Stock(files[1])).seed(1)::start)
-        .hasMessageContaining("has no Context");
-    assertThat(files[1].connections).isZero();
-  }
-
   static Stream<Arguments> runs() {
     return LongStream.range(0, Integer.getInteger("remora.test.runs", 1))
         .boxed()

@@ -217,6 +217,11 @@ final class Stock implements Database {
   }
 
   @Override
+  public boolean sortsViews() {
+    return true;
+  }
+
+  @Override
   public void close() {
     files.connections--;
   }

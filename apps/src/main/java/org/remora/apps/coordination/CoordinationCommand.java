@@ -2,6 +2,7 @@ package org.remora.apps.coordination;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,9 +34,12 @@ import org.remora.crash.log.ClosedReplicaException;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
+import org.remora.group.config.InputFile;
+import org.remora.group.config.LimitSetting;
 import org.remora.group.config.ListenAddress;
 import org.remora.group.config.MemorySettings;
 import org.remora.group.config.SettingSource;
+import org.remora.memory.files.DurableFiles;
 import org.remora.socket.Durability;
 import org.remora.store.StoreClient;
 import picocli.CommandLine.Command;
@@ -280,7 +284,27 @@ public final class CoordinationCommand implements Callable<Integer> {
     Durability.Policy policy =
         options.value(
             "fsync", Durability.Policy.class, MemorySettings::policy, Durability.Policy.EACH);
-    return LocalCoordination.listen(address, directory(), policy, settings);
+    return LocalCoordination.listen(
+        address, directory(), policy, settings, stateLimit(directory()));
+  }
+
+  /** A directory of an earlier release may hold more than a limit would allow, so it gets none. */
+  private static String stateLimit(@Nullable Path directory) throws IOException {
+    if (directory == null) {
+      return "auto";
+    }
+    Path file = directory.resolve("state-limit");
+    if (!Files.exists(file) && !Files.exists(directory.resolve("replica"))) {
+      DurableFiles.createPrivateDirectories(directory);
+      DurableFiles.replace(file, out -> out.write("auto\n".getBytes(StandardCharsets.UTF_8)));
+    }
+    String text = Files.exists(file) ? InputFile.read(file, 1024).strip() : "off";
+    try {
+      var unused = LimitSetting.parse(text);
+      return text;
+    } catch (IllegalArgumentException e) {
+      throw new BadInputException(file + " " + e.getMessage());
+    }
   }
 
   private Group file(Path path) {

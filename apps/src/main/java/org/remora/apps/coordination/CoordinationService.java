@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Access;
 import org.remora.admin.AdminServer;
+import org.remora.admin.Backup;
 import org.remora.admin.HostedService;
 import org.remora.admin.ServiceHost;
 import org.remora.apps.group.LearnerFile;
@@ -72,6 +73,11 @@ public final class CoordinationService implements HostedService {
       return new CoordinationState();
     }
     return LearnerFile.state(file);
+  }
+
+  /** The state machine of the newest start. */
+  public CoordinationState newestState() {
+    return state;
   }
 
   /** Starts a replica. {@code withMemory} says whether its memory runs in this process. */
@@ -177,7 +183,13 @@ public final class CoordinationService implements HostedService {
   public void open(Member member, AdminServer.Builder port) throws IOException {
     CoordinationServer opened = Objects.requireNonNull(opener).listen(member, port);
     server = opened;
-    CoordinationRoutes.addTo(port, opened);
+    CoordinationRoutes.addTo(port, opened)
+        .restore(
+            file -> {
+              Migration restore = Migration.ofBackup(file, Backup::read);
+              restore.run(member.log(), settings);
+              return restore.outcome();
+            });
   }
 
   private CoordinationServer ofReplica(Member member, boolean withMemory) throws IOException {

@@ -36,8 +36,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "backup",
     description =
-        "Writes a consistent snapshot of the service's whole state to a file. To fill a new store"
-            + " from it, use 'remora replica --restore', or in a Byzantine group 'restore'.",
+        "Writes a consistent snapshot of the service's whole state to a file. The action 'restore'"
+            + " fills a new group from it.",
     footer = {"", "Examples:", "  remora client --group demo/group.yaml backup monday.backup"})
 final class BackupAction implements Callable<Integer> {
   @ParentCommand private ClientCommand parent;

@@ -1,6 +1,5 @@
 package org.remora.apps.group;
 
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +26,6 @@ import org.remora.group.config.RosterFiles;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
-import org.remora.store.backup.Restoration;
 import org.remora.store.byzantine.ByzantineStoreClient;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -49,6 +47,7 @@ import picocli.CommandLine.Spec;
     synopsisSubcommandLabel = "ACTION",
     subcommands = {
       BackupAction.class,
+      RestoreAction.class,
       MachineAction.class,
       ClientKeys.Add.class,
       ClientKeys.Remove.class,
@@ -184,9 +183,13 @@ public final class ClientCommand implements Runnable {
       AdminClient client = AdminClient.of(file, file.clients(), first(file), timeout());
       return following(file, client, () -> action.act(new StoreClient(client)));
     }
-    try (ByzantineStoreClient client = ByzantineStoreClient.of(file, number, timeout())) {
+    try (ByzantineStoreClient client = signedStore(file)) {
       return answered(() -> action.act(client));
     }
+  }
+
+  ByzantineStoreClient signedStore(Group file) {
+    return ByzantineStoreClient.of(file, number, timeout());
   }
 
   /** The group after all replacements of replicas that are known here or to the replicas. */
@@ -484,41 +487,6 @@ public final class ClientCommand implements Runnable {
     if (value != null) {
       settings.put(name, value);
     }
-  }
-
-  @Command(
-      name = "restore",
-      description =
-          "Fills the store of a new Byzantine group from a backup. It is safe to repeat."
-              + " With --on, prepares the restore of a stopped crash group.",
-      footer = {"", "Examples:", "  remora client --group new/group.yaml restore monday.backup"})
-  int restore(
-      @Parameters(paramLabel = "FILE") Path backup,
-      @Option(
-              names = "--on",
-              split = ",",
-              paramLabel = "N",
-              description = "The machines on which the new log is founded.")
-          @Nullable List<Integer> founders) {
-    OrderingLimits.refuseBackup(group());
-    if (founders != null) {
-      return answered(() -> Refounding.prepare(this, backup, founders));
-    }
-    if (!group().toleratesLies()) {
-      throw new BadInputException(
-          "this group is not Byzantine: use 'remora replica --restore', or name its machines with --on");
-    }
-    return askForKey(
-        client -> {
-          try {
-            String done = ((ByzantineStoreClient) client).restore(backup);
-            out()
-                .println(json ? JsonText.object(o -> o.writeBooleanField("restored", true)) : done);
-            return ExitCode.HOLDS;
-          } catch (IOException | Restoration.RefusedException e) {
-            throw new BadInputException(String.valueOf(e.getMessage()));
-          }
-        });
   }
 
   @Command(

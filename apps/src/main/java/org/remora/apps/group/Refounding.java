@@ -72,7 +72,7 @@ final class Refounding {
                 backup + " is intact. The former list of machines is kept as " + kept + ".",
                 "Copy "
                     + file
-                    + " to these machines, move their stores to a safe place, and start them, one with --restore:"));
+                    + " to these machines, move their stores to a safe place, and start them:"));
     numbers.forEach(
         number ->
             lines.add(
@@ -81,10 +81,10 @@ final class Refounding {
                     + ": "
                     + MachineFiles.command(group, number)));
     if (BackupAction.mayBeOwnProgram(group) && !isOfStore(backup)) {
-      lines.add(
-          "The backup is not of the key-value store: start your own program instead, one with restoreFrom.");
+      lines.add("The backup is not of the key-value store: start your own program instead.");
     }
-    lines.add("Copy it to the clients too. Another run of this command writes another list.");
+    lines.add("Then run this command without --on, before any client writes.");
+    lines.add("Copy the list to the clients too. Another run with --on writes another list.");
     return parent.print(
         object -> {
           object.writeBooleanField("restored", false);
@@ -96,8 +96,7 @@ final class Refounding {
 
   private static void check(Group group, Path backup) {
     try {
-      if (BackupAction.isStore(group)
-          && (!BackupAction.mayBeOwnProgram(group) || isOfStore(backup))) {
+      if (isForStore(group, backup)) {
         new Restoration(backup, group.settings()).check();
       } else if (group.service().orElse("").equals("coordination")) {
         Backup.read(backup, new CoordinationState());
@@ -107,6 +106,12 @@ final class Refounding {
     } catch (IOException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
     }
+  }
+
+  /** Whether the group runs the store. Where its file leaves that open, the backup tells. */
+  static boolean isForStore(Group group, Path backup) {
+    return BackupAction.isStore(group)
+        && (!BackupAction.mayBeOwnProgram(group) || isOfStore(backup));
   }
 
   private static boolean isOfStore(Path backup) {

@@ -44,6 +44,17 @@ class FeaturesTest {
             (from, to, message, send) -> message,
             process -> rules(releases, process),
             new Fault.ProcessRestart(3, RESTART_SECOND * SECOND, 0));
+    for (int replica = 1; replica <= 3; replica++) {
+      greet(replica, releases);
+    }
+    scene.world.process(1).clock().after(RESTART_SECOND * SECOND + 1, () -> greet(3, releases));
+  }
+
+  /** As a member does. */
+  private void greet(int replica, Release[] releases) {
+    if (!releases[replica - 1].equals(SILENT)) {
+      scene.world.process(replica).clock().after(0, scene.replica(replica).core.releases::start);
+    }
   }
 
   private ByzantineLogRules rules(Release[] releases, int process) {

@@ -13,15 +13,32 @@ import org.remora.memory.Value;
  * <ul>
  *   <li>Replicas compare their results, and their states at agreed entries. A replica that differs
  *       stops, and keeps its store.
- *   <li>A store has the outcome of each entry. A replay that gives another one stops before the
- *       replica serves.
- *   <li>A store gets a state with its first command, and at each clean stop.
+ *   <li>Unless the machine {@link #hasStableReplay}, a store has the outcome of each entry. A
+ *       replay that gives another one stops before the replica serves. The store also gets a state
+ *       with its first command, and at each clean stop.
  * </ul>
  *
  * <p>The methods are called on the event loop unless they say otherwise. Only {@link #check} and
  * {@link #queryInLog} may throw.
  */
 public interface CheckedMachine extends StateMachine {
+  /**
+   * Whether all later programs replay stored commands to the same effect. The answer must not
+   * change. If true, the stores get no outcomes and no additional snapshots. The Byzantine log then
+   * compares only its checkpoints, as for any state machine.
+   */
+  default boolean hasStableReplay() {
+    return false;
+  }
+
+  /**
+   * Whether {@link #capture} would now give the parts that all replicas give for this state. If
+   * not, the crash log compares only this replica's results.
+   */
+  default boolean hasComparableState() {
+    return true;
+  }
+
   /**
    * Gives the number of replicas of a Byzantine log, before that log applies or restores anything.
    * The last call counts.

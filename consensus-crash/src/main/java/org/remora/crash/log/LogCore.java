@@ -180,7 +180,6 @@ final class LogCore
     leadership.stand();
     recovery.begin(state.keeper().isWhole());
     leadership.advance();
-    releases.startIfNeeded();
   }
 
   private void warnOfSingleCopies() {

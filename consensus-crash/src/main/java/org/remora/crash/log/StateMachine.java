@@ -137,8 +137,12 @@ public interface StateMachine {
 
   /**
    * About how many bytes of results the crash log may keep for clients that could repeat a command;
-   * unlimited by default. Beyond that it ends the sessions that were used longest ago, but keeps at
-   * least 64. The number must follow from the state alone.
+   * unlimited by default. The number must follow from the state alone.
+   *
+   * <p>Beyond that the log drops the results of the sessions that were used longest ago, and a
+   * repeat of their commands fails with a {@link SessionEndedException}. It keeps 8 MiB in any
+   * case, and the results of the last command's session. Until all replicas are members of release
+   * 0.5 or later, it ends those sessions instead, but keeps 64.
    */
   default long keptResultBytesMax() {
     return Long.MAX_VALUE;

@@ -6,8 +6,8 @@ import org.remora.memory.Value;
 
 /**
  * A state machine that has no cheap copy of its state. It writes and reads a large state on another
- * thread, and <em>pauses</em> meanwhile. A pause begins only in {@code capture} or {@link
- * #restoreSoon}.
+ * thread, and <em>pauses</em> meanwhile. A pause begins only in {@code capture}, in {@link
+ * #restoreSoon}, or after an entry, in {@code takeSnapshotRequest}.
  *
  * <p>During a pause, {@code apply} and {@code query} block until it ends. So a log is correct if it
  * ignores pauses. It holds commands and questions back to keep its event loop running.

@@ -62,7 +62,7 @@ public final class ReleaseExchange {
     }
 
     /**
-     * Tries to append the entry that switches a feature on. Called each second until it is on.
+     * Tries to append the entry that switches a feature on. Called repeatedly until it is on.
      *
      * @param endorsements those of all replicas, unchecked
      * @return false if the log's entries are too small for that
@@ -120,6 +120,7 @@ public final class ReleaseExchange {
   /** By replica that has not answered yet, the timer of the next greeting. */
   private final Map<Integer, Clock.Timer> unanswered = new TreeMap<>();
 
+  private long stepNanos = STEP_NANOS / 100;
   private boolean hasStep;
   private boolean hasWarned;
 
@@ -153,14 +154,10 @@ public final class ReleaseExchange {
     return versions;
   }
 
-  /** Starts if the release has a feature. Without one the log itself needs no exchange. */
-  public void startIfNeeded() {
-    if (!own.features().isEmpty()) {
-      start();
-    }
-  }
-
-  /** Begins to greet and to answer, unless it has begun. */
+  /**
+   * Begins to greet and to answer, unless it has begun. A {@code Member} calls this. A replica
+   * without one keeps all features off, as an earlier release does.
+   */
   public void start() {
     if (links == null) {
       Links opened = process.links(channel, bytes -> "release " + Greeting.decode(bytes));
@@ -232,11 +229,15 @@ public final class ReleaseExchange {
     }
   }
 
-  /** At most one step a second, however many greetings a liar sends. */
+  /**
+   * The steps slow down to one a second, however many greetings a liar sends. The first ones are
+   * quick, because a new group has no limits without its features.
+   */
   private void stepSoon() {
     if (!hasStep && !own.features().stream().allMatch(owner.features()::isOn)) {
       hasStep = true;
-      process.clock().after(STEP_NANOS, this::step);
+      process.clock().after(stepNanos, this::step);
+      stepNanos = Math.min(STEP_NANOS, stepNanos + stepNanos / 4);
     }
   }
 

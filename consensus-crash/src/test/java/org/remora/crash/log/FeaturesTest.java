@@ -97,6 +97,9 @@ class FeaturesTest {
             Archive.NONE,
             rules,
             false));
+    if (!release.features().isEmpty()) {
+      world.process(p).clock().after(0, exchange(p)::start);
+    }
   }
 
   private void restart(int p, Release release) {

@@ -16,7 +16,7 @@ import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.SessionEndedException;
-import org.remora.group.service.ServiceKeeper;
+import org.remora.group.service.RequestGates;
 import org.remora.log.LeadershipListener;
 import org.remora.log.Log;
 import org.remora.log.internal.Thrown;
@@ -34,7 +34,7 @@ final class CrashReception {
   private static final int OVERHEAD_BYTES = 512;
 
   private final ClientSessions sessions;
-  private final ServiceKeeper keeper;
+  private final RequestGates gates;
   private final AtomicLong waitingBytes = new AtomicLong();
 
   /** The unanswered calls, by their ids. */
@@ -43,8 +43,8 @@ final class CrashReception {
   private final Set<Long> reading = ConcurrentHashMap.newKeySet();
   private volatile boolean leads;
 
-  CrashReception(Log log, ServiceKeeper keeper) {
-    this.keeper = keeper;
+  CrashReception(Log log, RequestGates gates) {
+    this.gates = gates;
     sessions = log.feature(ClientSessions.class).orElseThrow();
     log.watchLeadership(
         new LeadershipListener() {
@@ -90,7 +90,7 @@ final class CrashReception {
     CompletableFuture<Value> key =
         opening.computeIfAbsent(
             id,
-            any -> keeper.whenReady(() -> sessions.openOrderedSession().thenApply(Value::ofWord)));
+            any -> gates.whenReady(() -> sessions.openOrderedSession().thenApply(Value::ofWord)));
     return key.whenComplete((result, thrown) -> opening.remove(id, key));
   }
 
@@ -106,7 +106,7 @@ final class CrashReception {
   }
 
   private CompletableFuture<Value> read(Value query) {
-    return keeper
+    return gates
         .readAsItIs(query)
         .handle(
             (result, thrown) -> {
@@ -131,14 +131,14 @@ final class CrashReception {
     }
     return counted(
         body.length() + (long) OVERHEAD_BYTES * commands.size(),
-        keeper.whenReady(() -> append(key, first, commands)));
+        gates.whenReady(() -> append(key, first, commands)));
   }
 
   private CompletableFuture<Value> append(long key, long first, List<Value> commands) {
     Map<Integer, String> invalid = new HashMap<>();
     for (int i = 0; i < commands.size(); i++) {
       try {
-        keeper.checkCommand(commands.get(i));
+        gates.checkCommand(commands.get(i));
       } catch (IllegalArgumentException refused) {
         // Another member may have taken the command, so the log must decide what its number stands
         // for. An empty command fails at every replica, and changes no state of the application.
@@ -151,7 +151,7 @@ final class CrashReception {
         // This replica may be behind. After a read it has every session that the client can know.
         .exceptionallyCompose(
             unknown ->
-                keeper.catchUp().thenCompose(any -> sessions.appendInOrder(key, first, commands)))
+                gates.catchUp().thenCompose(any -> sessions.appendInOrder(key, first, commands)))
         .exceptionally(thrown -> List.of(CompletableFuture.failedFuture(thrown)))
         .thenCompose(
             results ->

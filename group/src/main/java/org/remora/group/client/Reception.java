@@ -60,7 +60,7 @@ public final class Reception {
     roster = group::roster;
     this.keeper = keeper;
     this.signed = signed;
-    crash = signed == null ? new CrashReception(replica, keeper) : null;
+    crash = signed == null ? new CrashReception(replica, keeper.requests) : null;
     log = signed == null ? 0 : ByzantineGroup.of(group).log().number();
     GroupFile ended = Successions.predecessor(group).orElse(null);
     for (int number = log - 1; ended != null; number--) {
@@ -107,7 +107,7 @@ public final class Reception {
 
   private CompletableFuture<Value> serve(int kind, Value body) {
     if (kind == Calls.DESCRIBE) {
-      return keeper.describe();
+      return keeper.requests.describe();
     } else if (kind == Calls.AWAIT && body.length() == Long.BYTES) {
       return await(body.word());
     } else if (kind == Calls.SIGNED && signed != null) {

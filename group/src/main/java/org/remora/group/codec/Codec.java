@@ -184,13 +184,44 @@ public final class Codec {
     }
   }
 
-  private void encode(
+  /** The bytes of a value's encoding, plus so many for each element of its collections. */
+  long weigh(Object value, int bytesPerItem) {
+    Counter counter = new Counter();
+    try {
+      long items = encode(Value.EMPTY, value, counter::reset, Long.MAX_VALUE);
+      return counter.bytes + bytesPerItem * items;
+    } catch (IOException | IllegalArgumentException e) {
+      throw problem(e);
+    }
+  }
+
+  private static final class Counter extends OutputStream {
+    long bytes;
+
+    Counter reset() {
+      bytes = 0;
+      return this;
+    }
+
+    @Override
+    public void write(int oneByte) {
+      bytes++;
+    }
+
+    @Override
+    public void write(byte[] source, int from, int length) {
+      bytes += length;
+    }
+  }
+
+  /** Returns the number of elements in the value's collections. */
+  private long encode(
       Value header, @Nullable Object value, Supplier<OutputStream> target, long itemsMax)
       throws IOException {
-    nesting.run(
+    return nesting.run(
         factory -> {
           try {
-            write(value, new Output(factory, begin(header, target), state, itemsMax));
+            return write(value, new Output(factory, begin(header, target), state, itemsMax));
           } catch (IOException e) {
             if (!Survey.Needed.caused(e)) {
               throw e;
@@ -198,9 +229,8 @@ public final class Codec {
             Survey survey = new Survey();
             Output surveyed = new Output(factory, survey, true, itemsMax);
             write(value, surveyed);
-            write(value, new Output(surveyed, survey, begin(header, target)));
+            return write(value, new Output(surveyed, survey, begin(header, target)));
           }
-          return true;
         });
   }
 
@@ -211,11 +241,12 @@ public final class Codec {
     return bytes;
   }
 
-  private void write(@Nullable Object value, Output out) throws IOException {
+  private long write(@Nullable Object value, Output out) throws IOException {
     try (out) {
       writer.writeValue(out, value);
     }
     out.checkDetached();
+    return out.items;
   }
 
   /**
@@ -316,7 +347,14 @@ public final class Codec {
             : e instanceof JsonProcessingException json
                 ? json.getOriginalMessage()
                 : e.getMessage();
-    return new IllegalArgumentException(printable(path + ": " + why), e);
+    return refusal(printable(path + ": " + why), e);
+  }
+
+  /** Jackson's exception is no cause: an {@code IOException} would pass for a failed database. */
+  static IllegalArgumentException refusal(String why, Exception ofJackson) {
+    IllegalArgumentException refusal = new IllegalArgumentException(why);
+    refusal.addSuppressed(ofJackson);
+    return refusal;
   }
 
   /** Text from the input, made safe for one line of a log. */

@@ -56,12 +56,14 @@ final class Output extends JsonGeneratorDelegate {
 
   private final JsonFactory factory;
 
-  /** How many more elements of collections may be written. */
-  private long itemsLeft = Long.MAX_VALUE;
+  /** How many elements of collections were written, and how many may be. */
+  long items;
+
+  private long itemsMax = Long.MAX_VALUE;
 
   Output(JsonFactory factory, OutputStream bytes, boolean state, long itemsMax) throws IOException {
     this(factory, bytes, state, null, null);
-    itemsLeft = itemsMax;
+    this.itemsMax = itemsMax;
   }
 
   /** An output for the encoding that follows a survey. */
@@ -116,9 +118,9 @@ final class Output extends JsonGeneratorDelegate {
   }
 
   /** Counts the elements of a collection, before any work on them. Sorting writes no bytes. */
-  void countItems(int items) throws TooLarge {
-    itemsLeft -= items;
-    if (itemsLeft < 0) {
+  void countItems(int more) throws TooLarge {
+    items += more;
+    if (items > itemsMax) {
       throw new TooLarge();
     }
   }

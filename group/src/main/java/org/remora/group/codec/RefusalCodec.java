@@ -117,9 +117,13 @@ final class RefusalCodec {
     return out.toValue();
   }
 
+  static boolean isRefusal(Value result) {
+    return result.length() > 0 && result.byteAt(0) == MARK;
+  }
+
   /** Throws the exception that a result holds, if it holds one. */
   static void throwIfRefusal(Value result, List<RefusalCodec> codecs) {
-    if (result.length() == 0 || result.byteAt(0) != MARK) {
+    if (!isRefusal(result)) {
       return;
     }
     try {

@@ -54,6 +54,10 @@ public final class Schema {
 
   private static final String REQUEST = "request ";
   private static final String ANSWER = "answer ";
+  private static final String WHEN_FULL = "when-full ";
+
+  /** The heap that an element of a collection takes, besides its encoding. Never change it. */
+  private static final int ITEM_BYTES = 96;
 
   private final Map<Class<?>, Kind> byClass = new HashMap<>();
   private final Map<Value, Kind> byHeader = new HashMap<>();
@@ -62,21 +66,30 @@ public final class Schema {
   private final Declared program;
   private final Codec.Factory codecs;
   private final Codec state;
+  private final Class<?> stateClass;
   private final String stateName;
   private final Value initial;
   private final Shape shape;
 
-  /** What a program declares about its types. */
+  /**
+   * What a program declares about its types.
+   *
+   * @param states makes the initial state; null if the state is a database, which is not encoded
+   * @param part a class inside the state that some requests are for; else null
+   * @param whenFull the commands that also run when the state is full
+   */
   public record Declared(
-      Supplier<?> states,
+      @Nullable Supplier<?> states,
       List<Class<?>> requests,
       Map<String, Comparator<?>> comparators,
       Map<Class<?>, Conversion> conversions,
       List<Class<? extends RuntimeException>> refusals,
-      List<Class<?>> events) {}
+      List<Class<?>> events,
+      @Nullable Class<?> part,
+      List<Class<?>> whenFull) {}
 
   /** A class of commands or queries. */
-  public record Kind(String name, Value header, Codec fields, Codec result) {}
+  public record Kind(String name, Value header, Codec fields, Codec result, boolean isForPart) {}
 
   /** A decoded command or query. */
   public record Request(Kind kind, Object value) {}
@@ -88,7 +101,8 @@ public final class Schema {
 
   private Schema(Declared program, List<com.fasterxml.jackson.databind.Module> modules) {
     this.program = program;
-    Object first = Objects.requireNonNull(program.states.get(), "the initial state is null");
+    Supplier<?> states = program.states == null ? () -> "" : program.states;
+    Object first = Objects.requireNonNull(states.get(), "the initial state is null");
     codecs = new Codec.Factory(program.comparators, program.conversions, modules);
     SortedMap<String, JavaType> roots = new TreeMap<>();
     Map<String, JavaType> types = new TreeMap<>();
@@ -98,8 +112,10 @@ public final class Schema {
       String name = named.getKey();
       JavaType type = named.getValue();
       JavaType[] stateAndResult = argumentsOf(type);
-      if (!stateAndResult[0].getRawClass().isInstance(first)
-          || (declared != null && !declared.equals(stateAndResult[0]))) {
+      boolean isForPart = stateAndResult[0].getRawClass() == program.part;
+      if (!isForPart
+          && ((program.states != null && !stateAndResult[0].getRawClass().isInstance(first))
+              || (declared != null && !declared.equals(stateAndResult[0])))) {
         throw new IllegalArgumentException(
             name
                 + " is for a state of the type "
@@ -107,9 +123,9 @@ public final class Schema {
                 + ", but this service has "
                 + (declared == null ? first.getClass().getName() : declared.toCanonical()));
       }
-      declared = stateAndResult[0];
+      declared = isForPart ? declared : stateAndResult[0];
       Codec result = codecs.message(stateAndResult[1], "the result of " + name);
-      Kind kind = new Kind(name, header(name), codecs.message(type, name), result);
+      Kind kind = new Kind(name, header(name), codecs.message(type, name), result, isForPart);
       byClass.put(type.getRawClass(), kind);
       byHeader.put(kind.header(), kind);
       roots.put(REQUEST + name, type);
@@ -119,8 +135,12 @@ public final class Schema {
     if (declared == null) {
       throw new IllegalArgumentException("pass the classes of the commands to Service.of");
     }
+    addWhenFull(roots);
+    stateClass = declared.getRawClass();
     JavaType stateType =
-        declared.isContainerType() ? declared : Types.narrow(declared, first.getClass());
+        program.states == null
+            ? Types.of(String.class)
+            : declared.isContainerType() ? declared : Types.narrow(declared, first.getClass());
     state = codecs.state(stateType);
     stateName = stateType.getRawClass().getSimpleName();
     roots.put(STATE, stateType);
@@ -130,10 +150,33 @@ public final class Schema {
     shape = new Shape(roots, program.comparators.keySet(), program.conversions);
     // Without its added fields, the initial state need not be valid. Nobody uses it then.
     initial = modules.isEmpty() ? tested(encodeState(first)) : Value.EMPTY;
-    if (modules.isEmpty() && !initial.equals(encodeState(program.states.get()))) {
+    if (modules.isEmpty() && !initial.equals(encodeState(states.get()))) {
       throw new IllegalArgumentException(
           "two initial states differ; a clock or a random number must come in a command");
     }
+  }
+
+  /** They are part of the shape, so that all replicas begin to allow one at the same entry. */
+  private void addWhenFull(Map<String, JavaType> roots) {
+    Map<String, JavaType> types = new TreeMap<>();
+    program.whenFull.forEach(type -> Types.addSubtypes(Types.of(type), types));
+    types.forEach(
+        (name, type) -> {
+          if (!byClass.containsKey(type.getRawClass())) {
+            throw undeclared(type.getRawClass());
+          }
+          roots.put(WHEN_FULL + name, Types.of(String.class));
+        });
+  }
+
+  /** Whether a shape lets commands of a kind run when the state is full. */
+  public static boolean runsWhenFull(Shape known, Kind kind) {
+    return known.has(WHEN_FULL + kind.name());
+  }
+
+  /** The class of the state, as the requests declare it. */
+  public Class<?> stateClass() {
+    return stateClass;
   }
 
   /** The names that this program knows. */
@@ -167,9 +210,10 @@ public final class Schema {
         root ->
             root.equals(STATE)
                 || root.startsWith(EventCodec.ROOT)
-                || (other.has(ANSWER + root.substring(root.indexOf(' ') + 1))
-                    ? queries
-                    : commands));
+                || (!root.startsWith(WHEN_FULL)
+                    && (other.has(ANSWER + root.substring(root.indexOf(' ') + 1))
+                        ? queries
+                        : commands)));
   }
 
   /**
@@ -290,10 +334,19 @@ public final class Schema {
     Class<?> type = request instanceof Enum<?> one ? one.getDeclaringClass() : request.getClass();
     Kind kind = byClass.get(type);
     if (kind == null) {
-      throw new IllegalArgumentException(
-          type.getName() + " is not part of this service; pass its class to Service.of");
+      throw undeclared(type);
     }
     return kind;
+  }
+
+  private static IllegalArgumentException undeclared(Class<?> type) {
+    return new IllegalArgumentException(
+        type.getName() + " is not part of this service; pass its class to Service.of");
+  }
+
+  /** Whether a result is a typed refusal. */
+  public static boolean isRefusal(Value result) {
+    return RefusalCodec.isRefusal(result);
   }
 
   /** Whether bytes begin as a request of any service, in any version of the format. */
@@ -379,6 +432,11 @@ public final class Schema {
   /** As {@link #encodeState(Object)}, in the way of {@link Codec#encodeIfSmall}. */
   public @Nullable Value encodeSmallState(Object value, int bytesMax, long itemsMax) {
     return state.encodeIfSmall(STATE_HEADER, value, bytesMax, itemsMax);
+  }
+
+  /** An estimate of the heap that a state takes. It follows from the state alone. */
+  public long heapBytes(Object value) {
+    return state.weigh(value, ITEM_BYTES);
   }
 
   /** Tests a large snapshot without a second state. It finds less than {@link #tested} does. */

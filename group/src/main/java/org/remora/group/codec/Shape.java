@@ -295,7 +295,7 @@ public final class Shape {
               })
           .orElse(null);
     } catch (IOException | RuntimeException e) {
-      throw new IllegalArgumentException("the " + Codec.printable(root) + " is malformed", e);
+      throw Codec.refusal("the " + Codec.printable(root) + " is malformed", e);
     }
   }
 

@@ -17,7 +17,8 @@ public record LimitSetting(boolean isOn, long bytes) {
 
   private static final Pattern SIZE = Pattern.compile("([1-9][0-9]{0,8}) ?([MG])iB");
 
-  static LimitSetting parse(String text) {
+  /** Reads the setting; throws an {@link IllegalArgumentException} that says what it must be. */
+  public static LimitSetting parse(String text) {
     Matcher size = SIZE.matcher(text);
     if (size.matches()) {
       return new LimitSetting(

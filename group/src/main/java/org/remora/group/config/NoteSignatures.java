@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.SignedNote;
 import org.remora.group.Group;
@@ -61,27 +62,52 @@ public final class NoteSignatures {
    */
   public static String sign(Group group, Replacement replacement) {
     ByzantineGroup keys = ByzantineGroup.of(group);
-    Signer signer = administrator(keys);
     List<String> lines = new ArrayList<>(replacement.note().lines().toList());
-    String link = link(signer, ofNote(keys, replacement));
-    int at = 1;
-    lines.add(at++, Replacement.SIGNED + link);
+    lines.addAll(
+        1,
+        sign(keys, ofNote(keys, replacement), keys.needsSignedNotes).stream()
+            .map(link -> Replacement.SIGNED + link)
+            .toList());
+    return String.join("\n", lines);
+  }
+
+  /**
+   * The administrator's signature for the restore of a backup with this hash.
+   *
+   * @throws GroupException if the members would not accept it
+   */
+  public static String signRestore(Group group, String hash) {
+    ByzantineGroup keys = ByzantineGroup.of(group);
+    return String.join(",", sign(keys, ofRestore(keys, hash), true));
+  }
+
+  /** Whether a signature is one of {@link #signRestore}. Any input is safe. */
+  public static boolean acceptsRestore(Group group, String hash, String signature) {
+    ByzantineGroup keys = ByzantineGroup.of(group);
+    List<String> links =
+        Stream.of(signature.split(",", -1)).filter(link -> link.matches(LINK)).toList();
+    return keys.log().administrator() > 0 && reachesKnownKey(keys, ofRestore(keys, hash), links);
+  }
+
+  private static List<String> sign(ByzantineGroup keys, Value message, boolean isChecked) {
+    Signer signer = administrator(keys);
+    String link = link(signer, message);
+    List<String> links = new ArrayList<>(List.of(link));
     List<String> chain = chain(keys).lines().toList();
     // Backwards, so that the key of a change that failed is left out.
     for (int i = chain.size() - 1; i >= 0 && !keyOf(link).equals(keys.noteSigner()); i--) {
       if (chain.get(i).matches(keyOf(link) + " " + LINK)) {
         link = chain.get(i).substring(KEY_DIGITS + 1);
-        lines.add(at++, Replacement.SIGNED + link);
+        links.add(link);
       }
     }
-    String note = String.join("\n", lines);
-    if (!accepts(keys, note)) {
+    if (isChecked && !reachesKnownKey(keys, message, links)) {
       throw new GroupException(
           ("the members cannot check the administrator's new key. Copy its file administrator.chain to the keys"
                   + " here. If that is lost, add 'administrator-key: \"%s\"' to 'byzantine' on all machines, and restart them")
               .formatted(hex(signer.key())));
     }
-    return note;
+    return links;
   }
 
   /** Whether a note has the signature that a group demands. Any input is safe. */
@@ -90,8 +116,12 @@ public final class NoteSignatures {
     if (replacement.isEmpty() || !keys.needsSignedNotes) {
       return replacement.isPresent();
     }
-    Value signed = ofNote(keys, replacement.get());
-    for (String link : links(note)) {
+    return reachesKnownKey(keys, ofNote(keys, replacement.get()), links(note));
+  }
+
+  private static boolean reachesKnownKey(ByzantineGroup keys, Value message, List<String> links) {
+    Value signed = message;
+    for (String link : links) {
       String key = keyOf(link);
       if (!keys.verifier().verifyWith(bytes(key), signed, bytes(link.substring(KEY_DIGITS + 1)))) {
         return false;
@@ -128,6 +158,11 @@ public final class NoteSignatures {
   private static Value ofNote(ByzantineGroup keys, Replacement replacement) {
     String log = SignedNote.label(keys.log(), keys.verifier().group());
     return Value.of("Remora: the administrator ends log " + log + " with " + replacement.note());
+  }
+
+  private static Value ofRestore(ByzantineGroup keys, String hash) {
+    String log = SignedNote.label(keys.log(), keys.verifier().group());
+    return Value.of("Remora: the administrator fills log " + log + " from the backup " + hash);
   }
 
   private static Value ofKey(String key) {

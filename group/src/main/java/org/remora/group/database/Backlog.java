@@ -21,9 +21,9 @@ final class Backlog {
   /** The machine and the open readers. */
   private int users = 1;
 
-  Backlog(Archive.Staging room, Position base) {
+  Backlog(Archive.Staging room, Value head) {
     this.room = room;
-    add(Part.head(base));
+    add(head);
   }
 
   synchronized void add(Value part) {

@@ -3,25 +3,29 @@ package org.remora.group.database;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Iterator;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CommandFailedException;
-import org.remora.crash.log.StateMachine;
 import org.remora.group.Database;
-import org.remora.group.Service;
-import org.remora.group.codec.Schema;
 import org.remora.group.database.Notes.Receipt;
 import org.remora.group.database.Notes.RefusedException;
+import org.remora.group.service.ApplicationState;
+import org.remora.group.service.CoreMachine;
+import org.remora.group.service.Frame;
+import org.remora.group.service.Program;
+import org.remora.group.service.ServiceCore;
 import org.remora.log.Origin;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
+import org.remora.memory.hash.Sha256;
 import org.remora.memory.platform.Platform;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,18 +47,22 @@ import org.slf4j.LoggerFactory;
  * these cases the machine <em>rewinds</em>: it loads the backlog, which makes the database level.
  * Its data goes to {@link KeptViews} first, because the log may never reach its position.
  *
+ * <p>The service's frame stays on the heap, and always follows the log. A position counts only the
+ * steps that use the database. While that is ahead, their receipts repeat their timers and events.
+ *
  * <p>The machine stops its replica by a {@link LinkageError}, which neither log takes for the
- * result of a command. It is no {@code CheckedMachine}, because the Byzantine log captures one
- * after each replay: that would rewind after nearly every crash.
+ * result of a command.
  */
-public final class DatabaseMachine implements StateMachine {
+public final class DatabaseMachine implements CoreMachine {
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
 
+  private static final String INVALID = "its contents are incomplete, or were rejected";
+
   private final Database database;
-  private final Requests requests;
+  private final ServiceCore core;
   private final Notes notes;
   private final Captures captures = new Captures(Platform.current()::nanoTime);
-  private final MessageDigest digest;
+  private final MessageDigest digest = Sha256.create();
   private Place place = new Place("", () -> "", false, Archive.NONE, null, () -> {});
 
   /** The log's position. */
@@ -69,12 +77,16 @@ public final class DatabaseMachine implements StateMachine {
   private boolean hasCheckedLog;
   private boolean isClosed;
 
-  /** The state at {@link #at}; null unless the database is ahead. */
+  /** The state at {@link #at}; null while the database is level. */
   private @Nullable Backlog backlog;
 
   /** Null without a store. */
   private @Nullable KeptViews kept;
 
+  /** The log's command that is being applied. */
+  private Logged current = new Logged(Origin.TRUSTED, 0, Value.EMPTY);
+
+  private boolean hasSize;
   private long bytesSinceRequest;
   private volatile @Nullable String failure;
 
@@ -103,6 +115,15 @@ public final class DatabaseMachine implements StateMachine {
     }
   }
 
+  /** Ends a command that needs a rewind first. The core lets a linkage error pass. */
+  private static final class RewindNeeded extends LinkageError {
+    private static final long serialVersionUID = 1;
+
+    RewindNeeded(String why) {
+      super(why);
+    }
+  }
+
   /** The failure of a query among liars. It has one class, because that log compares the class. */
   static final class QueryFailure extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -113,15 +134,16 @@ public final class DatabaseMachine implements StateMachine {
   }
 
   /** A machine that does not use the database before {@link #open}. */
-  public DatabaseMachine(Database database, Schema schema, Service.Senders<Object> senders) {
+  public DatabaseMachine(Database database, Program program) {
     this.database = database;
-    requests = new Requests(database, schema, senders);
     notes = new Notes(database);
-    try {
-      digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    Value initial = program.schema().initial();
+    core = new ServiceCore(program, owner -> new DatabaseState(database, this, owner, initial));
+  }
+
+  @Override
+  public ServiceCore core() {
+    return core;
   }
 
   /**
@@ -133,6 +155,8 @@ public final class DatabaseMachine implements StateMachine {
     place = where;
     try {
       notes.open(where.group);
+      hasSize = database.bytes() >= 0;
+      database.rollback();
     } catch (RefusedException e) {
       throw e;
     } catch (Exception e) {
@@ -141,11 +165,34 @@ public final class DatabaseMachine implements StateMachine {
     kept = where.directory == null ? null : new KeptViews(where.directory);
     isResolving = where.store.resolution().isPresent();
     isValid = !notes.isPartial && !isResolving;
+    if (!where.amongLiars && !database.sortsViews()) {
+      LOG.info("the replicas compare their results, but not their data: see Database.sortsViews");
+    }
   }
 
-  /** The codecs. */
-  public Schema schema() {
-    return requests.schema();
+  /** Whether the database reports its size, so that it can have a limit. */
+  public boolean hasSize() {
+    return hasSize;
+  }
+
+  /** A snapshot at each stop would copy the whole database, which a replay rarely changes. */
+  @Override
+  public boolean hasStableReplay() {
+    return true;
+  }
+
+  @Override
+  public boolean hasComparableState() {
+    return database.sortsViews() && isLevel();
+  }
+
+  @Override
+  public boolean takeSnapshotRequest() {
+    return core.takeSnapshotRequest();
+  }
+
+  private boolean isLevel() {
+    return isValid && !isAhead();
   }
 
   /** The number of commands that the database has. For any thread. */
@@ -167,6 +214,19 @@ public final class DatabaseMachine implements StateMachine {
   public static IllegalStateException unconfirmed() {
     return new IllegalStateException(
         "the database has commands that the log has not confirmed since this member's start");
+  }
+
+  /** An answer that fails with the {@link #original} exception. */
+  public static <R extends @Nullable Object> CompletableFuture<R> withOriginalFailure(
+      CompletableFuture<R> answer) {
+    return answer.handle(
+        (result, thrown) -> {
+          if (thrown == null) {
+            return result;
+          }
+          Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+          throw new CompletionException(cause == null ? thrown : original(cause));
+        });
   }
 
   /** A query's own exception, or a command's with a message that begins with its own class. */
@@ -191,41 +251,154 @@ public final class DatabaseMachine implements StateMachine {
   @Override
   public Value apply(Origin origin, long index, Value command) {
     captures.sweep();
-    Receipt receipt = orStop(() -> step(new Logged(origin, index, command)));
-    // The store must have a snapshot before the receipts since its last one are removed.
-    bytesSinceRequest += receipt.bytes();
-    if (bytesSinceRequest > notes.budgetBytes() / 2) {
-      bytesSinceRequest = 0;
-      place.requestSnapshot.run();
+    try {
+      return run(new Logged(origin, index, command));
+    } finally {
+      // The store must have a snapshot before the receipts since its last one are removed.
+      if (bytesSinceRequest > notes.budgetBytes() / 2) {
+        bytesSinceRequest = 0;
+        place.requestSnapshot.run();
+      }
     }
+  }
+
+  private Value run(Logged command) {
+    if (!isLevel()) {
+      var unused = orStop(this::backlog); // now, because it begins with the frame as it is
+    }
+    current = command;
+    try {
+      return core.apply(command.origin(), command.index(), command.bytes());
+    } catch (RewindNeeded needed) {
+      // The rewind also undoes what this command has done to the frame.
+      orStop(
+          () -> {
+            rewind(String.valueOf(needed.getMessage()));
+            return true;
+          });
+      return run(command);
+    } finally {
+      if (backlog != null && failure == null) {
+        orStop(() -> follow(command));
+      }
+    }
+  }
+
+  private boolean follow(Logged command) throws Exception {
+    if (isLevel()) {
+      dropBacklog();
+      database.rollback(); // An open read would hold locks or old versions of rows.
+    } else {
+      backlog().add(command);
+    }
+    return true;
+  }
+
+  /** As {@link ApplicationState#transact}; the frame is null for a step without effects. */
+  Value transact(@Nullable Frame frame, Supplier<Value> step) {
+    Position next = at.after(current, digest);
+    Receipt receipt =
+        orStop(() -> isLevelBefore(next) ? commit(next, frame, step) : repeat(next, frame));
+    bytesSinceRequest += receipt.bytes();
     if (receipt.failed()) {
       throw new Refusal(receipt.value().asText());
     }
     return receipt.value();
   }
 
-  private Receipt step(Logged command) throws Exception {
-    Position next = at.after(command, digest);
+  private boolean isLevelBefore(Position next) throws RefusedException {
     checkLog(next);
-    if (isAhead()) {
-      Receipt receipt = checkedReceipt(next);
-      if (receipt != null) {
-        backlog().add(command);
-        moveTo(next);
-        if (!isAhead()) {
-          dropBacklog();
-          database.rollback(); // An open read would hold locks or old versions of rows.
-        }
-        return receipt;
-      }
-      rewind("it no longer has the result of command " + next.count());
+    if (!isValid) {
+      throw new RewindNeeded(INVALID);
     }
-    repair();
+    return !isAhead();
+  }
+
+  private Receipt repeat(Position next, @Nullable Frame frame) throws Exception {
+    Receipt receipt = checkedReceipt(next);
+    if (receipt == null) {
+      throw new RewindNeeded("it no longer has the result of command " + next.count());
+    }
+    if (frame != null) {
+      frame.redo(receipt.effects());
+    }
+    moveTo(next);
+    return receipt;
+  }
+
+  private Receipt commit(Position next, @Nullable Frame frame, Supplier<Value> step)
+      throws Exception {
     notes.checkUnchanged();
-    Receipt receipt = requests.apply(command, next.hash());
+    if (frame != null) {
+      frame.recordEffects();
+    }
+    Receipt receipt;
+    try {
+      Value result = step.get();
+      receipt =
+          new Receipt(
+              next.hash(), false, result, frame == null ? Value.EMPTY : frame.takeEffects());
+    } catch (Throwable thrown) {
+      undo(thrown);
+      receipt = new Receipt(next.hash(), true, Value.of(Thrown.text(thrown)), Value.EMPTY);
+    }
     moveTo(next); // first, or other threads would see a database that is ahead
     notes.commit(next, receipt);
     return receipt;
+  }
+
+  /** Rolls back after an exception, unless that is a fault of this replica: then it stops. */
+  void undo(Throwable thrown) {
+    if (Thrown.isOfThisJvm(thrown) || database.isFailure(thrown)) {
+      throw stop(thrown);
+    }
+    rollBack();
+  }
+
+  private void rollBack() {
+    orStop(
+        () -> {
+          database.rollback();
+          return true;
+        });
+  }
+
+  /** Runs a step and rolls it back. Does nothing unless the database has the log's state. */
+  void tryOut(Supplier<Value> step) {
+    if (isLevel()) {
+      try {
+        var unused = step.get();
+      } catch (Throwable thrown) {
+        // Nothing is decided yet, so a bad statement is the migration's fault. The rollback below
+        // detects a dead database.
+        if (Thrown.isOfThisJvm(thrown)) {
+          throw stop(thrown);
+        }
+        throw thrown;
+      } finally {
+        rollBack();
+      }
+    }
+  }
+
+  boolean clearInTransaction() throws Exception {
+    notes.clear(at);
+    // A replay from an earlier snapshot would miss the receipts, and load the database again.
+    bytesSinceRequest = notes.budgetBytes();
+    return true;
+  }
+
+  /** Whether the log's state has no data. */
+  @SuppressWarnings("try") // orStop handles every exception.
+  boolean isEmpty() {
+    return !isLevel()
+        ? at.count() == 0
+        : orStop(
+            () -> {
+              try (Database.View view = database.view()) {
+                return view.next() == null;
+              }
+            });
   }
 
   private void moveTo(Position ofLog) {
@@ -237,6 +410,17 @@ public final class DatabaseMachine implements StateMachine {
 
   @Override
   public Value query(Value question) {
+    return ServiceCore.needsState(question)
+        ? read(() -> core.query(question))
+        : core.query(question);
+  }
+
+  @Override
+  public Value queryInLog(Value question) {
+    return read(() -> core.queryInLog(question));
+  }
+
+  private Value read(Supplier<Value> query) {
     // The query would get an emptied database. The Byzantine log refuses such a read itself.
     if (isResolving && !place.amongLiars) {
       throw new IllegalStateException(
@@ -246,7 +430,7 @@ public final class DatabaseMachine implements StateMachine {
       throw unconfirmed();
     }
     try {
-      return requests.answer(question);
+      return query.get();
     } catch (Throwable thrown) {
       // A client's bad argument reaches every replica through the log, so it must not stop one.
       // The rollback below detects a dead database.
@@ -255,11 +439,7 @@ public final class DatabaseMachine implements StateMachine {
       }
       throw thrown;
     } finally {
-      orStop(
-          () -> {
-            database.rollback();
-            return true;
-          });
+      rollBack();
     }
   }
 
@@ -282,19 +462,27 @@ public final class DatabaseMachine implements StateMachine {
   }
 
   /** Runs a step. If it fails, the state of the database is unknown, and no further step runs. */
-  private <T> T orStop(Callable<T> step) {
+  <T> T orStop(Callable<T> step) {
     if (failure != null) {
       throw new LinkageError(failure);
     }
     try {
       return step.call();
+    } catch (RewindNeeded needed) {
+      throw needed;
     } catch (Throwable thrown) {
+      throw stop(thrown);
+    }
+  }
+
+  private LinkageError stop(Throwable thrown) {
+    if (failure == null) {
       failure =
-          thrown instanceof RefusedException
+          thrown instanceof RefusedException || thrown.getClass() == LinkageError.class
               ? thrown.getMessage()
               : "the database has failed: " + thrown + ". Mend that, and start the member again";
-      throw new LinkageError(failure, thrown);
     }
+    return new LinkageError(failure, thrown);
   }
 
   // ---- Whose database it is.
@@ -353,7 +541,7 @@ public final class DatabaseMachine implements StateMachine {
       return captures.of(backlog().read());
     }
     try {
-      return captures.of(new Dump(Part.head(at), database.view()));
+      return captures.of(new Dump(Part.head(at, core.framePrefix()), database.view()));
     } catch (Exception e) {
       throw new IllegalStateException("cannot open a view of the database: " + e, e);
     }
@@ -396,7 +584,9 @@ public final class DatabaseMachine implements StateMachine {
 
   @Override
   public void restore(Iterator<Value> parts) {
-    Position base = Part.position(parts.next());
+    Value head = parts.next();
+    Position base = Part.position(head);
+    core.restoreFrame(Part.frame(head)); // first: a program that is too old must change nothing
     orStop(
         () -> {
           checkLog(base);
@@ -434,17 +624,27 @@ public final class DatabaseMachine implements StateMachine {
       isResolving = false;
     }
     while (part != null) {
-      for (ValueReader in = new ValueReader(Part.contents(part)); !in.isAtEnd(); ) {
-        bytesSinceRequest += step(Logged.take(in)).bytes();
-      }
+      ValueReader commands = new ValueReader(Part.contents(part));
+      core.replay(() -> replay(commands));
       part = parts.hasNext() ? parts.next() : null;
+    }
+  }
+
+  private void replay(ValueReader commands) {
+    while (!commands.isAtEnd()) {
+      Logged command = Logged.take(commands);
+      try {
+        var unused = run(command);
+      } catch (RuntimeException refused) {
+        LOG.debug("a command of entry {} is refused again", command.index(), refused);
+      }
     }
   }
 
   /** Empties a database that is not valid. The log has had no snapshot for it, so it is at 0. */
   private void repair() throws Exception {
     if (!isValid) {
-      rewind("its contents are incomplete, or were rejected");
+      rewind(INVALID);
     }
   }
 
@@ -455,7 +655,9 @@ public final class DatabaseMachine implements StateMachine {
     }
     LOG.info("the database is loaded again, because {}", why);
     Iterator<Value> parts = captures.of(backlog().read());
-    install(Part.position(parts.next()), parts, true);
+    Value head = parts.next();
+    core.restoreFrame(Part.frame(head));
+    install(Part.position(head), parts, true);
   }
 
   /** Saves the data of a database that is ahead. Only a prefix of its history was compared. */
@@ -480,7 +682,7 @@ public final class DatabaseMachine implements StateMachine {
 
   private Backlog backlog() {
     if (backlog == null) {
-      backlog = new Backlog(place.store.stage(), at);
+      backlog = new Backlog(place.store.stage(), Part.head(at, core.framePrefix()));
     }
     return backlog;
   }

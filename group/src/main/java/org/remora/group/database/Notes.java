@@ -15,7 +15,14 @@ import org.remora.memory.ValueWriter;
  * exception they are unknown, and the replica must stop.
  */
 final class Notes {
-  private static final int VERSION = 1;
+  /** The notes have version 1 until a receipt has effects. */
+  private static final int VERSION = 2;
+
+  /** The flags of a receipt. */
+  private static final int FAILED = 1;
+
+  private static final int HAS_EFFECTS = 2;
+
   private static final long BOOKMARK = 0;
   private static final long PROBE = -1;
 
@@ -33,14 +40,16 @@ final class Notes {
    *
    * @param hash that of the command's {@link Position}
    * @param value the result, or the text of the exception
+   * @param effects its timers and events, which are not in the database
    */
-  record Receipt(long hash, boolean failed, Value value) {
+  record Receipt(long hash, boolean failed, Value value, Value effects) {
     long bytes() {
-      return ROW_BYTES + Long.BYTES + 1L + value.length();
+      return ROW_BYTES + Long.BYTES + 1L + value.length() + effects.length();
     }
   }
 
   private final Database database;
+  private int version = 1;
   private String group = "";
 
   /** The identity of a crash log; empty if it is unknown. */
@@ -109,10 +118,13 @@ final class Notes {
   private void decode(Value bookmark) throws RefusedException {
     try {
       ValueReader in = new ValueReader(bookmark);
-      int version = in.takeInt();
-      if (version != VERSION) {
+      version = in.takeInt();
+      if (version < 1 || version > VERSION) {
         throw new RefusedException(
-            "the database's notes have version " + version + ", but this Remora reads " + VERSION);
+            "the database's notes have version "
+                + version
+                + ", but this Remora reads 1 and "
+                + VERSION);
       }
       group = in.takeValue().asText();
       log = in.takeValue().asText();
@@ -131,7 +143,7 @@ final class Notes {
   /** Commits the open transaction, with the bookmark. */
   void commit() throws Exception {
     ValueWriter out =
-        new ValueWriter().putInt(VERSION).putValue(Value.of(group)).putValue(Value.of(log));
+        new ValueWriter().putInt(version).putValue(Value.of(group)).putValue(Value.of(log));
     position.putInto(out).putByte(isPartial ? 1 : 0);
     committed =
         out.putLong(stateBytes).putLong(oldestReceipt).putLong(receiptBytes).toValue().toBytes();
@@ -154,7 +166,13 @@ final class Notes {
 
   /** Commits a command's changes with its position and its receipt. */
   void commit(Position next, Receipt receipt) throws Exception {
-    ValueWriter out = new ValueWriter().putLong(receipt.hash).putByte(receipt.failed ? 1 : 0);
+    ValueWriter out = new ValueWriter().putLong(receipt.hash);
+    if (receipt.effects.length() > 0) {
+      version = VERSION;
+      out.putByte(HAS_EFFECTS).putValue(receipt.effects);
+    } else {
+      out.putByte(receipt.failed ? FAILED : 0);
+    }
     database.putNote(next.count(), out.putBytes(receipt.value).toValue().toBytes());
     receiptBytes += receipt.bytes();
     for (int left = REMOVALS_MAX;
@@ -176,18 +194,26 @@ final class Notes {
     }
     Value bytes = Value.of(note);
     ValueReader in = new ValueReader(bytes);
-    int from = Long.BYTES + 1;
-    return new Receipt(in.takeLong(), in.takeByte() != 0, bytes.slice(from, note.length - from));
+    long hash = in.takeLong();
+    int flags = in.takeByte();
+    Value effects = flags == HAS_EFFECTS ? in.takeValue() : Value.EMPTY;
+    int from = Long.BYTES + 1 + (flags == HAS_EFFECTS ? ValueWriter.sizeOf(effects) : 0);
+    return new Receipt(hash, flags == FAILED, bytes.slice(from, note.length - from), effects);
+  }
+
+  /** Empties the database in the open transaction. The receipts up to a position go with it. */
+  void clear(Position last) throws Exception {
+    database.clear();
+    oldestReceipt = last.count() + 1;
+    receiptBytes = 0;
   }
 
   /** Empties the database for the snapshot of a position. */
   void beginLoad(Position target) throws Exception {
-    database.clear();
+    clear(target);
     position = target;
     isPartial = true;
     loadedBytes = 0;
-    oldestReceipt = target.count() + 1;
-    receiptBytes = 0;
     commit();
   }
 

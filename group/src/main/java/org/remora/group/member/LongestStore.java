@@ -19,7 +19,7 @@ import org.remora.group.GroupException;
 import org.remora.group.OfflineBackup;
 import org.remora.group.config.Ownership;
 import org.remora.group.config.Roster;
-import org.remora.group.service.ServiceMachine;
+import org.remora.group.service.ServiceCore;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.disk.StoreCheck;
 
@@ -70,7 +70,7 @@ public final class LongestStore {
     }
     StoreCheck longest =
         Collections.max(usable.values(), Comparator.comparingLong(StoreCheck::last));
-    machine.feature(ServiceMachine.class).ifPresent(ServiceMachine::join);
+    ServiceCore.of(machine).ifPresent(ServiceCore::join);
     try {
       longest.read(ReplicatedLog.replay(machine, group.settings()));
     } catch (IOException | RuntimeException e) {

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.database.DatabaseMachine;
-import org.remora.group.service.ServiceMachine;
+import org.remora.group.service.ServiceCore;
 
 /** Refuses a state machine that wraps another one, and would break it without a sign. */
 public final class Wrappers {
@@ -24,7 +24,7 @@ public final class Wrappers {
     }
     boolean forwards =
         machine.feature(StateMachine.class).filter(inner -> inner != machine).isPresent();
-    if (!forwards && !ServiceMachine.isHiddenIn(machine)) {
+    if (!forwards && !ServiceCore.isHiddenIn(machine)) {
       return;
     }
     List<String> inherited =

@@ -16,7 +16,8 @@ import org.remora.memory.Value;
  */
 record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending, boolean isOwn) {
   /** Throws a {@link LinkageError} if the program cannot run the frame's version. */
-  static Agreed of(Program program, Frame frame, boolean amongLiars) {
+  static Agreed of(Program program, Frame frame, Voters voters) {
+    boolean amongLiars = voters.mayLie();
     Schema schema = program.schema();
     if (frame.version > program.version()) {
       throw new LinkageError(

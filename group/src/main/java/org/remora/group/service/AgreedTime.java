@@ -36,10 +36,9 @@ final class AgreedTime {
   Value seed = Value.EMPTY;
   final Map<Integer, Long> clocks = new TreeMap<>();
 
-  /** Adds a report. {@code replicas} are those of a Byzantine log, else none. */
-  void add(int from, Report report, ProcessSet replicas) {
+  void add(int from, Report report, Voters voters) {
     // Of a liar's report only the clock counts, as one of n.
-    ProcessSet members = replicas.isEmpty() ? report.members : replicas;
+    ProcessSet members = voters.mayLie() ? voters.replicas() : report.members;
     clocks.put(from, report.clock);
     clocks.keySet().removeIf(replica -> !members.contains(replica));
     long reached =
@@ -48,7 +47,7 @@ final class AgreedTime {
             .skip(members.size() / 2)
             .findFirst()
             .orElse(0L);
-    now = Math.max(now, Math.max(reached, replicas.isEmpty() ? report.estimate : 0));
+    now = Math.max(now, Math.max(reached, voters.mayLie() ? 0 : report.estimate));
     seed = Control.hash(new ValueWriter().putValue(seed).putLong(report.random).toValue());
   }
 

@@ -50,6 +50,54 @@ final class Ballot {
     }
   }
 
+  /**
+   * A piece of a proposal, or of a database's backup before it.
+   *
+   * @param next the id of the next part; empty after the last
+   */
+  record Part(int kind, Value content, Value next) {
+    static final int PROPOSAL = 0;
+
+    /** Begins the data. */
+    static final int CLEAR = 1;
+
+    /** A piece of a view's part, and the last piece of one. */
+    static final int MORE = 2;
+
+    static final int LOAD = 3;
+
+    /** No length is so negative, so these bytes cannot pass for a part with the same id. */
+    private static final int DATA_MARK = -2;
+
+    /** Null if the bytes are malformed. */
+    static @Nullable Part decode(Value bytes) {
+      try {
+        ValueReader in = new ValueReader(bytes);
+        Value content = Control.takeCopy(in);
+        Value next = Control.takeCopy(in);
+        Part part = new Part(in.isAtEnd() ? PROPOSAL : in.takeByte(), content, next);
+        return !content.isBottom() && !next.isBottom() && part.encode().equals(bytes) ? part : null;
+      } catch (MalformedValueException garbage) {
+        return null;
+      }
+    }
+
+    Value encode() {
+      ValueWriter out = new ValueWriter().putValue(content).putValue(next);
+      return (kind == PROPOSAL ? out : out.putByte(kind)).toValue();
+    }
+
+    /** The ids of data follow from these hashes, so a replica need not hold the data for them. */
+    Value contentHash() {
+      return Control.hash(new ValueWriter().putByte(kind).putBytes(content).toValue());
+    }
+
+    static Value id(Value contentHash, Value next) {
+      return Control.hash(
+          new ValueWriter().putInt(DATA_MARK).putBytes(contentHash).putBytes(next).toValue());
+    }
+  }
+
   final NavigableMap<Integer, Vote> votes = new TreeMap<>();
 
   /** The hashes of the first and of the next part of the proposal that is arriving. */
@@ -68,18 +116,14 @@ final class Ballot {
     return other != null && other.kind == vote.kind && other.hash.equals(vote.hash);
   }
 
-  /**
-   * A vote for the chosen proposal; null if there is none.
-   *
-   * @param replicas their number on a Byzantine log; else 0
-   */
-  @Nullable Vote chosen(int replicas) {
+  /** A vote for the chosen proposal; null if there is none. */
+  @Nullable Vote chosen(Voters voters) {
     List<Vote> counting = votes.values().stream().filter(vote -> missing(vote).isEmpty()).toList();
     return counting.stream()
         .filter(
             vote ->
-                counting.stream().filter(other -> isAlike(vote, other)).count()
-                    > (replicas - 1) / 2)
+                voters.includeCorrect(
+                    counting.stream().filter(other -> isAlike(vote, other)).count()))
         .min(Comparator.comparing(Vote::kind))
         .orElse(null);
   }
@@ -90,28 +134,39 @@ final class Ballot {
   }
 
   /**
-   * Takes a part if it is the needed one. The last part ends the ballot, and returns the proposal.
+   * Takes a part if it is the needed one. The last part ends the ballot.
+   *
+   * @return the joined pieces if this part completes the proposal or a part of the data; else null
    */
-  @Nullable Proposal add(Value part, int replicas) {
+  @Nullable Part add(Value encoded, Voters voters) {
     // The votes count again for each part, or a liar could finish after the others have gone back.
-    Vote chosen = chosen(replicas);
-    if (chosen == null || !Control.hash(part).equals(needed(chosen))) {
+    Vote chosen = chosen(voters);
+    if (chosen == null) {
+      return null;
+    }
+    Value hash = Control.hash(encoded);
+    Part part = Part.decode(encoded);
+    if (part == null
+        || !needed(chosen)
+            .equals(part.kind == Part.PROPOSAL ? hash : Part.id(part.contentHash(), part.next))) {
       return null;
     }
     if (!chosen.hash.equals(first)) {
       first = chosen.hash;
       arrived.clear();
     }
-    ValueReader in = new ValueReader(part);
-    arrived.add(Control.takeCopy(in));
-    next = Control.takeCopy(in);
-    if (next.length() > 0) {
+    arrived.add(part.content);
+    next = part.next;
+    if (part.kind == Part.MORE || (part.kind == Part.PROPOSAL && next.length() > 0)) {
       return null;
     }
     ValueWriter whole = new ValueWriter();
     arrived.forEach(whole::putBytes);
-    clear();
-    return Proposal.decode(whole.toValue());
+    arrived.clear();
+    if (next.length() == 0) {
+      clear();
+    }
+    return new Part(part.kind, whole.toValue(), Value.EMPTY);
   }
 
   void clear() {

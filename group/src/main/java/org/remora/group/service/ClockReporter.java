@@ -33,7 +33,7 @@ final class ClockReporter {
 
   private static final long NEVER = Long.MIN_VALUE / 2;
 
-  private final ServiceMachine machine;
+  private final ServiceCore core;
   private final Platform platform;
   private final Random random;
 
@@ -58,16 +58,16 @@ final class ClockReporter {
   /** The last call at which no command waited for the time. */
   private long unawaitedAt;
 
-  ClockReporter(ServiceMachine machine, Platform platform, boolean toleratesLies) {
-    mayBeQuiet = !toleratesLies && machine.program.clockPeriod() == null;
-    this.machine = machine;
+  ClockReporter(ServiceCore core, Platform platform) {
+    mayBeQuiet = !core.voters.mayLie() && core.program.clockPeriod() == null;
+    this.core = core;
     this.platform = platform;
     random = platform.random();
   }
 
   /** Whether the agreed time is about that of this machine, or later. */
   boolean isFresh() {
-    return clock() - machine.frame.time.now < LAG_MILLIS_MAX;
+    return clock() - core.frame.time.now < LAG_MILLIS_MAX;
   }
 
   /**
@@ -76,7 +76,7 @@ final class ClockReporter {
   boolean hasStalled() {
     long estimate = estimate();
     // In a quiet group no other replica keeps the time recent, so a slow clock must not hide a lag.
-    return (isQuiet ? offset + elapsed() : estimate) - machine.frame.time.now >= LAG_MILLIS_MAX;
+    return (isQuiet ? offset + elapsed() : estimate) - core.frame.time.now >= LAG_MILLIS_MAX;
   }
 
   /** Measures {@link #hasStalled} from now on. */
@@ -85,7 +85,7 @@ final class ClockReporter {
   }
 
   private long estimate() {
-    long now = machine.frame.time.now;
+    long now = core.frame.time.now;
     long elapsed = elapsed();
     // One millisecond less, or rounding could push the time ahead at each report.
     offset = now > 0 ? Math.max(offset, now - elapsed - 1) : offset;
@@ -98,27 +98,26 @@ final class ClockReporter {
    * @param isAwaited whether commands wait for a recent time
    */
   AgreedTime.@Nullable Report next(ProcessSet members, boolean isAwaited) {
-    AgreedTime agreed = machine.frame.time;
+    AgreedTime agreed = core.frame.time;
     long clock = clock();
     long elapsed = elapsed();
     unawaitedAt = isAwaited ? unawaitedAt : elapsed;
     // The wait has an end, because the time cannot advance after most clocks were set back.
-    if (position != machine.frame.position || elapsed - unawaitedAt >= WANTED_MILLIS) {
-      position = machine.frame.position;
+    if (position != core.frame.position || elapsed - unawaitedAt >= WANTED_MILLIS) {
+      position = core.frame.position;
       activeAt = elapsed;
     }
     // A pending migration may run at any vote, and needs a recent time.
-    isQuiet = mayBeQuiet && machine.agreed.isOwn() && elapsed - activeAt >= QUIET_MILLIS;
-    long period =
-        machine.program.usesTime() && !isQuiet ? machine.program.clockMillis() : Long.MAX_VALUE;
+    isQuiet = mayBeQuiet && core.agreed.isOwn() && elapsed - activeAt >= QUIET_MILLIS;
+    long period = core.program.usesTime() && !isQuiet ? core.program.clockMillis() : Long.MAX_VALUE;
     // A program without a context answers reports too, because upgraded members need a majority.
-    if (machine.hasReadTime || isAwaited || !agreed.seed.equals(seed)) {
-      period = Math.min(period, machine.hasReadTime ? BUSY_MILLIS : WANTED_MILLIS);
+    if (core.hasReadTime || isAwaited || !agreed.seed.equals(seed)) {
+      period = Math.min(period, core.hasReadTime ? BUSY_MILLIS : WANTED_MILLIS);
     }
     seed = agreed.seed;
-    long due = machine.mayFire() ? machine.frame.timers.firstDue() : Long.MAX_VALUE;
-    if (machine.watcher != null && machine.watcher.test.wanted > agreed.now) {
-      due = Math.min(due, machine.watcher.test.wanted);
+    long due = core.commands.mayFire() ? core.frame.timers.firstDue() : Long.MAX_VALUE;
+    if (core.watcher != null && core.watcher.test.wanted > agreed.now) {
+      due = Math.min(due, core.watcher.test.wanted);
     }
     boolean fires =
         due <= agreed.now
@@ -131,7 +130,7 @@ final class ClockReporter {
     reported = clock;
     reportedAt = elapsed;
     firstReportAt = Math.min(firstReportAt, elapsed);
-    machine.hasReadTime = false;
+    core.hasReadTime = false;
     boolean isAlone = agreed.now == 0 && elapsed - firstReportAt >= ALONE_MILLIS;
     return new AgreedTime.Report(clock, isAlone ? clock : estimate(), random.nextLong(), members);
   }
@@ -145,6 +144,6 @@ final class ClockReporter {
   }
 
   private long ahead() {
-    return machine.watcher == null ? 0 : machine.watcher.test.ahead;
+    return core.watcher == null ? 0 : core.watcher.test.ahead;
   }
 }

@@ -25,8 +25,16 @@ final class CommandContext implements Context {
   private final Origin origin;
   private final int version;
 
-  /** Restores the timers, newest change first. */
-  private final Deque<Runnable> undo = new ArrayDeque<>(0);
+  /** The kinds of recorded effects. */
+  private static final int EVENT = 0;
+
+  private static final int SCHEDULE = 1;
+  private static final int CANCEL = 2;
+
+  private record Change(String key, Timers.@Nullable Timer former, Timers.@Nullable Timer timer) {}
+
+  /** The changes of the timers, oldest first. */
+  private final Deque<Change> changes = new ArrayDeque<>(0);
 
   /** They count only once the command has succeeded. */
   private final List<Value> emitted = new ArrayList<>(0);
@@ -47,8 +55,36 @@ final class CommandContext implements Context {
     hasEnded = true;
     if (hasSucceeded) {
       emitted.forEach(frame.events::add);
+      if (frame.effects != null) {
+        record(frame.effects);
+      }
     } else {
-      undo.forEach(Runnable::run);
+      changes
+          .descendingIterator()
+          .forEachRemaining(each -> frame.timers.set(each.key, each.former));
+    }
+  }
+
+  private void record(ValueWriter out) {
+    emitted.forEach(event -> out.putByte(EVENT).putValue(event));
+    for (Change change : changes) {
+      Timers.putKey(out.putByte(change.timer == null ? CANCEL : SCHEDULE), change.key);
+      if (change.timer != null) {
+        change.timer.put(out);
+      }
+    }
+  }
+
+  /** Repeats recorded effects. */
+  static void redo(ValueReader in, Frame frame) {
+    while (!in.isAtEnd()) {
+      int kind = in.takeByte();
+      if (kind == EVENT) {
+        frame.events.add(Control.takeCopy(in));
+      } else {
+        String key = Timers.takeKey(in);
+        frame.timers.set(key, kind == SCHEDULE ? Timers.Timer.take(key, in) : null);
+      }
     }
   }
 
@@ -144,7 +180,7 @@ final class CommandContext implements Context {
 
   private boolean set(String key, Timers.@Nullable Timer timer) {
     Timers.Timer former = frame().timers.set(Objects.requireNonNull(key), timer);
-    undo.push(() -> frame.timers.set(key, former));
+    changes.add(new Change(key, former, timer));
     return former != null;
   }
 }

@@ -1,13 +1,12 @@
 package org.remora.group.service;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.BitSet;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.hash.Sha256;
 
 /**
  * The commands with which members manage their service: {@link #MARK}, a kind, the replica, and the
@@ -34,8 +33,14 @@ final class Control {
   /** Has a report for {@link AgreedTime}. */
   static final int CLOCK = 4;
 
-  /** Asks a Byzantine log for a checkpoint, which a slow log would not reach for a long time. */
+  /**
+   * Asks for a snapshot. A slow Byzantine log would not reach a checkpoint for a long time. A full
+   * state is also measured then.
+   */
   static final int COMPARE = 5;
+
+  /** Stands for the log's entry that switches the limits on. It is never sent. */
+  static final Value LIMITS_ON = Value.of(new byte[] {-1, 'o', 'n'});
 
   static final int HASH_BYTES = 32;
 
@@ -50,6 +55,11 @@ final class Control {
         && command.byteAt(0) == MARK.byteAt(0)
         && command.byteAt(2) >= BEGIN
         && command.byteAt(2) <= COMPARE;
+  }
+
+  /** Whether it is one of these commands, or could be a vote on the state limit. */
+  static boolean isForMembers(Value command) {
+    return is(command) || (command.length() > 0 && command.byteAt(0) == LIMITS_ON.byteAt(0));
   }
 
   static ValueWriter of(int kind, int replica) {
@@ -77,12 +87,6 @@ final class Control {
   }
 
   static Value hash(Value bytes) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      digest.update(bytes.asBuffer());
-      return Value.of(digest.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java runtime lacks SHA-256", e);
-    }
+    return Sha256.of(bytes);
   }
 }

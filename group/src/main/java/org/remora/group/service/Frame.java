@@ -1,5 +1,6 @@
 package org.remora.group.service;
 
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -8,10 +9,15 @@ import org.remora.memory.ValueWriter;
 /**
  * What a service replicates beside the application's state. A snapshot of format 2 is the CBOR
  * array {@code [2, [bytes of the frame, snapshot of format 1]]}. Until the frame is in use,
- * snapshots have format 1, so members of release 0.3 can take part.
+ * snapshots have format 1, so members of release 0.3 can take part. Format 3 adds the limits, once
+ * the log has switched them on.
  */
-final class Frame {
+public final class Frame {
+  private static final int FORMAT_WITH_LIMITS = 3;
   private static final Value HEADER = Value.of(new byte[] {(byte) 0x82, 2, (byte) 0x82, 0x5a});
+
+  private static final Value HEADER_WITH_LIMITS =
+      Value.of(new byte[] {(byte) 0x82, FORMAT_WITH_LIMITS, (byte) 0x82, 0x5a});
 
   /** So many bytes of a snapshot are enough for {@link #prefixBytes}. */
   static final int SIZE_BYTES = HEADER.length() + Integer.BYTES;
@@ -41,10 +47,42 @@ final class Frame {
 
   ProcessSet comparing = ProcessSet.none();
 
+  /** Whether the log has switched {@link org.remora.memory.release.Release#LIMITS} on. */
+  boolean hasLimits;
+
+  /** The encoded votes of the {@link org.remora.group.StateLimit}. */
+  Value limitVotes = Value.EMPTY;
+
+  /** Whether a database has only a part of a backup. */
+  boolean partial;
+
+  /** Gets the effects of commands while they are recorded; else null. Not replicated. */
+  @Nullable ValueWriter effects;
+
+  final SizeEstimate size = new SizeEstimate();
   Timers timers = new Timers();
   Events events = new Events();
   final AgreedTime time = new AgreedTime();
   final Ballot ballot = new Ballot();
+
+  Frame() {}
+
+  /** Records the timers and events of the next commands, until {@link #takeEffects}. */
+  public void recordEffects() {
+    effects = new ValueWriter();
+  }
+
+  /** The recorded effects; empty if there were none. */
+  public Value takeEffects() {
+    Value all = effects == null ? Value.EMPTY : effects.toValue();
+    effects = null;
+    return all;
+  }
+
+  /** Repeats the result of {@link #takeEffects}. */
+  public void redo(Value recorded) {
+    CommandContext.redo(new ValueReader(recorded), this);
+  }
 
   boolean hasShape() {
     return shape.length() > 0;
@@ -54,8 +92,8 @@ final class Frame {
   boolean admits(Ballot.Kind kind) {
     return switch (kind) {
       case RESTORE -> blank && backup.length() == 0;
-      case FOUND -> blank && !founded;
-      case SWITCH -> true;
+      case FOUND -> blank && !founded && !partial;
+      case SWITCH -> !partial;
     };
   }
 
@@ -72,7 +110,7 @@ final class Frame {
 
   /** The bytes of a snapshot before the application's state. */
   Value prefix() {
-    if (!begun && !hasShape()) {
+    if (!begun && !hasShape() && !hasLimits) {
       return Value.EMPTY;
     }
     ValueWriter out =
@@ -87,8 +125,14 @@ final class Frame {
             .putValue(timers.encode());
     time.put(out);
     ballot.put(out);
-    Control.put(out.putLong(compared), comparing).putBytes(events.encode());
-    return new ValueWriter().putBytes(HEADER).putValue(out.toValue()).toValue();
+    Control.put(out.putLong(compared), comparing);
+    if (hasLimits) {
+      size.put(out.putValue(limitVotes).putByte(partial ? 1 : 0));
+    }
+    return new ValueWriter()
+        .putBytes(hasLimits ? HEADER_WITH_LIMITS : HEADER)
+        .putValue(out.putBytes(events.encode()).toValue())
+        .toValue();
   }
 
   static Value join(Value prefix, Value state) {
@@ -117,6 +161,12 @@ final class Frame {
       frame.ballot.take(in);
       frame.compared = in.takeLong();
       frame.comparing = Control.takeReplicas(in);
+      frame.hasLimits = snapshot.byteAt(1) == FORMAT_WITH_LIMITS;
+      if (frame.hasLimits) {
+        frame.limitVotes = Control.takeCopy(in);
+        frame.partial = in.takeByte() == 1;
+        frame.size.take(in);
+      }
       frame.events.take(in);
       in.end();
     }
@@ -137,11 +187,14 @@ final class Frame {
   }
 
   private static boolean isFramed(Value snapshot) {
-    if (snapshot.length() > 1 && snapshot.byteAt(0) == HEADER.byteAt(0) && snapshot.byteAt(1) > 2) {
+    if (snapshot.length() > 1
+        && snapshot.byteAt(0) == HEADER.byteAt(0)
+        && snapshot.byteAt(1) > FORMAT_WITH_LIMITS) {
       throw new IllegalArgumentException(
-          "the format has version " + snapshot.byteAt(1) + ", but this Remora reads 1 and 2");
+          "the format has version " + snapshot.byteAt(1) + ", but this Remora reads 1 to 3");
     }
-    return snapshot.length() > HEADER.length() && snapshot.slice(0, HEADER.length()).equals(HEADER);
+    Value header = snapshot.length() > HEADER.length() ? snapshot.slice(0, HEADER.length()) : null;
+    return HEADER.equals(header) || HEADER_WITH_LIMITS.equals(header);
   }
 
   private static Value bytesOf(Value snapshot) {

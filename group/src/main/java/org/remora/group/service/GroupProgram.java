@@ -12,7 +12,7 @@ public final class GroupProgram {
   private final Schema own;
   private final Agreed agreed;
 
-  /** Decodes the answer of {@link ServiceKeeper#describe}, for a client with this schema. */
+  /** Decodes the answer of {@link RequestGates#describe}, for a client with this schema. */
   public GroupProgram(Schema own, Value description) {
     this.own = own;
     ValueReader in = new ValueReader(description);

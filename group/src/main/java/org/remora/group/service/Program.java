@@ -4,10 +4,12 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Context;
 import org.remora.group.Service;
@@ -21,6 +23,7 @@ import org.remora.memory.Value;
  * @param afterRestore the hooks that rebuild transient fields
  * @param usesTime whether the members must report their clocks
  * @param clockPeriod null unless the service sets one
+ * @param decisions finds the table of decisions in a state; the identity if the service has none
  */
 public record Program(
     Schema schema,
@@ -29,7 +32,13 @@ public record Program(
     List<Consumer<Object>> afterRestore,
     boolean usesTime,
     boolean hasRefusals,
-    @Nullable Duration clockPeriod) {
+    @Nullable Duration clockPeriod,
+    boolean isInDatabase,
+    UnaryOperator<Object> decisions) {
+  Object decisionsIn(Object state) {
+    return Objects.requireNonNull(decisions.apply(state), "the state has no DecisionTable");
+  }
+
   int version() {
     return migrations.isEmpty() ? 1 : migrations.lastKey();
   }
@@ -41,7 +50,7 @@ public record Program(
 
   /** Whether the service works as written only after the group has agreed on it. */
   boolean needsAgreement() {
-    return needsMember() || hasRefusals;
+    return needsMember() || (hasRefusals && !isInDatabase);
   }
 
   /** Whether replicas go wrong unless their members vote and report their clocks. */

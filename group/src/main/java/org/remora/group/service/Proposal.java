@@ -13,6 +13,10 @@ import org.remora.memory.ValueWriter;
  * @param backup the hash of the backup that this state comes from; else empty
  */
 record Proposal(int version, Value shape, Value snapshot, Value backup) {
+  static Proposal of(Program program, Value snapshot, Value backup) {
+    return new Proposal(program.version(), program.schema().shape().encode(), snapshot, backup);
+  }
+
   static Proposal decode(Value bytes) {
     ValueReader in = new ValueReader(bytes);
     return new Proposal(in.takeInt(), Control.takeCopy(in), in.takeValue(), Control.takeCopy(in));
@@ -37,7 +41,7 @@ record Proposal(int version, Value shape, Value snapshot, Value backup) {
     for (int end = bytes.length(); end > 0; end -= bytesMax) {
       int length = Math.min(end, bytesMax);
       Value part =
-          new ValueWriter().putValue(bytes.slice(end - length, length)).putValue(next).toValue();
+          new Ballot.Part(Ballot.Part.PROPOSAL, bytes.slice(end - length, length), next).encode();
       next = Control.hash(part);
       byHash.put(next, part);
     }

@@ -102,8 +102,8 @@ final class Recording {
   }
 
   private ServiceMachine copy() {
-    ServiceMachine copy = machine.sibling();
-    copy.amongLiars(machine.numbers);
+    ServiceMachine copy = new ServiceMachine(machine.core.program);
+    copy.amongLiars(machine.core.voters.replicas());
     copy.restore(first);
     return copy;
   }
@@ -119,6 +119,6 @@ final class Recording {
         ? Frame.of(end()).events.encode().equals(Frame.of(other).events.encode())
             ? "a timer"
             : "an event"
-        : machine.program.schema().difference(own, Frame.stateOf(other));
+        : machine.core.program.schema().difference(own, Frame.stateOf(other));
   }
 }

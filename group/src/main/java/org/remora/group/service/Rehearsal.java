@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
@@ -31,24 +32,33 @@ public final class Rehearsal {
   final class Run {
     final Rehearsal test = Rehearsal.this;
     private final int member;
-    private final ServiceMachine machine;
+    private final ServiceCore core;
+
+    /** Null for a database, which cannot be copied. */
+    private final @Nullable ServiceMachine machine;
+
     private final Deque<Recording> recordings = new ConcurrentLinkedDeque<>();
     private volatile Progress progress = new Progress(0, 0, Long.MAX_VALUE);
 
-    Run(int member, ServiceMachine machine) {
+    Run(int member, ServiceCore core, @Nullable ServiceMachine machine) {
+      this.core = core;
       this.member = member;
       this.machine = machine;
     }
 
     void applied(Origin origin, long index, Value command, Value result) {
-      recordings.getLast().add(origin, index, command, result);
-      publish(machine.frame);
+      if (machine != null) {
+        recordings.getLast().add(origin, index, command, result);
+      }
+      publish(core.frame);
     }
 
     /** Called before the machine takes this snapshot. */
     void restores(Value snapshot, Frame frame) {
-      recordings.forEach(Recording::end);
-      recordings.add(new Recording(machine, snapshot));
+      if (machine != null) {
+        recordings.forEach(Recording::end);
+        recordings.add(new Recording(machine, snapshot));
+      }
       publish(frame);
     }
 
@@ -61,9 +71,9 @@ public final class Rehearsal {
 
   /** Watches a machine that has not joined its group yet. Others than typed ones are ignored. */
   public <M extends StateMachine> M watch(int member, M machine) {
-    ServiceMachine typed = machine.feature(ServiceMachine.class).orElse(null);
+    ServiceCore typed = ServiceCore.of(machine).orElse(null);
     if (typed != null) {
-      Run run = new Run(member, typed);
+      Run run = new Run(member, typed, machine.feature(ServiceMachine.class).orElse(null));
       typed.watcher = run;
       runs.add(run);
       newest.put(member, run);

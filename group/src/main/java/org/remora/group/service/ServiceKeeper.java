@@ -1,32 +1,29 @@
 package org.remora.group.service;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.Reconfigurable;
 import org.remora.group.Service;
-import org.remora.group.UpgradePendingException;
 import org.remora.log.Log;
 import org.remora.log.Origin;
-import org.remora.log.internal.Arguments;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
-import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A member's own part in its service. It sends the member's votes and the reports of its clock, and
- * holds typed requests until the group can take them. It sends nothing while an idle group runs
- * this program, unless {@link ClockReporter} keeps the time going. The public methods are
- * thread-safe; the others run on the event loop.
+ * opens the {@link RequestGates} when the group can take requests. It sends nothing while an idle
+ * group runs this program, unless {@link ClockReporter} keeps the time going. The public methods
+ * are thread-safe; the others run on the event loop.
  */
 public final class ServiceKeeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Service.class);
@@ -40,15 +37,16 @@ public final class ServiceKeeper implements AutoCloseable {
 
   private static final long COMPARE_NANOS_PER_BYTE = 10_000;
 
-  /** The limits of both logs for commands, and for reads and commands that wait for room. */
-  private static final int COMMANDS_MAX = 1024;
-
-  private static final int WAITING_MAX = 65_536;
+  /** The same for a full state that may have shrunk. Commands are refused until then. */
+  private static final long MEASURE_NANOS_PER_BYTE = 100;
 
   /** The subscribers and clients that wait for this replica's next events. */
   public final EventWaits eventWaits = new EventWaits();
 
-  private final ServiceMachine machine;
+  /** The way of typed requests into the log. */
+  public final RequestGates requests;
+
+  private final ServiceCore core;
   private final Node node;
   private final Log log;
   private final Supplier<Optional<String>> memberFailure;
@@ -57,33 +55,27 @@ public final class ServiceKeeper implements AutoCloseable {
   /** Null at a learner. */
   private final @Nullable Voter voter;
 
-  private final boolean mustRestore;
-
-  /** Opens when the member is ready. */
-  private final Gate ready;
-
-  /** Holds newer requests while an upgrade may be about to end. */
-  private final Gate settled;
-
-  /** Holds commands while the agreed time lags, and since when it has held any. */
-  private final Gate timely;
-
-  private long heldSince;
-
+  private final VoteSender votes;
+  private final VoteSender reports;
+  private final VoteSender comparisons;
   private final CompletableFuture<@Nullable Void> upgraded;
-  private ProcessSet members;
+  private final CompletableFuture<@Nullable Void> limited = new CompletableFuture<>();
+
+  private enum Phase {
+    /** The replica may lag, so it must not vote. */
+    BEHIND,
+    /** A read is under way, after which the replica has caught up. */
+    READING,
+    RUNNING,
+    STOPPED
+  }
+
+  private volatile Phase phase = Phase.BEHIND;
   private volatile String waitsFor = "it has not caught up yet";
   private volatile @Nullable String failure;
-  private volatile boolean isStopped;
-  private boolean hasCaughtUp;
-  private boolean isReading;
-  private boolean isVoting;
-  private boolean isReporting;
+  private ProcessSet members;
   private boolean checksSoon;
   private boolean announcesSoon;
-  private boolean isComparing;
-  private long comparedAt;
-  private boolean wasUnfounded;
 
   /** Whether the agreed time has been recent in this run, so that a migration can use it. */
   private boolean hasTime;
@@ -91,62 +83,78 @@ public final class ServiceKeeper implements AutoCloseable {
   /** When this member caught up, or its last vote was applied. */
   private long activeAt;
 
-  /** The version, and what an upgrade waits for, as text for users. */
-  private volatile String progress = "this member has not caught up";
+  /** The last times at which no command was held, and no comparison was needed. */
+  private long heldSince;
 
+  private long comparedAt;
   private String logged = "";
 
-  /** The cause of the failure of a request that never reached the log. */
-  public static final class NotSentException extends RuntimeException {
-    private static final long serialVersionUID = 1;
-
-    private NotSentException() {
-      super("the request was not sent", null, false, false);
-    }
-  }
-
-  /**
-   * Prepares the keeper of a machine that has joined its group.
-   *
-   * @param restored has joined too, and holds a backup that the group must begin with; else null
-   */
+  /** Prepares the keeper of a service that has joined its group. */
   public ServiceKeeper(
-      ServiceMachine machine,
-      @Nullable ServiceMachine restored,
-      Node node,
-      Log log,
-      Supplier<Optional<String>> memberFailure) {
-    this.machine = machine;
+      ServiceCore core, Node node, Log log, Supplier<Optional<String>> memberFailure) {
+    this.core = core;
     this.node = node;
     this.log = log;
     this.memberFailure = memberFailure;
-    clock = new ClockReporter(machine, Platform.current(), log.toleratesLies());
-    mustRestore = restored != null;
-    voter =
-        log.origin().kind() == Origin.Kind.CLIENT
-            ? null
-            : new Voter(machine, restored == null ? machine : restored, node, log);
-    members = machine.replicas > 0 ? machine.numbers : ProcessSet.all(node.processes());
-    ready = new Gate(node);
-    settled = new Gate(node);
-    timely = new Gate(node);
-    timely.open();
+    clock = new ClockReporter(core, Platform.current());
+    voter = log.origin().kind() == Origin.Kind.CLIENT ? null : new Voter(core, node, log);
+    members = core.voters.mayLie() ? core.voters.replicas() : ProcessSet.all(node.processes());
+    // The report that a held command waits for need not await a tick.
+    requests = new RequestGates(core, node, log, () -> node.execute(this::checkSoon));
     upgraded = new LoopFuture<>(node);
+    votes = new VoteSender(node, log, thrown -> after(thrown, () -> activeAt = now()));
+    reports = new VoteSender(node, log, thrown -> after(thrown, () -> {}));
+    comparisons = new VoteSender(node, log, thrown -> after(thrown, () -> comparedAt = now()));
   }
 
-  /** Begins the work, which ends with the node. */
-  public void start() {
-    machine.program.lostField().ifPresent(LOG::warn);
+  /**
+   * Begins the work, which ends with the node.
+   *
+   * @param backup the group must begin with it, or this replica stops; null for none
+   */
+  public void start(@Nullable ServiceBackup backup) throws IOException {
+    core.program.lostField().ifPresent(LOG::warn);
+    if (backup != null) {
+      var unused = voter().offer(backup).whenComplete((none, thrown) -> failUnless(thrown));
+    }
     node.onEnd(why -> close());
     node.execute(
         () -> {
-          machine.listener = this::checkSoon;
-          machine.onEvent = this::announceSoon;
+          core.listener = this::checkSoon;
+          core.onEvent = this::announceSoon;
           if (voter != null) {
             voter.listen(this::checkSoon);
           }
           tick();
         });
+  }
+
+  private void failUnless(@Nullable Throwable notRestored) {
+    if (notRestored != null && phase != Phase.STOPPED) {
+      fail(String.valueOf(notRestored.getMessage()));
+    }
+  }
+
+  /**
+   * Offers a backup to the running group. The file must stay until the future is done.
+   *
+   * @return completes when the group has the backup. Cancelling it withdraws the offer
+   * @throws IOException if the file is damaged, or no backup of this service
+   */
+  public CompletableFuture<@Nullable Void> restore(Path file) throws IOException {
+    CompletableFuture<@Nullable Void> restored = voter().offer(core.readBackup(file, false));
+    if (phase == Phase.STOPPED) {
+      close(); // It fails the offer.
+    }
+    node.execute(this::check);
+    return restored;
+  }
+
+  private Voter voter() {
+    if (voter == null) {
+      throw new IllegalStateException("a learner has no vote on the version or the state");
+    }
+    return voter;
   }
 
   /** Sends nothing more, and fails the requests that are held. */
@@ -156,15 +164,21 @@ public final class ServiceKeeper implements AutoCloseable {
   }
 
   private void stop(String why) {
-    isStopped = true;
+    phase = Phase.STOPPED;
     ClosedReplicaException closed = new ClosedReplicaException(why);
-    ClosedReplicaException notSent = new ClosedReplicaException(why);
-    notSent.initCause(new NotSentException());
-    ready.fail(notSent);
-    settled.fail(notSent);
-    timely.fail(notSent);
+    requests.fail(why);
     eventWaits.fail(closed);
     upgraded.completeExceptionally(closed);
+    if (voter != null) {
+      voter.stop(closed);
+    }
+  }
+
+  private void fail(String why) {
+    failure = why;
+    LOG.error("replica {} stops: {}", log.process(), why);
+    stop(why);
+    var unused = log.close();
   }
 
   /** Why this keeper has stopped the replica. */
@@ -179,7 +193,7 @@ public final class ServiceKeeper implements AutoCloseable {
 
   /** The version of this replica's state. */
   public int version() {
-    return machine.agreed.version();
+    return core.agreed.version();
   }
 
   /** Completes when the group runs this member's program. */
@@ -187,12 +201,14 @@ public final class ServiceKeeper implements AutoCloseable {
     return upgraded.copy();
   }
 
+  /** Completes on the event loop when the service takes votes on its limit. */
+  public CompletableFuture<@Nullable Void> limited() {
+    return limited.copy();
+  }
+
   /** Lets this replica's vote count without those of some members. */
   public void upgradeWithout(ProcessSet absent) {
-    Voter own = voter;
-    if (own == null) {
-      throw new IllegalStateException("a learner has no vote on the version");
-    }
+    Voter own = voter();
     node.execute(
         () -> {
           own.without = absent;
@@ -200,103 +216,50 @@ public final class ServiceKeeper implements AutoCloseable {
         });
   }
 
-  /** Appends a command; {@code waitNanosMax} is the longest wait for room, or 0 for none. */
-  public CompletableFuture<Value> submit(Value command, long waitNanosMax) {
-    if (timely.isOpen() && ready.isOpen() && machine.agreed.isOwn()) {
-      return append(command, waitNanosMax);
+  // ---- The steps.
+
+  private long now() {
+    return node.clock().now();
+  }
+
+  private void tick() {
+    memberFailure.get().ifPresent(this::stop);
+    if (phase == Phase.STOPPED) {
+      return;
     }
-    Arguments.checkCommand(command, log.commandBytes());
-    int heldMax = waitNanosMax > 0 ? WAITING_MAX : COMMANDS_MAX;
-    return ready.pass(
-        heldMax,
-        () -> whenTimely(heldMax, () -> ifKnown(command, known -> append(known, waitNanosMax))));
-  }
-
-  private CompletableFuture<Value> append(Value command, long waitNanosMax) {
-    return waitNanosMax > 0 ? log.append(command, waitNanosMax) : log.append(command);
-  }
-
-  /** Reads linearizably. */
-  public CompletableFuture<Value> read(Value query) {
-    return ready.pass(
-        WAITING_MAX,
-        () -> version() < machine.program.version() ? ifKnown(query, log::read) : log.read(query));
-  }
-
-  /**
-   * Sends a request unless it is newer than the group. The read finds a switch that this replica
-   * has not applied yet.
-   */
-  private CompletableFuture<Value> ifKnown(
-      Value request, Function<Value, CompletableFuture<Value>> send) {
-    Value narrow = machine.agreed.narrow(request, machine.program.schema());
-    return machine.agreed.unknownIn(narrow) == null
-        ? send.apply(narrow)
-        : settled
-            .pass(WAITING_MAX, () -> log.read(Control.MARK))
-            .thenCompose(current -> sendOrRefuse(request, send));
-  }
-
-  private CompletableFuture<Value> sendOrRefuse(
-      Value request, Function<Value, CompletableFuture<Value>> send) {
-    Value narrow = machine.agreed.narrow(request, machine.program.schema());
-    String unknown = machine.agreed.unknownIn(narrow);
-    return unknown == null
-        ? send.apply(narrow)
-        : CompletableFuture.failedFuture(
-            new UpgradePendingException(unknown + " is not available yet: " + progress));
-  }
-
-  /** Reads this replica's state as it is. */
-  public CompletableFuture<Value> readStale(Value query) {
-    return version() < machine.program.version()
-        ? sendOrRefuse(query, log::readStale)
-        : log.readStale(query);
-  }
-
-  /** Reads linearizably, with a query that needs no narrowing. */
-  public CompletableFuture<Value> readAsItIs(Value query) {
-    return ready.pass(WAITING_MAX, () -> log.read(query));
-  }
-
-  /** Completes when this replica has applied all that was answered before this call. */
-  public CompletableFuture<Value> catchUp() {
-    return readAsItIs(Control.MARK);
-  }
-
-  /** The description of a {@link GroupProgram}, as of a time after this call. */
-  public CompletableFuture<Value> describe() {
-    return ready
-        .pass(WAITING_MAX, () -> settled.pass(WAITING_MAX, this::catchUp))
-        .thenApply(current -> GroupProgram.describe(machine.agreed));
-  }
-
-  /** Sends a client's commands when this member would send its own. */
-  public CompletableFuture<Value> whenReady(Supplier<CompletableFuture<Value>> send) {
-    return ready.pass(WAITING_MAX, () -> whenTimely(WAITING_MAX, send));
-  }
-
-  private CompletableFuture<Value> whenTimely(
-      int heldMax, Supplier<CompletableFuture<Value>> send) {
-    CompletableFuture<Value> answer = timely.pass(heldMax, send);
-    if (!timely.isOpen()) {
-      node.execute(this::checkSoon); // The report that the command waits for need not await a tick.
+    if (phase == Phase.BEHIND) {
+      phase = Phase.READING;
+      var unused =
+          log.read(Control.MARK)
+              .whenComplete(
+                  (result, thrown) ->
+                      node.execute(() -> after(thrown, () -> read(thrown == null))));
     }
-    return answer;
+    check();
+    long millis =
+        core.program.usesTime()
+            ? Math.min(ClockReporter.BUSY_MILLIS, core.program.clockMillis())
+            : PERIOD_MILLIS;
+    node.clock().after(TimeUnit.MILLISECONDS.toNanos(millis), this::tick);
   }
 
-  /**
-   * Checks the command of a client of the crash log.
-   *
-   * @throws IllegalArgumentException if the log must not take it
-   */
-  public void checkCommand(Value command) {
-    Arguments.checkCommand(command, log.commandBytes());
-    // That log does not record senders, so a client could vote in the name of any member.
-    if (Control.is(command)) {
-      throw new IllegalArgumentException("only members may give this command");
+  private void read(boolean hasSucceeded) {
+    if (phase == Phase.READING) {
+      phase = hasSucceeded ? Phase.RUNNING : Phase.BEHIND;
     }
-    machine.check(command);
+    comparedAt = now();
+    activeAt = now();
+    core.upgrades.failure = ""; // This program may be the corrected one.
+  }
+
+  /** Continues after a request. One that has failed is repeated at the next tick. */
+  private void after(@Nullable Throwable thrown, Runnable inAnyCase) {
+    inAnyCase.run();
+    if (thrown == null) {
+      check();
+    } else if (thrown instanceof ClosedReplicaException) {
+      stop(String.valueOf(thrown.getMessage()));
+    }
   }
 
   /** Not at once, because an entry may be half applied. */
@@ -306,58 +269,12 @@ public final class ServiceKeeper implements AutoCloseable {
       node.execute(
           () -> {
             announcesSoon = false;
-            eventWaits.reached(machine.frame.events.last);
+            eventWaits.reached(core.frame.events.last);
           });
     }
   }
 
-  private void tick() {
-    memberFailure.get().ifPresent(this::stop);
-    if (isStopped) {
-      return;
-    }
-    if (!hasCaughtUp && !isReading) {
-      isReading = true;
-      after(
-          log.read(Control.MARK),
-          hasSucceeded -> {
-            isReading = false;
-            hasCaughtUp = hasSucceeded;
-            comparedAt = node.clock().now();
-            activeAt = node.clock().now();
-            machine.failedSwitch = ""; // This program may be the corrected one.
-          });
-    }
-    check();
-    long millis =
-        machine.program.usesTime()
-            ? Math.min(ClockReporter.BUSY_MILLIS, machine.program.clockMillis())
-            : PERIOD_MILLIS;
-    node.clock().after(TimeUnit.MILLISECONDS.toNanos(millis), this::tick);
-  }
-
-  /** Continues after a request. One that has failed is repeated at the next tick. */
-  private void after(CompletableFuture<?> request, Consumer<Boolean> done) {
-    var unused =
-        request.whenComplete(
-            (result, thrown) ->
-                node.execute(
-                    () -> {
-                      done.accept(thrown == null);
-                      if (thrown == null) {
-                        check();
-                      } else if (thrown instanceof ClosedReplicaException) {
-                        stop(String.valueOf(thrown.getMessage()));
-                      } else {
-                        LOG.debug(
-                            "replica {} will repeat a request of its service",
-                            log.process(),
-                            thrown);
-                      }
-                    }));
-  }
-
-  /** Not at once, because an entry may be half applied. */
+  /** Not at once, for the same reason. */
   private void checkSoon() {
     if (!checksSoon) {
       checksSoon = true;
@@ -370,7 +287,7 @@ public final class ServiceKeeper implements AutoCloseable {
   }
 
   private void check() {
-    eventWaits.reached(machine.frame.events.last); // A snapshot may have brought events.
+    eventWaits.reached(core.frame.events.last); // A snapshot may have brought events.
     Reconfigurable changing = log.feature(Reconfigurable.class).orElse(null);
     if (changing == null) {
       act();
@@ -390,190 +307,165 @@ public final class ServiceKeeper implements AutoCloseable {
   }
 
   private void act() {
-    if (isStopped || !hasCaughtUp) {
+    if (phase != Phase.RUNNING) {
       return;
     }
     hasTime |=
-        !machine.program.usesTime()
+        !core.program.usesTime()
             || voter == null
             || clock.isFresh()
-            || (machine.frame.time.now > 0 && isGraceOver());
+            || (core.frame.time.now > 0 && isGraceOver());
+    if (core.frame.hasLimits) {
+      limited.complete(null);
+    }
+    send();
+    report();
+    if (phase == Phase.RUNNING) {
+      openGates();
+    }
+  }
+
+  private void send() {
     if (log.commandBytes() < 2 * Control.OVERHEAD_BYTES) {
-      if (machine.program.needsAgreement() || mustRestore) {
+      if (core.program.needsAgreement() || (voter != null && voter.isRestoring())) {
         fail(
             "this service needs a log with room for commands of "
                 + 2 * Control.OVERHEAD_BYTES
                 + " bytes");
       }
-    } else if (voter != null && members.contains(log.process()) && mayGoOn(voter)) {
-      send(voter);
-      compareLater();
-    } else if (voter != null && !isStopped && !log.toleratesLies() && timely.holdsAny()) {
+    } else if (voter != null && members.contains(log.process())) {
+      voter.checkRestore();
+      if (voter.founds() && !core.upgrades.failure.isEmpty() && phase == Phase.RUNNING) {
+        fail(core.upgrades.failure);
+      }
+      if (phase == Phase.RUNNING) {
+        reportClock();
+        if (!votes.isBusy()) {
+          votes.send(voter.next(members, hasTime && core.upgrades.failure.isEmpty()));
+        }
+        compareLater();
+      }
+    } else if (voter != null && !core.voters.mayLie() && requests.timely.holdsAny()) {
       reportClock(); // This replica is no member, but the members of a quiet group answer it.
     }
-    report();
-    if (isStopped) {
-      return;
-    }
-    holdWhileTimeLags();
-    if (!ready.isOpen()) {
-      waitsFor = obstacle();
-      if (waitsFor.isEmpty()) {
-        ready.open();
-      }
-    }
-    if (machine.agreed.isOwn() || isGraceOver()) {
-      settled.open();
-    }
-    if (machine.agreed.isOwn() && machine.frame.founded) {
-      upgraded.complete(null);
-    } else if (!machine.failedSwitch.isEmpty()) {
-      upgraded.completeExceptionally(new IllegalStateException(machine.failedSwitch));
-    }
-  }
-
-  private void holdWhileTimeLags() {
-    heldSince = timely.holdsAny() ? heldSince : node.clock().now();
-    if (node.clock().now() - heldSince >= GRACE_NANOS) {
-      clock.acceptLag(); // Most clocks may have been set back.
-    }
-    if (voter != null && machine.program.usesTime() && clock.hasStalled()) {
-      timely.shut();
-    } else {
-      timely.open();
-    }
-  }
-
-  private boolean mayGoOn(Voter own) {
-    Frame frame = machine.frame;
-    wasUnfounded |= !frame.founded;
-    boolean founds =
-        frame.begun
-            ? own.wanted() == Ballot.Kind.RESTORE || own.wanted() == Ballot.Kind.FOUND
-            : !machine.isUsed;
-    // A machine that began with the backup has it also if a command came before the founding.
-    boolean hasBackup =
-        frame.backup.isBottom()
-            ? wasUnfounded && own.backup.equals(machine.backup)
-            : own.backup.equals(frame.backup);
-    if (founds && !machine.failedSwitch.isEmpty()) {
-      fail(machine.failedSwitch);
-    } else if (mustRestore && !founds && !hasBackup) {
-      fail(
-          "the backup was not restored, because the group has other data. Start this member without"
-              + " the backup, or restore it into a new group");
-    }
-    return !isStopped;
-  }
-
-  private void fail(String why) {
-    failure = why;
-    LOG.error("replica {} stops: {}", log.process(), why);
-    stop(why);
-    var unused = log.close();
   }
 
   private void reportClock() {
-    long waitNanos = TimeUnit.MILLISECONDS.toNanos(PERIOD_MILLIS);
     AgreedTime.Report report =
-        isReporting || !machine.frame.begun
+        reports.isBusy() || !core.frame.begun
             ? null
-            : clock.next(members, !hasTime || timely.holdsAny());
+            : clock.next(members, !hasTime || requests.timely.holdsAny());
     if (report != null) {
-      isReporting = true;
-      after(
-          log.append(report.put(Control.of(Control.CLOCK, log.process())).toValue(), waitNanos),
-          any -> isReporting = false);
+      reports.send(report.put(Control.of(Control.CLOCK, log.process())).toValue());
     }
   }
 
-  private void send(Voter own) {
-    reportClock();
-    Value vote = isVoting ? null : own.next(members, hasTime && machine.failedSwitch.isEmpty());
-    if (vote != null) {
-      isVoting = true;
-      after(
-          log.append(vote, TimeUnit.MILLISECONDS.toNanos(PERIOD_MILLIS)),
-          any -> {
-            isVoting = false;
-            activeAt = node.clock().now();
-          });
-    }
-  }
-
-  /** The crash log chooses such entries itself. */
+  /**
+   * Asks for a comparison some time after a command. The crash log compares states by itself, so
+   * there this only has a full state measured again.
+   */
   private void compareLater() {
-    Frame frame = machine.frame;
-    long now = node.clock().now();
-    if (!log.toleratesLies()
+    Frame frame = core.frame;
+    long bytes = core.state.snapshotBytes();
+    if (!(core.voters.mayLie() || core.needsMeasuring())
+        || bytes < 0
         || !frame.founded
         || frame.position == frame.compared
         || frame.comparing.contains(log.process())
-        || isComparing
-        || !machine.trouble().isEmpty()) {
-      comparedAt = now;
-    } else if (now - comparedAt
-        >= COMPARE_NANOS + COMPARE_NANOS_PER_BYTE * machine.snapshots.bytes) {
-      isComparing = true;
-      after(
-          log.append(Control.of(Control.COMPARE, log.process()).toValue()),
-          any -> {
-            isComparing = false;
-            comparedAt = node.clock().now();
-          });
+        || comparisons.isBusy()
+        || !core.trouble().isEmpty()) {
+      comparedAt = now();
+    } else if (now() - comparedAt
+        >= (core.needsMeasuring()
+            ? MEASURE_NANOS_PER_BYTE * bytes
+            : COMPARE_NANOS + COMPARE_NANOS_PER_BYTE * bytes)) {
+      comparisons.send(Control.of(Control.COMPARE, log.process()).toValue());
+    }
+  }
+
+  // ---- Readiness.
+
+  private void openGates() {
+    heldSince = requests.timely.holdsAny() ? heldSince : now();
+    if (now() - heldSince >= GRACE_NANOS) {
+      clock.acceptLag(); // Most clocks may have been set back.
+    }
+    if (voter != null && core.program.usesTime() && clock.hasStalled()) {
+      requests.timely.shut();
+    } else {
+      requests.timely.open();
+    }
+    if (!requests.ready.isOpen()) {
+      waitsFor = obstacle();
+      if (waitsFor.isEmpty()) {
+        requests.ready.open();
+      }
+    }
+    if (core.agreed.isOwn() || isGraceOver()) {
+      requests.settled.open();
+    }
+    if (core.agreed.isOwn() && core.frame.founded) {
+      upgraded.complete(null);
+    } else if (!core.upgrades.failure.isEmpty()) {
+      upgraded.completeExceptionally(new IllegalStateException(core.upgrades.failure));
     }
   }
 
   private boolean isGraceOver() {
-    return !isVoting && node.clock().now() - activeAt >= GRACE_NANOS;
+    return !votes.isBusy() && now() - activeAt >= GRACE_NANOS;
   }
 
   /** What typed requests should still wait for; empty for nothing. */
   private String obstacle() {
-    Frame frame = machine.frame;
+    Frame frame = core.frame;
     Ballot.Kind wanted = voter == null ? null : voter.wanted();
-    boolean needsFounding = !frame.founded && machine.program.needsAgreement();
-    if (machine.isRestoring()) {
+    boolean needsFounding = !frame.founded && core.program.needsAgreement();
+    if (!core.takesControl() && (needsFounding || (voter != null && voter.isRestoring()))) {
+      return "a database has versions, a context and restores once all replicas have run together"
+          + " with release 0.5 or later";
+    }
+    if (core.isRestoring()) {
       return "the group is restoring a backup. If the member that has it is down, start it or"
           + " remove it";
     }
-    if (wanted == Ballot.Kind.RESTORE) {
+    if (wanted == Ballot.Kind.RESTORE || (!frame.begun && voter != null && voter.isRestoring())) {
       return "too few replicas have the same backup and program";
     }
-    if (needsFounding && (wanted == Ballot.Kind.FOUND || !machine.isUsed)) {
+    if (needsFounding && (wanted == Ballot.Kind.FOUND || !core.isUsed)) {
       return "too few replicas run the same program to found the group";
     }
     // Without a shape, new commands cannot be told from old ones, and would precede the migration.
-    if (!frame.hasShape() && machine.program.version() > 1) {
-      return progress;
+    if (!frame.hasShape() && core.program.version() > 1) {
+      return requests.progress;
     }
     boolean isSoon =
-        isVoting
+        votes.isBusy()
             || needsFounding
-            || (!frame.founded && !machine.isUsed)
-            || frame.ballot.chosen(machine.replicas) != null
+            || (!frame.founded && !core.isUsed)
+            || frame.ballot.chosen(core.voters) != null
             || !hasTime;
     return isSoon && !isGraceOver()
-        ? "the members are agreeing on their program and their time"
+        ? "it waits up to 5 s for the members' votes on their program, and for their clocks"
         : "";
   }
 
   private void report() {
     ProcessSet missing = voter == null ? ProcessSet.none() : voter.missing(members);
+    boolean isDone = core.agreed.isOwn() || !(core.takesControl() || core.program.needsAgreement());
     String now = "the group runs version " + version();
-    if (!machine.failedSwitch.isEmpty()) {
-      now = machine.failedSwitch;
-    } else if (!machine.agreed.isOwn()) {
+    if (!core.upgrades.failure.isEmpty()) {
+      now = core.upgrades.failure;
+    } else if (!isDone) {
       now +=
           ", and this member's program waits for "
               + (missing.isEmpty()
                   ? "more replicas"
                   : "the members " + missing.stream().boxed().toList());
     }
-    progress = now;
-    if (!now.equals(logged) && (machine.agreed.isOwn() || isGraceOver())) {
+    requests.progress = now;
+    if (!now.equals(logged) && (isDone || isGraceOver())) {
       logged = now;
-      if (machine.agreed.isOwn()) {
+      if (isDone) {
         LOG.info("replica {}: {}", log.process(), now);
       } else {
         LOG.warn("replica {}: {}", log.process(), now);

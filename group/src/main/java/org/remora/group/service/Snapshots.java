@@ -36,7 +36,7 @@ final class Snapshots {
 
   private static final int SMALL_ITEMS = 1 << 15;
 
-  private final ServiceMachine machine;
+  private final ServiceCore core;
   private final StateHolder holder;
   private final Platform platform = Platform.current();
 
@@ -56,10 +56,10 @@ final class Snapshots {
     static final Cleaner CLEANER = Cleaner.create();
   }
 
-  Snapshots(ServiceMachine machine, StateHolder holder) {
-    this.machine = machine;
+  Snapshots(ServiceCore core, StateHolder holder) {
+    this.core = core;
     this.holder = holder;
-    bytes = machine.program.schema().initial().length();
+    bytes = core.program.schema().initial().length();
   }
 
   // ---- Writing.
@@ -70,7 +70,7 @@ final class Snapshots {
   }
 
   private Value encoded() {
-    return noting(() -> machine.agreed.schema().encodeState(holder.get()));
+    return noting(() -> core.agreed.schema().encodeState(holder.get()));
   }
 
   /** Takes and tests a snapshot, unless the state has more bytes. */
@@ -83,7 +83,7 @@ final class Snapshots {
 
   /** The bytes of the application's state; null if it is larger. */
   @Nullable Value small(int bytesMax, long itemsMax) {
-    return noting(() -> machine.agreed.schema().encodeSmallState(holder.get(), bytesMax, itemsMax));
+    return noting(() -> core.agreed.schema().encodeSmallState(holder.get(), bytesMax, itemsMax));
   }
 
   /** The thread that takes the parts tests the state, not the event loop. */
@@ -98,8 +98,8 @@ final class Snapshots {
   }
 
   private Iterator<Value> inOnePart(Value state) {
-    Value prefix = machine.frame.prefix();
-    Schema schema = machine.agreed.schema();
+    Value prefix = core.frame.prefix();
+    Schema schema = core.agreed.schema();
     bytes = (long) prefix.length() + state.length();
     return Stream.of(state)
         .map(all -> Frame.join(prefix, noting(() -> tested(schema, all))))
@@ -116,10 +116,10 @@ final class Snapshots {
 
   /** The parts of a large snapshot. Only the encoding needs the state, so no reader prolongs it. */
   private final class Streamed implements Iterator<Value> {
-    private final Schema schema = machine.agreed.schema();
+    private final Schema schema = core.agreed.schema();
     private final Spool spool = holder.newSpool();
     private final Iterator<Value> parts = spool.parts();
-    private Value prefix = machine.frame.prefix();
+    private Value prefix = core.frame.prefix();
     private volatile boolean isWritten;
     private volatile @Nullable Throwable failure;
 
@@ -203,20 +203,16 @@ final class Snapshots {
   /** Replaces frame and state. A large state may still be loading when this returns. */
   void restore(Iterator<Value> parts) {
     // A test's recording and the founding of a group need the snapshot in one piece.
-    boolean needsWhole = machine.watcher != null || !machine.hasJoined;
+    boolean needsWhole = core.watcher != null || !core.hasJoined;
     Value head = head(parts, needsWhole ? Integer.MAX_VALUE : SMALL_BYTES);
     Frame next = Frame.of(head);
-    Agreed then = agreedOn(next);
-    if (next.hasShape() && !then.isOwn()) {
-      // A timer that this program cannot read would fail at upgraded members only, and be lost.
-      next.timers.commands().forEach(machine.program.schema()::decode);
-    }
+    Agreed then = core.agreedOn(next);
     Value first = Frame.stateOf(head);
-    boolean isEarlier = next.hasShape() && next.version < machine.program.version();
+    boolean isEarlier = next.hasShape() && next.version < core.program.version();
     isLarge = parts.hasNext() || first.length() > SMALL_BYTES;
     Object small = isLarge ? null : decode(first, then, isEarlier);
-    if (machine.watcher != null && machine.hasJoined) {
-      machine.watcher.restores(head, next);
+    if (core.watcher != null && core.hasJoined) {
+      core.watcher.restores(head, next);
     }
     bytes = head.length();
     if (small == null) {
@@ -224,7 +220,7 @@ final class Snapshots {
     } else {
       holder.set(small);
     }
-    machine.restored(next, then, head);
+    core.restored(next, then, head);
   }
 
   /** Joins parts until it has the frame, and more than {@code bytesMin} bytes after it. */
@@ -249,18 +245,8 @@ final class Snapshots {
     return head;
   }
 
-  private Agreed agreedOn(Frame next) {
-    try {
-      return next.version == machine.frame.version && next.shape.equals(machine.frame.shape)
-          ? machine.agreed
-          : Agreed.of(machine.program, next, machine.replicas > 0);
-    } catch (LinkageError newer) {
-      throw new IllegalArgumentException(newer.getMessage(), newer);
-    }
-  }
-
   private Object decode(Value state, Agreed then, boolean isEarlier) {
-    Object restored = machine.program.restore(state);
+    Object restored = core.program.restore(state);
     Value again = isEarlier ? then.schema().encodeState(restored) : state;
     if (!again.equals(state)) {
       throw changes(then.schema().difference(state, again));
@@ -273,7 +259,7 @@ final class Snapshots {
     Spool spool = holder.newSpool();
     try {
       Supplier<InputStream> source = () -> new PartsInput(first, spool.parts(rest));
-      Object restored = machine.program.restore(source);
+      Object restored = core.program.restore(source);
       bytes = first.length() + spool.bytes();
       if (isEarlier) {
         CRC32C stored = new CRC32C();
@@ -310,7 +296,8 @@ final class Snapshots {
     StateFile file = StateFile.open(backupFile);
     file.check();
     try (StateFile.Parts parts = file.parts()) {
-      machine.restore(parts);
+      restore(parts);
+      awaitLoaded();
     } catch (UncheckedIOException e) {
       throw e.getCause();
     } catch (RuntimeException e) {
@@ -333,7 +320,7 @@ final class Snapshots {
   SortedMap<String, Long> fieldHashes(Iterator<Value> parts) {
     Value head = head(parts, 0);
     SortedMap<String, Long> hashes =
-        machine.program.schema().fieldHashes(new PartsInput(Frame.stateOf(head), parts));
+        core.program.schema().fieldHashes(new PartsInput(Frame.stateOf(head), parts));
     Frame frame = Frame.of(head);
     hashes.put("(timers)", new ValueReader(Control.hash(frame.timers.encode())).takeLong());
     if (frame.events.last > 0) {

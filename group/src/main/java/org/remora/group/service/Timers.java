@@ -17,8 +17,26 @@ import org.remora.memory.ValueWriter;
 /** The commands that wait for a time. Replicated. */
 final class Timers {
   /** A timer; {@code due} is in milliseconds since 1970. */
-  record Timer(String key, long due, Origin origin, Value command) {}
+  record Timer(String key, long due, Origin origin, Value command) {
+    void put(ValueWriter out) {
+      out.putLong(due)
+          .putValue(Value.of(origin.kind().name()))
+          .putInt(origin.number())
+          .putValue(command);
+    }
 
+    static Timer take(String key, ValueReader in) {
+      return new Timer(
+          key,
+          in.takeLong(),
+          new Origin(Origin.Kind.valueOf(in.takeValue().asText()), in.takeInt()),
+          Control.takeCopy(in));
+    }
+  }
+
+  private static final int TIMER_BYTES = 192;
+
+  private long bytes;
   private final Map<String, Timer> byKey = new HashMap<>();
   private final NavigableSet<Timer> inOrder =
       new TreeSet<>(Comparator.comparingLong(Timer::due).thenComparing(Timer::key));
@@ -32,6 +50,7 @@ final class Timers {
     if (timer != null) {
       inOrder.add(timer);
     }
+    bytes += bytesOf(timer) - bytesOf(former);
     return former;
   }
 
@@ -47,32 +66,37 @@ final class Timers {
     return Objects.requireNonNull(set(inOrder.first().key, null));
   }
 
+  /** An estimate of the heap that the timers take. Replicas with another one would differ. */
+  long bytes() {
+    return bytes;
+  }
+
+  private static long bytesOf(@Nullable Timer timer) {
+    return timer == null ? 0 : TIMER_BYTES + 2L * timer.key.length() + timer.command.length();
+  }
+
   Value encode() {
     ValueWriter out = new ValueWriter();
-    for (Timer timer : inOrder) {
-      // UTF-8 would change a key with half a surrogate pair.
-      ByteBuffer key = ByteBuffer.allocate(2 * timer.key.length());
-      key.asCharBuffer().put(timer.key);
-      out.putValue(Value.of(key.array()))
-          .putLong(timer.due)
-          .putValue(Value.of(timer.origin.kind().name()))
-          .putInt(timer.origin.number())
-          .putValue(timer.command);
-    }
+    inOrder.forEach(timer -> timer.put(putKey(out, timer.key)));
     return out.toValue();
+  }
+
+  /** UTF-8 would change a key with half a surrogate pair. */
+  static ValueWriter putKey(ValueWriter out, String key) {
+    ByteBuffer chars = ByteBuffer.allocate(2 * key.length());
+    chars.asCharBuffer().put(key);
+    return out.putValue(Value.of(chars.array()));
+  }
+
+  static String takeKey(ValueReader in) {
+    return ByteBuffer.wrap(in.takeValue().toBytes()).asCharBuffer().toString();
   }
 
   static Timers decode(Value bytes) {
     Timers timers = new Timers();
     for (ValueReader in = new ValueReader(bytes); !in.isAtEnd(); ) {
-      String key = ByteBuffer.wrap(in.takeValue().toBytes()).asCharBuffer().toString();
-      timers.set(
-          key,
-          new Timer(
-              key,
-              in.takeLong(),
-              new Origin(Origin.Kind.valueOf(in.takeValue().asText()), in.takeInt()),
-              Control.takeCopy(in)));
+      String key = takeKey(in);
+      timers.set(key, Timer.take(key, in));
     }
     return timers;
   }

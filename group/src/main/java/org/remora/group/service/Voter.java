@@ -1,76 +1,180 @@
 package org.remora.group.service;
 
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.remora.log.Log;
+import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
 /**
  * Chooses a replica's next command for founding, restoring or upgrading its service. Used on the
- * event loop of a replica that has caught up.
+ * event loop of a replica that has caught up, unless a method says otherwise.
  */
 final class Voter {
   private static final int PART_BYTES_MAX = 1 << 20;
 
-  private final ServiceMachine machine;
+  private final ServiceCore core;
+  private final Node node;
   private final Log log;
   private final EarlierReleases earlier;
-
-  /** The state to found the group with, and the hash of its backup, if it has one. */
-  private Value start;
-
-  final Value backup;
 
   /** The members that the operator does not want to wait for. */
   ProcessSet without = ProcessSet.none();
 
-  /** Whether this run has seen the log without a command. */
+  /** Whether this run has seen the log without a command, and without a program. */
   private boolean wasNew;
+
+  private boolean wasUnfounded;
+
+  /** The backup that this replica offers, and the one that another thread has just given it. */
+  private volatile @Nullable Restore restore;
+
+  private final AtomicReference<@Nullable Restore> arriving = new AtomicReference<>();
+
+  private record Restore(
+      ServiceBackup backup, @Nullable DataParts data, CompletableFuture<@Nullable Void> done) {}
 
   /** This replica's proposal, once it has one. */
   private @Nullable Offer offer;
 
-  private record Offer(Ballot.Kind kind, int partBytes, Proposal.Parts parts) {}
+  private record Offer(Ballot.Kind kind, int partBytes, Value first, Proposal.Parts parts) {}
 
   /** Whether no command came before {@link Control#BEGIN}; null before that was checked. */
   private @Nullable Boolean isAsAtStart;
 
-  Voter(ServiceMachine machine, ServiceMachine founding, Node node, Log log) {
-    this.machine = machine;
+  Voter(ServiceCore core, Node node, Log log) {
+    this.core = core;
+    this.node = node;
     this.log = log;
-    start = founding.start;
-    backup = founding.backup;
     earlier = new EarlierReleases(node);
   }
 
   void listen(Runnable changed) {
-    earlier.listen(() -> !machine.frame.begun, changed);
+    earlier.listen(() -> !core.frame.begun, changed);
+  }
+
+  // ---- Restores.
+
+  /** Offers a backup in place of any other. Reads its data, so it is not for the event loop. */
+  CompletableFuture<@Nullable Void> offer(ServiceBackup backup) throws IOException {
+    DataParts data = backup.data() == null ? null : new DataParts(backup.data(), partBytes());
+    Restore next = new Restore(backup, data, new LoopFuture<>(node));
+    fail(arriving.getAndSet(next), new IllegalStateException("another restore has begun"));
+    return next.done;
+  }
+
+  private static void fail(@Nullable Restore offered, Exception why) {
+    if (offered != null) {
+      offered.done.completeExceptionally(why);
+    }
+  }
+
+  /** Fails the offered backups. For any thread. */
+  void stop(Exception why) {
+    fail(arriving.get(), why);
+    fail(restore, why);
+  }
+
+  boolean isRestoring() {
+    return restore != null || arriving.get() != null;
+  }
+
+  /** Ends a restore that has succeeded, was withdrawn, or can no longer succeed. */
+  void checkRestore() {
+    Frame frame = core.frame;
+    wasUnfounded |= !frame.founded;
+    Restore next = arriving.get();
+    if (next != null) {
+      fail(restore, new IllegalStateException("another restore has begun"));
+      replace(next);
+      arriving.compareAndSet(next, null);
+    }
+    Restore own = restore;
+    if (own == null) {
+      return;
+    }
+    // A state that began as the backup has it also if a command came before the founding.
+    boolean hasBackup =
+        frame.backup.isBottom()
+            ? wasUnfounded && own.backup.hash().equals(core.backup)
+            : own.backup.hash().equals(frame.backup);
+    if (founds() && !core.upgrades.failure.isEmpty()) {
+      fail(own, new IllegalStateException(core.upgrades.failure));
+    } else if (!founds() && hasBackup) {
+      own.done.complete(null);
+    } else if (!founds()) {
+      fail(
+          own,
+          new IllegalStateException(
+              "the backup was not restored, because the group has other data. Go on without the"
+                  + " backup, or restore it into a new group"));
+    }
+    if (own.done.isDone()) {
+      replace(null);
+    }
+  }
+
+  private void replace(@Nullable Restore next) {
+    Restore former = restore;
+    if (former != null && former.data != null) {
+      former.data.close();
+    }
+    core.upgrades.failure = ""; // It was of an earlier proposal, and a trial would find it again.
+    restore = next;
+    offer = null;
+  }
+
+  // ---- Votes.
+
+  /** Whether this replica wants to give the group its first state. */
+  boolean founds() {
+    Ballot.Kind kind = core.frame.begun ? wanted() : null;
+    return core.frame.begun ? kind != null && kind != Ballot.Kind.SWITCH : !core.isUsed;
   }
 
   /** What this replica would vote for; null if the group has it. */
   Ballot.@Nullable Kind wanted() {
-    Frame frame = machine.frame;
-    Ballot.Kind founding = backup.length() > 0 ? Ballot.Kind.RESTORE : Ballot.Kind.FOUND;
+    Frame frame = core.frame;
+    Ballot.Kind founding = founding().hash().length() > 0 ? Ballot.Kind.RESTORE : Ballot.Kind.FOUND;
     if (frame.admits(founding)) {
       // A command can overtake BEGIN, and a liar can send one. A founding state would undo that.
-      isAsAtStart = frame.founded || (isAsAtStart == null ? machine.isAsAtStart() : isAsAtStart);
+      isAsAtStart =
+          frame.founded || frame.partial || (isAsAtStart == null ? isAsAtStart() : isAsAtStart);
       if (isAsAtStart) {
         return founding;
       }
-    } else if (frame.begun) {
-      start = Value.EMPTY;
-      machine.start = Value.EMPTY;
+    } else if (frame.begun && (frame.founded || !frame.blank)) {
+      core.start = Value.EMPTY;
     }
-    return frame.founded && machine.agreed.isOwn() ? null : Ballot.Kind.SWITCH;
+    return (frame.founded && core.agreed.isOwn()) || frame.partial ? null : Ballot.Kind.SWITCH;
+  }
+
+  private ServiceBackup founding() {
+    Restore own = restore;
+    return own == null ? new ServiceBackup(core.backup, core.start, null) : own.backup;
+  }
+
+  /** Whether the state, the events and the timers are those that this service joined with. */
+  private boolean isAsAtStart() {
+    Frame first = Frame.of(core.start);
+    return core.state.isStill(Frame.stateOf(core.start))
+        && core.frame.events.last == first.events.last
+        && core.frame.timers.encode().equals(first.timers.encode());
   }
 
   /** The members that this replica's program waits for. */
   ProcessSet missing(ProcessSet members) {
-    Ballot.Vote own = machine.frame.ballot.votes.get(log.process());
-    return !machine.frame.begun
-        ? earlier.among(members.without(without))
-        : own == null ? ProcessSet.none() : machine.frame.ballot.missing(own);
+    Ballot.Vote own = core.frame.ballot.votes.get(log.process());
+    if (core.frame.begun) {
+      return own == null ? ProcessSet.none() : core.frame.ballot.missing(own);
+    }
+    return core.frame.hasLimits || !core.takesControl()
+        ? ProcessSet.none()
+        : earlier.among(members.without(without));
   }
 
   /**
@@ -79,70 +183,83 @@ final class Voter {
    * @param mayOffer false to withdraw this replica's vote
    */
   @Nullable Value next(ProcessSet members, boolean mayOffer) {
-    wasNew |= !machine.isUsed;
-    Frame frame = machine.frame;
+    wasNew |= !core.isUsed;
+    Frame frame = core.frame;
     if (!frame.begun) {
-      return begin(members);
+      return core.takesControl() ? begin(members) : null;
     }
     for (int voter : frame.ballot.votes.keySet()) {
-      if (!members.contains(voter)) {
-        return Control.of(Control.VOTE, voter)
-            .toValue(); // It was removed, perhaps during its restore.
+      if (!members.contains(voter)) { // It was removed, perhaps during its restore.
+        return Control.of(Control.VOTE, voter).toValue();
       }
     }
     Ballot.Kind kind = mayOffer ? wanted() : null;
-    Proposal.Parts parts = kind == null ? null : parts(kind);
+    offer = kind == null ? null : offer(kind);
     Ballot.Vote cast = frame.ballot.votes.get(log.process());
-    if (kind == null || parts == null) {
-      offer = null;
+    if (offer == null) {
       return cast == null ? null : Control.of(Control.VOTE, log.process()).toValue();
     }
-
     // A new group waits for nobody: it has no member with an earlier program to protect.
     Ballot.Vote vote =
         new Ballot.Vote(
-            kind,
-            parts.first(),
+            offer.kind,
+            offer.first,
             kind == Ballot.Kind.SWITCH && (frame.founded || !wasNew)
                 ? members.without(without)
                 : ProcessSet.none());
     if (!vote.equals(cast)) {
       return vote.put(Control.of(Control.VOTE, log.process())).toValue();
     }
-    Ballot.Vote chosen = frame.ballot.chosen(machine.replicas);
+    Ballot.Vote chosen = frame.ballot.chosen(core.voters);
     Value part =
         chosen == null || !chosen.hash().equals(vote.hash())
             ? null
-            : parts.byHash().get(frame.ballot.needed(chosen));
+            : part(offer, frame.ballot.needed(chosen));
     return part == null ? null : Control.of(Control.PART, log.process()).putValue(part).toValue();
+  }
+
+  private @Nullable Value part(Offer offered, Value id) {
+    Value part = offered.parts.byHash().get(id);
+    Restore own = restore;
+    try {
+      return part != null || own == null || own.data == null ? part : own.data.find(id);
+    } catch (IOException e) {
+      fail(own, new IOException("cannot read the backup: " + e.getMessage(), e));
+      return null;
+    }
   }
 
   /** A log with commands may have members of release 0.3, which cannot apply BEGIN. */
   private @Nullable Value begin(ProcessSet members) {
     ProcessSet silent = missing(members);
-    if (!machine.isUsed || machine.frame.hasShape() || silent.isEmpty()) {
-      return Control.of(Control.BEGIN, log.process()).putByte(machine.isUsed ? 0 : 1).toValue();
+    if (!core.isUsed || core.frame.hasShape() || silent.isEmpty()) {
+      return Control.of(Control.BEGIN, log.process()).putByte(core.isUsed ? 0 : 1).toValue();
     }
     earlier.ask(silent);
     return null;
   }
 
+  private int partBytes() {
+    return Math.max(1, Math.min(PART_BYTES_MAX, log.commandBytes() - Control.OVERHEAD_BYTES));
+  }
+
   /** Null if the migration fails. */
-  private Proposal.@Nullable Parts parts(Ballot.Kind kind) {
-    int partBytes = Math.min(PART_BYTES_MAX, log.commandBytes() - Control.OVERHEAD_BYTES);
-    if (offer == null || offer.kind != kind || offer.partBytes != partBytes) {
-      boolean founds = kind != Ballot.Kind.SWITCH;
-      Proposal proposal =
-          new Proposal(
-              machine.program.version(),
-              machine.program.schema().shape().encode(),
-              founds ? start : Value.EMPTY,
-              founds ? backup : Value.EMPTY);
-      if (!machine.canRun(proposal)) {
-        return null;
-      }
-      offer = new Offer(kind, partBytes, proposal.split(partBytes));
+  private @Nullable Offer offer(Ballot.Kind kind) {
+    if (offer != null && offer.kind == kind && offer.partBytes == partBytes()) {
+      return offer;
     }
-    return offer.parts;
+    Restore own = restore;
+    DataParts data = kind == Ballot.Kind.RESTORE && own != null ? own.data : null;
+    Proposal proposal =
+        kind == Ballot.Kind.SWITCH
+            ? Proposal.of(core.program, Value.EMPTY, Value.EMPTY)
+            : Proposal.of(core.program, founding().snapshot(), founding().hash());
+    // A database does not have the backup's data yet, so its migration cannot be tried.
+    if (data == null && !core.upgrades.canRun(proposal)) {
+      return null;
+    }
+    Proposal.Parts parts = proposal.split(partBytes());
+    return new Offer(
+        kind, partBytes(), data == null ? parts.first() : data.before(parts.first()), parts);
   }
 }

@@ -33,7 +33,7 @@ class LyingVoterTest {
 
   private final Service<Counter> service = Service.of(Counter::new, Add.class).version(2);
   private final ServiceMachine machine = (ServiceMachine) service.machine();
-  private final Value shape = machine.program.schema().shape().encode();
+  private final Value shape = machine.core.program.schema().shape().encode();
   private Proposal.Parts parts = new Proposal(2, shape, Value.EMPTY, Value.EMPTY).split(64);
   private Ballot.Kind kind = Ballot.Kind.SWITCH;
 
@@ -61,7 +61,7 @@ class LyingVoterTest {
   /** The liar sends all parts, each many times. Returns the version afterwards. */
   private int push(Proposal.Parts sent) {
     sent.byHash().forEach((hash, round) -> sent.byHash().values().forEach(this::part));
-    return machine.agreed.version();
+    return machine.core.agreed.version();
   }
 
   @Test
@@ -96,7 +96,7 @@ class LyingVoterTest {
   @Test
   void aLateFoundingUndoesNoCommand() {
     kind = Ballot.Kind.FOUND;
-    parts = new Proposal(2, shape, machine.start, Value.EMPTY).split(64);
+    parts = new Proposal(2, shape, machine.core.start, Value.EMPTY).split(64);
     for (int count = 1; count <= 3; count++) {
       vote(1, ProcessSet.none());
       vote(3, ProcessSet.none());
@@ -114,7 +114,7 @@ class LyingVoterTest {
         Origin.replica(replica),
         new AgreedTime.Report(clock, clock, 0, ProcessSet.of(replica))
             .put(Control.of(Control.CLOCK, replica)));
-    return machine.frame.time.now;
+    return machine.core.frame.time.now;
   }
 
   @Test
@@ -128,7 +128,7 @@ class LyingVoterTest {
 
   @Test
   void itCausesNoSnapshotAlone() {
-    machine.frame.position++;
+    machine.core.frame.position++;
     send(LIAR, Control.of(Control.COMPARE, 3));
     send(LIAR, Control.of(Control.COMPARE, 3));
     assertThat(machine.takeSnapshotRequest()).isFalse();
@@ -180,7 +180,7 @@ class LyingVoterTest {
     push(parts);
     vote(1, ALL);
     report(1, 5);
-    machine.frame.timers.set("k", new Timers.Timer("k", 9, LIAR, service.encode(new Add())));
+    machine.core.frame.timers.set("k", new Timers.Timer("k", 9, LIAR, service.encode(new Add())));
     assertThat(
             HexFormat.of()
                 .formatHex(

@@ -29,8 +29,14 @@ public record Release(String version, List<String> features) {
   private static final int FEATURES_MAX = 256;
   private static final Pattern NAME = Pattern.compile("[!-~]{1," + NAME_BYTES_MAX + "}");
 
+  /**
+   * The feature that bounds the crash log's kept results in bytes, and gives typed services a state
+   * limit and databases a frame.
+   */
+  public static final String LIMITS = "limits";
+
   /** This release. A name stays in its list for ever, because logs have recorded it. */
-  public static final Release CURRENT = new Release(readVersion(), List.of());
+  public static final Release CURRENT = new Release(readVersion(), List.of(LIMITS));
 
   /** Copies the list. */
   public Release {

@@ -24,6 +24,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -65,6 +66,8 @@ public final class AdminClient {
    */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(4);
 
+  private static final int SLOW_FACTOR = 3;
+
   private volatile Ports ports;
   final Duration patience;
   private final Access access;
@@ -76,6 +79,9 @@ public final class AdminClient {
 
   /** The replica that is asked first: the last one that answered. */
   private volatile int at;
+
+  /** The replicas whose next status or report gets {@link #SLOW_FACTOR} times as long. */
+  private final Set<Integer> slow = ConcurrentHashMap.newKeySet();
 
   /** By replica, why it last gave no status or report. */
   private final Map<Integer, String> silences = new ConcurrentHashMap<>();
@@ -451,6 +457,34 @@ public final class AdminClient {
     }
   }
 
+  /** Sends a request to one replica, and repeats it until that answers with anything but 503. */
+  Answer sendTo(int replica, String method, String path, byte[] body, Map<String, String> headers)
+      throws AdminException, InterruptedException {
+    for (long end = System.nanoTime() + patience.toNanos(); ; ) {
+      String why;
+      try {
+        HttpRequest.Builder request = request(replica, method, path, body);
+        headers.forEach(request::header);
+        Duration timeout = patience.plusMillis(body.length / 8); // for links of 64 kbit/s
+        Answer answer =
+            received(
+                replica,
+                exchange(distant().get(replica - 1), request.build(), REPORT_BYTES_MAX, timeout)
+                    .get());
+        if (answer.code != 503) {
+          return answer;
+        }
+        why = FailureText.line(answer.text);
+      } catch (UnknownHostException | ExecutionException e) {
+        why = reason(e);
+      }
+      if (System.nanoTime() - end > 0) {
+        throw new AdminException("replica " + replica + " does not serve: " + why);
+      }
+      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+    }
+  }
+
   private synchronized List<HttpClient> distant() {
     if (distant == null) {
       distant = access.connections(count(), patience);
@@ -551,8 +585,10 @@ public final class AdminClient {
     }
     try {
       HttpRequest request = request(replica, method, path, NO_BODY).build();
-      return new Asked(
-          replica, exchange(http.get(replica - 1), request, REPORT_BYTES_MAX, timeout));
+      // A busy host or a slow link may need longer for a handshake each time.
+      HttpClient client = (slow.contains(replica) ? distant() : http).get(replica - 1);
+      Duration limit = slow.contains(replica) ? timeout.multipliedBy(SLOW_FACTOR) : timeout;
+      return new Asked(replica, exchange(client, request, REPORT_BYTES_MAX, limit));
     } catch (UnknownHostException e) {
       return new Asked(replica, CompletableFuture.failedFuture(e));
     }
@@ -618,6 +654,10 @@ public final class AdminClient {
         }
       } catch (ExecutionException e) {
         silences.put(replica, reason(e));
+        // Only every other attempt is patient, so that a dead machine does not delay all of them.
+        if (!slow.remove(replica) && FailureText.cause(e, HttpTimeoutException.class) != null) {
+          slow.add(replica);
+        }
       } finally {
         future.cancel(true);
       }

@@ -4,13 +4,15 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,15 +21,12 @@ import org.remora.admin.machines.Ports;
 import org.remora.admin.metrics.MetricsPage;
 import org.remora.admin.signed.SignedRoutes;
 import org.remora.crash.log.CapturedState;
-import org.remora.crash.log.DetailedStatus;
 import org.remora.group.Member;
 import org.remora.group.StateLimit;
-import org.remora.log.FaultStatus;
+import org.remora.group.config.NoteSignatures;
 import org.remora.log.Log;
-import org.remora.log.LogStatus;
-import org.remora.log.internal.ReleaseExchange;
+import org.remora.log.Origin;
 import org.remora.memory.Value;
-import org.remora.memory.release.Release;
 
 /**
  * The admin port of one member, for any service on either log. Thread-safe.
@@ -49,6 +48,9 @@ import org.remora.memory.release.Release;
  * GET  /backup                 200 and the whole state, as {@link Backup} reads it
  * GET  /backup?stale           on the crash log: this replica's own state, without a majority
  * GET  /backup?entry=N         on the Byzantine log instead: the state after entry N, or 409
+ * PUT  /restore/HASH?offset=N  a piece of the backup that has this SHA-256 hash
+ * POST /restore/HASH           restores it: 202 meanwhile, then 200 or 409. {@link Backup#restore}
+ *                              calls both
  * GET  /accept-loss            200 and a report on lost data ({@link LossJson})
  * POST /accept-loss?entry=N    200: continues the log, giving up all entries after N
  * POST /sessions               200 and the number of a new session, which takes an entry
@@ -62,9 +64,11 @@ import org.remora.memory.release.Release;
  */
 public final class AdminServer implements AutoCloseable {
   private final HttpPort port;
+  private final RestoreRoute restores;
 
-  private AdminServer(HttpPort port) {
+  private AdminServer(HttpPort port, RestoreRoute restores) {
     this.port = port;
+    this.restores = restores;
   }
 
   /**
@@ -83,7 +87,14 @@ public final class AdminServer implements AutoCloseable {
     member.group().boundAdmin(member.number()).ifPresent(builder::listen);
     builder.page.add(member);
     member.stateLimit().ifPresent(builder::stateLimit);
+    builder.store = member.group().storeOf(member.number());
+    builder.restore(
+        file -> {
+          member.restore(file);
+          return "the group has restored the backup";
+        });
     if (member.log().toleratesLies()) {
+      builder.isSigned = (hash, by) -> NoteSignatures.acceptsRestore(member.group(), hash, by);
       SignedRoutes.of(member, builder.access).forEach(builder::route);
     } else {
       MachineRoutes.of(member).forEach(builder::route);
@@ -106,6 +117,7 @@ public final class AdminServer implements AutoCloseable {
   @Override
   public void close() {
     port.close();
+    restores.close();
   }
 
   /**
@@ -124,16 +136,21 @@ public final class AdminServer implements AutoCloseable {
 
     private final List<Route> routes = new ArrayList<>();
     private final List<String> open = new ArrayList<>();
-    private Supplier<Optional<String>> waitsFor = Optional::empty;
-    private @Nullable Value question;
-    private @Nullable StateLimit stateLimit;
-    private @Nullable Function<Value, Optional<String>> stateWaitsFor;
-    private Function<Value, Map<String, Object>> fields = answer -> Map.of();
+    private final MemberStatus status;
+    private @Nullable Path store;
+    private BiPredicate<String, String> isSigned;
+    private Backup.Restorer restorer =
+        file -> {
+          throw new IOException("this service cannot restore a backup");
+        };
 
     Builder(Log log, Access access) {
       this.log = log;
+      status = new MemberStatus(log);
       page = new MetricsPage("process", log.process());
       this.access = access;
+      // Without its group, a replica cannot check the administrator's signature.
+      isSigned = (hash, signature) -> log.origin().equals(Origin.TRUSTED);
     }
 
     /** Listens at this address, in place of any other. */
@@ -158,7 +175,7 @@ public final class AdminServer implements AutoCloseable {
 
     /** Adds the size and the limit of the state to {@code /status} and {@code /metrics}. */
     void stateLimit(StateLimit state) {
-      stateLimit = state;
+      status.stateLimit = state;
       metrics(
           registry -> {
             Gauge.builder("remora.state.bytes", state::size)
@@ -170,23 +187,6 @@ public final class AdminServer implements AutoCloseable {
                 .description("The size beyond which the state refuses to grow; NaN without a limit")
                 .register(registry);
           });
-    }
-
-    private Map<String, Object> withCommonFields(Map<String, Object> ofService) {
-      Map<String, Object> all = new LinkedHashMap<>(ofService);
-      if (stateLimit != null) {
-        all.put("stateBytes", stateLimit.size());
-        stateLimit.bytes().ifPresent(bytes -> all.put("stateLimitBytes", bytes));
-      }
-      // A service may have had fields of these names before the host had them.
-      all.putIfAbsent("release", Release.CURRENT.version());
-      log.feature(ReleaseExchange.class)
-          .ifPresent(
-              exchange -> {
-                all.putIfAbsent("replicaReleases", exchange.versions());
-                all.putIfAbsent("featuresSince", exchange.features().since());
-              });
-      return all;
     }
 
     /** Adds meters to {@code /metrics}. */
@@ -221,8 +221,8 @@ public final class AdminServer implements AutoCloseable {
      *     of numbers
      */
     public Builder status(Value question, Function<Value, Map<String, Object>> fields) {
-      this.question = question;
-      this.fields = fields;
+      status.question = question;
+      status.fields = fields;
       return this;
     }
 
@@ -231,7 +231,7 @@ public final class AdminServer implements AutoCloseable {
      * has the health WAITING, and {@code /health} answers 503 with that reason. Any thread may ask.
      */
     public Builder waitsFor(Supplier<Optional<String>> reason) {
-      waitsFor = reason;
+      status.waitsFor = reason;
       return this;
     }
 
@@ -242,13 +242,19 @@ public final class AdminServer implements AutoCloseable {
      *     called
      */
     public Builder stateWaitsFor(Function<Value, Optional<String>> reason) {
-      stateWaitsFor = reason;
+      status.stateWaitsFor = reason;
       return this;
     }
 
     /** Makes {@code /backup} from this state, in place of the state machine's captured one. */
     public Builder backup(Supplier<CompletableFuture<CapturedState>> state) {
       return route(Backup.route(request -> state.get()));
+    }
+
+    /** Lets {@code remora client restore} fill the service. A typed service needs no restorer. */
+    public Builder restore(Backup.Restorer ofService) {
+      restorer = Objects.requireNonNull(ofService);
+      return this;
     }
 
     /** Adds a route. It replaces any earlier one with the same path, also a built-in one. */
@@ -278,12 +284,16 @@ public final class AdminServer implements AutoCloseable {
         throw new IllegalArgumentException(
             name + " has no admin port: give it 'admin: PORT' in the group");
       }
-      page.measure(log, status -> health(status).thenApply(Health::word));
+      page.measure(log, now -> status.health(now).thenApply(Health::word));
       List<Route> all = new ArrayList<>(new LogRoutes(log).all());
-      all.add(Route.of("GET", "/health", request -> health()));
-      all.add(Route.of("GET", "/ready", request -> health()).open());
-      all.add(Route.of("GET", "/status", request -> status()));
+      all.add(Route.of("GET", "/health", request -> status.health()));
+      all.add(Route.of("GET", "/ready", request -> status.health()).open());
+      all.add(Route.of("GET", "/status", request -> status.json()));
       all.add(page.route());
+      RestoreRoute restores =
+          new RestoreRoute(
+              log, store != null && Files.isDirectory(store) ? store : null, restorer, isSigned);
+      all.add(restores.route());
       all.addAll(routes);
       for (String path : open) {
         if (all.stream().noneMatch(route -> route.pattern().equals(path))) {
@@ -294,107 +304,8 @@ public final class AdminServer implements AutoCloseable {
       EmbeddedService.giveWay(log, addresses);
       HttpPort port = HttpPort.start(name, addresses, access, all);
       port.machines = () -> machines;
-      started = new AdminServer(port);
+      started = new AdminServer(port, restores);
       return started;
-    }
-
-    private CompletableFuture<Response> health() {
-      return log.summary().thenCompose(this::health).thenApply(Health::response);
-    }
-
-    private CompletableFuture<Health> health(LogStatus status) {
-      Value asked = stateWaitsFor == null ? null : question;
-      return asked != null && status.health().serves()
-          ? log.readStale(asked).thenApply(answer -> health(status, answer))
-          : CompletableFuture.completedFuture(Health.of(status, waitsFor.get()));
-    }
-
-    private Health health(LogStatus status, Value answer) {
-      Optional<String> ofState = Optional.ofNullable(stateWaitsFor).flatMap(f -> f.apply(answer));
-      return Health.of(status, waitsFor.get().or(() -> ofState));
-    }
-
-    private CompletableFuture<Response> status() {
-      return log.feature(DetailedStatus.class)
-          .map(each -> each.stored().thenCompose(stored -> detailedStatus(each, stored)))
-          .or(() -> log.feature(FaultStatus.class).map(this::faultStatus))
-          .orElseGet(this::commonStatus)
-          .thenApply(json -> Response.json(200, json));
-    }
-
-    private CompletableFuture<String> commonStatus() {
-      return question == null
-          ? log.summary()
-              .thenApply(
-                  now ->
-                      StatusJson.of(
-                          now, Health.of(now, waitsFor.get()), withCommonFields(Map.of())))
-          : log.summary()
-              .thenCombine(
-                  log.readStale(question),
-                  (now, answer) ->
-                      StatusJson.of(
-                          now, health(now, answer), withCommonFields(fields.apply(answer))));
-    }
-
-    private CompletableFuture<String> faultStatus(FaultStatus faults) {
-      return question == null
-          ? faults
-              .report()
-              .thenApply(
-                  now ->
-                      StatusJson.of(
-                          now,
-                          Health.of(now.summary(), waitsFor.get()),
-                          withCommonFields(Map.of())))
-          : faults.report(
-              question,
-              (now, answer) ->
-                  StatusJson.of(
-                      now, health(now.summary(), answer), withCommonFields(fields.apply(answer))));
-    }
-
-    /** The status and the service's fields are of one moment, so that replicas can be compared. */
-    private CompletableFuture<String> detailedStatus(DetailedStatus detailed, long stored) {
-      Value asked = question;
-      if (asked == null) {
-        return statusWithoutFields(detailed, stored);
-      }
-      CompletableFuture<Function<LogStatus, String>> json =
-          detailed.status(
-              asked,
-              (now, answer) ->
-                  all ->
-                      StatusJson.of(
-                          now,
-                          stored,
-                          health(all, answer),
-                          withCommonFields(fields.apply(answer))));
-      // A replica that differs from another one answers no question, but must still say so.
-      return json.thenCompose(with -> log.summary().thenApply(with))
-          .exceptionallyCompose(
-              failure ->
-                  log.summary()
-                      .thenCompose(
-                          all ->
-                              all.health() == LogStatus.Health.CUT_OFF
-                                  ? statusWithoutFields(detailed, stored)
-                                  : CompletableFuture.failedFuture(failure)));
-    }
-
-    private CompletableFuture<String> statusWithoutFields(DetailedStatus detailed, long stored) {
-      return detailed
-          .status()
-          .thenCompose(
-              now ->
-                  log.summary()
-                      .thenApply(
-                          all ->
-                              StatusJson.of(
-                                  now,
-                                  stored,
-                                  Health.of(all, waitsFor.get()),
-                                  withCommonFields(Map.of()))));
     }
   }
 }

@@ -9,13 +9,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.Group;
 import org.remora.memory.disk.StateFile;
 
 /**
  * Backups of any state machine. {@code GET /backup} sends the parts of {@link StateMachine#capture}
- * as a {@link StateFile}, and {@link #read} loads them.
+ * as a {@link StateFile}. {@link #restore} fills a new group from them, and {@link #read} a
+ * machine.
  */
 public final class Backup {
   /** Copying a large state takes longer than any other answer. */
@@ -28,6 +31,39 @@ public final class Backup {
 
   private Backup(Function<Request, CompletableFuture<CapturedState>> capture) {
     this.capture = capture;
+  }
+
+  /**
+   * A service's way to fill its new group from a backup; see {@link AdminServer.Builder#restore}.
+   */
+  @FunctionalInterface
+  public interface Restorer {
+    /**
+     * Restores a backup through the log, and waits for that. It runs on a thread of its own. A
+     * repeat with the same backup must succeed, and change nothing.
+     *
+     * @param file exists until this method returns
+     * @return a line for the operator
+     * @throws IOException with a message for the operator, also if the group has other data
+     */
+    String restore(Path file) throws IOException, InterruptedException;
+  }
+
+  /**
+   * Fills a new, running group from a backup, through its admin ports. A Byzantine group needs the
+   * key of its administrator. The client's time-out applies only while the replicas do not serve.
+   * Repeating the call is harmless, and completes a restore that was interrupted.
+   *
+   * @param admin a client of that group
+   * @param progress receives the number of bytes that a replica has got, on any thread
+   * @return a line for people
+   * @throws IOException if the file is damaged or not of the group's service, or the group has
+   *     other data
+   * @throws AdminException if too few replicas answer
+   */
+  public static String restore(Group group, AdminClient admin, Path file, LongConsumer progress)
+      throws IOException, AdminException, InterruptedException {
+    return new RestoreClient(admin, file, progress).run(group);
   }
 
   /**

@@ -3,7 +3,7 @@ package org.remora.coordination;
 import java.util.Iterator;
 import org.remora.coordination.state.ReplicatedState;
 import org.remora.coordination.state.Trust;
-import org.remora.crash.log.StateMachine;
+import org.remora.crash.log.CheckedMachine;
 import org.remora.group.StateLimit;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
@@ -18,7 +18,7 @@ import org.remora.memory.Value;
  * on a clock or on randomness: timestamps and the hashes of the sessions' passwords come with the
  * command.
  */
-public final class CoordinationState implements StateMachine, StateLimit.Machine {
+public final class CoordinationState implements CheckedMachine, StateLimit.Machine {
   private final ReplicatedState state;
 
   /** The state of a new service on the crash log. It can also hold a backup of either log. */
@@ -55,6 +55,11 @@ public final class CoordinationState implements StateMachine, StateLimit.Machine
   @Override
   public StateLimit stateLimit() {
     return state.stateLimit();
+  }
+
+  @Override
+  public boolean hasStableReplay() {
+    return true;
   }
 
   ReplicatedState replicated() {

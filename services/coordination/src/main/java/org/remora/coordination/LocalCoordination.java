@@ -59,6 +59,22 @@ public final class LocalCoordination implements AutoCloseable {
       Durability.Policy policy,
       CoordinationSettings settings)
       throws IOException {
+    return listen(address, store, policy, settings, "off");
+  }
+
+  /**
+   * As above, with a limit.
+   *
+   * @param stateLimit as the setting {@code state-limit} of a group file
+   * @throws org.remora.group.GroupException if that is invalid
+   */
+  public static LocalCoordination listen(
+      InetSocketAddress address,
+      @Nullable Path store,
+      Durability.Policy policy,
+      CoordinationSettings settings,
+      String stateLimit)
+      throws IOException {
     // The key never leaves this process, so no other process can access its memory.
     byte[] secret = new byte[32];
     new SecureRandom().nextBytes(secret);
@@ -67,6 +83,7 @@ public final class LocalCoordination implements AutoCloseable {
             .key(secret)
             .member(Endpoint.tcp(LOOPBACK, 0), Endpoint.tcp(LOOPBACK, 0))
             .set("directory", "none")
+            .set("state-limit", stateLimit)
             .set("log.ring", RING)
             .set("log.window", 64);
     CoordinationSettings all = settings;

@@ -220,7 +220,7 @@ public final class Migration {
    * Imports the data, unless an earlier run has done so: then the files are not needed any more.
    * Blocks until the log answers, so do not call this on the event loop.
    *
-   * @param log a replica of the service; no server may serve clients yet
+   * @param log a replica of the service; no client may have connected yet
    * @param settings of the servers; no node may be larger than their largest request
    * @throws IOException if the files cannot be read or may be incomplete, or the service has other
    *     data. The service is unchanged then, and the message is human-readable
@@ -421,16 +421,16 @@ public final class Migration {
       Command command = new Command.ImportPiece(series, number, !pieces.hasNext(), origin, piece);
       Value batch = new Batch(series, System.currentTimeMillis(), List.of(command)).encode();
       Value answer = Value.EMPTY;
-      for (Value fragment :
-          Fragment.split(replica.process(), number, batch, replica.commandBytes())) {
-        try {
-          answer = append(replica, fragment);
-        } catch (SessionEndedException unknown) {
-          return isDone(replica, origin);
+      // Another batch of this server, or a late one of its previous run, may displace a piece.
+      while (answer.length() == 0) {
+        for (Value fragment :
+            Fragment.split(replica.process(), number, batch, replica.commandBytes())) {
+          try {
+            answer = append(replica, fragment);
+          } catch (SessionEndedException unknown) {
+            return isDone(replica, origin);
+          }
         }
-      }
-      if (answer.length() == 0) {
-        return false; // a late fragment of this server's previous run has displaced the batch
       }
       int error = new ValueReader(answer).takeInt();
       if (error == Errors.NO_AUTH) {

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.pcollections.TreePMap;
-import org.remora.crash.log.StateMachine;
+import org.remora.crash.log.CheckedMachine;
 import org.remora.group.StateLimit;
 import org.remora.log.Origin;
 import org.remora.memory.MalformedValueException;
@@ -33,7 +33,7 @@ import org.remora.memory.ValueWriter;
  * <p>A change or a piece that would exceed the {@link StateLimit} is {@linkplain Result#refusal
  * refused}.
  */
-public final class KeyValueStore implements StateMachine, StateLimit.Machine {
+public final class KeyValueStore implements CheckedMachine, StateLimit.Machine {
   /** The heap for the objects of an entry. All replicas must count alike, so never change it. */
   private static final int ENTRY_BYTES = 160;
 
@@ -179,6 +179,11 @@ public final class KeyValueStore implements StateMachine, StateLimit.Machine {
   @Override
   public StateLimit stateLimit() {
     return limit;
+  }
+
+  @Override
+  public boolean hasStableReplay() {
+    return true;
   }
 
   /** Each result has the previous value, and a client that exits never confirms its last one. */

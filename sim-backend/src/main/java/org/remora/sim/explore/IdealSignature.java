@@ -2,13 +2,13 @@ package org.remora.sim.explore;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.hash.Sha256;
 import org.remora.sim.explore.table.HeapDigest;
 
 /**
@@ -30,14 +30,10 @@ public final class IdealSignature {
   }
 
   private static Value make(int process, Value message) {
-    try {
-      MessageDigest sha = MessageDigest.getInstance("SHA-256");
-      sha.update(("ideal signature of " + process).getBytes(StandardCharsets.US_ASCII));
-      sha.update(message.asBuffer());
-      return Value.of(sha.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java runtime lacks SHA-256", e);
-    }
+    MessageDigest sha = Sha256.create();
+    sha.update(("ideal signature of " + process).getBytes(StandardCharsets.US_ASCII));
+    sha.update(message.asBuffer());
+    return Value.of(sha.digest());
   }
 
   /**

@@ -1,7 +1,5 @@
 package org.remora.socket.tls;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -9,6 +7,7 @@ import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.hash.Sha256;
 import org.remora.memory.remote.Authentication;
 
 /** Facts about certificates, and their text for messages. */
@@ -68,11 +67,7 @@ public final class Certificates {
 
   /** The SHA-256 hash of a certificate's public key, in hexadecimal. A renewal keeps it. */
   public static String keyHash(Certificate certificate) {
-    try {
-      byte[] key = certificate.getPublicKey().getEncoded();
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(key));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java runtime lacks SHA-256", e);
-    }
+    byte[] key = certificate.getPublicKey().getEncoded();
+    return HexFormat.of().formatHex(Sha256.create().digest(key));
   }
 }

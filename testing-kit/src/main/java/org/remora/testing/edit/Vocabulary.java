@@ -1,7 +1,5 @@
 package org.remora.testing.edit;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -11,6 +9,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.memory.hash.Sha256;
 
 /**
  * Recognizes the signatures and inputs of a run in every {@link Encoding}, and the inputs' SHA-256.
@@ -92,10 +91,6 @@ final class Vocabulary {
   }
 
   private static Value digest(Value input) {
-    try {
-      return Value.of(MessageDigest.getInstance("SHA-256").digest(input.toBytes()));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java runtime lacks SHA-256", e);
-    }
+    return Sha256.of(input);
   }
 }

@@ -492,7 +492,6 @@ public final class Core {
     checkpoints.kept();
     timer.entered();
     lifecycle.join();
-    releases.startIfNeeded();
   }
 
   /**

@@ -7,6 +7,7 @@ import org.remora.byzantine.Signatures;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.crash.log.machine.Applier;
 import org.remora.log.internal.FeatureTable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -83,7 +84,7 @@ public final class FeatureSwitch {
    *
    * @throws UnknownFeatureError if this release lacks the feature
    */
-  boolean apply(long index, Value command) {
+  boolean apply(long index, Value command, Applier machine) {
     String feature = switchedOnBy(command);
     if (feature != null) {
       try {
@@ -91,6 +92,7 @@ public final class FeatureSwitch {
       } catch (MalformedValueException unknown) {
         throw new UnknownFeatureError("entry " + index + " holds " + unknown.getMessage());
       }
+      machine.switchedOn(feature, index);
     }
     return feature != null;
   }

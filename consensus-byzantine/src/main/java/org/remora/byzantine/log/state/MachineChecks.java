@@ -16,7 +16,7 @@ import org.remora.log.internal.OutcomeHash;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
-/** Records what a {@link CheckedMachine} does in each entry. For other machines it does nothing. */
+/** Records what a {@link CheckedMachine} does in each entry, unless its replay is stable. */
 public final class MachineChecks {
   private final Config config;
   private final Applier applier;
@@ -33,18 +33,18 @@ public final class MachineChecks {
   MachineChecks(Config config, Applier applier) {
     this.config = config;
     this.applier = applier;
-    machine = applier.checked;
+    machine = applier.checked == null || applier.checked.hasStableReplay() ? null : applier.checked;
   }
 
-  /** Whether the machine is a {@link CheckedMachine}. */
+  /** Whether outcomes are recorded. */
   public boolean exist() {
     return machine != null;
   }
 
   /** Gives the machine the replicas, before anything is applied or restored. */
   public void amongLiars() {
-    if (machine != null) {
-      machine.amongLiars(config.replicas());
+    if (applier.checked != null) {
+      applier.checked.amongLiars(config.replicas());
     }
   }
 
@@ -78,8 +78,8 @@ public final class MachineChecks {
       outcomes = all.toValue();
       parts = 0;
       hasCommand = false;
-      wantsState = machine.takeSnapshotRequest();
     }
+    wantsState = applier.checked != null && applier.checked.takeSnapshotRequest();
   }
 
   /** Four bytes for each request of the last entry; empty if it has applied no command. */

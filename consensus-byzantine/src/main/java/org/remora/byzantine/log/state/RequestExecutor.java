@@ -599,7 +599,8 @@ public final class RequestExecutor {
 
   private Value result(long index, Request request) {
     if (request.client() <= config.processes()) {
-      return request.command().isBottom() || features.apply(before + index, request.command())
+      return request.command().isBottom()
+              || features.apply(before + index, request.command(), machine)
           ? Value.EMPTY
           : execute(Origin.replica(request.client()), index, request.command());
     }

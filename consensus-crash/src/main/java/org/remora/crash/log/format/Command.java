@@ -143,8 +143,8 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
   }
 
   /**
-   * Whether the command must be alone in its entry, because it changes where later entries are
-   * decided.
+   * Whether the command must be alone in its entry, because it changes how later entries are
+   * decided or applied.
    */
   public boolean isAlone() {
     return kind != Kind.APPLY && kind != Kind.OPEN;

@@ -540,7 +540,7 @@ public final class LeaderTerm {
         if (core.decided() < next - 1 || core.hasBacklog() || !ring.mayChange(queue.first())) {
           break;
         }
-        change = next;
+        change = queue.first().kind() == Command.Kind.FEATURE ? 0 : next;
         propose(List.of(queue.removeFirst()));
       } else {
         propose(queue.removeBatch());

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
+import org.remora.log.internal.FeatureListener;
 import org.remora.log.internal.Meters;
 import org.remora.log.internal.OutcomeHash;
 import org.remora.log.internal.PausingMachine;
@@ -47,6 +48,11 @@ public final class Applier {
    */
   public Value apply(Origin origin, long index, Value command) {
     return Objects.requireNonNull(machine.apply(origin, index, command), "no result");
+  }
+
+  /** As {@link FeatureListener#switchedOn}. It throws only what must stop the replica. */
+  public void switchedOn(String feature, long index) {
+    machine.feature(FeatureListener.class).ifPresent(each -> each.switchedOn(feature, index));
   }
 
   /** The hash of a result, which the replicas compare; 0 without checks. */

@@ -115,8 +115,9 @@ public final class DivergenceDetector implements Ballots.Owner {
     if (checks != null) {
       checks.outcomes.add(position(index, place), outcome);
       checks.states.applied(command);
-      if (!founded) {
-        founded = true;
+      boolean isFirst = !founded;
+      founded = true;
+      if (isFirst && guardsReplay()) {
         state.keeper().requestSnapshot(); // A later program may have another initial state.
       }
     }
@@ -134,7 +135,7 @@ public final class DivergenceDetector implements Ballots.Owner {
     if (requested || (compares && founded)) {
       checks.states.compare(index, requested);
     }
-    return checks.outcomes.record(batch);
+    return guardsReplay() ? checks.outcomes.record(batch) : batch;
   }
 
   /** Ends an entry from the store; {@code hashes} is empty if its outcomes are not known. */
@@ -143,7 +144,8 @@ public final class DivergenceDetector implements Ballots.Owner {
       return;
     }
     boolean known = hashes.length() > 0;
-    if (checks.machine.takeSnapshotRequest() || (!known && checks.outcomes.hasCommands())) {
+    if (checks.machine.takeSnapshotRequest()
+        || (!known && guardsReplay() && checks.outcomes.hasCommands())) {
       state.keeper().requestSnapshot();
     }
     long position = known ? checks.outcomes.firstOtherThan(hashes) : 0;
@@ -188,9 +190,14 @@ public final class DivergenceDetector implements Ballots.Owner {
     ballots.applied(core.applied());
   }
 
+  /** Whether a later program may replay the store differently. */
+  private boolean guardsReplay() {
+    return checks != null && !checks.machine.hasStableReplay();
+  }
+
   /** Whether {@link #closing} may store a snapshot. */
   public boolean savesAtClose() {
-    return checks != null && hasStore();
+    return guardsReplay() && hasStore();
   }
 
   /** A replica needs a snapshot, and gets none because of the dispute. */
@@ -205,7 +212,7 @@ public final class DivergenceDetector implements Ballots.Owner {
     }
     if (!dispute().isEmpty()) {
       stop(dispute()); // Otherwise the next run would serve this state.
-    } else if (founded) {
+    } else if (founded && guardsReplay()) {
       state.keeper().leaveNoReplay();
     } else {
       state.keeper().replaceLostFiles();

@@ -412,14 +412,13 @@ public final class ReplicatedState implements StateKeeper.Owner {
     if (local != null && !core.isDisputed()) {
       local.answered(command.sequence(), session);
     }
-    while (sessions.holdMoreThan(machine.applier.keptResultBytesMax())) {
-      owner.sessionEnded(sessions.endEldest());
-    }
+    sessions.limitResults(machine.applier.keptResultBytesMax(), features, owner::sessionEnded);
   }
 
   private void switchOn(long index, String feature) {
     try {
       features = features.with(feature, index, core.rules().release());
+      machine.switchedOn(feature, index);
     } catch (MalformedValueException notOurs) {
       decided = index - 1;
       applied = decided;

@@ -10,11 +10,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.SessionEndedException;
+import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.format.Command;
+import org.remora.log.internal.FeatureTable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.release.Release;
 
 /**
  * The client sessions with the results of their commands. This part of the replicated state makes a
@@ -27,8 +30,13 @@ import org.remora.memory.ValueWriter;
  * applied.
  */
 public final class Sessions {
-  /** So many sessions stay whatever their results take, because they may be in use. */
+  /** Without the feature {@link Release#LIMITS}, so many sessions stay with all their results. */
   private static final int SESSIONS_MIN = 64;
+
+  /**
+   * With that feature, so many bytes of results stay. Replicas with another number would differ.
+   */
+  private static final long RESULT_BYTES_MIN = 8 << 20;
 
   private final int sessionsMax;
   private final int commandsMax;
@@ -77,6 +85,9 @@ public final class Sessions {
     /** Whether a result is the text of an exception from {@code apply}. */
     private boolean[] failed = new boolean[8];
 
+    /** This session's part of {@link #resultBytes}. */
+    private long bytes;
+
     /** The commands of this session that this replica has been asked for; not replicated. */
     public @Nullable LocalSession local;
 
@@ -115,7 +126,7 @@ public final class Sessions {
       // A jump over more commands than the table holds clears all of it.
       for (long s = Math.max(answeredBelow, below - sequences.length); s < below; s++) {
         if (sequences[at(s)] < below) {
-          resultBytes -= bytesAt(at(s));
+          count(-bytesAt(at(s)));
           sequences[at(s)] = 0;
           results[at(s)] = null;
         }
@@ -128,10 +139,15 @@ public final class Sessions {
       if (sequence - answeredBelow >= sequences.length) {
         grow(sequence - answeredBelow + 1);
       }
-      resultBytes += (hasFailed ? 0 : result.length()) - bytesAt(at(sequence));
+      count((hasFailed ? 0 : result.length()) - bytesAt(at(sequence)));
       sequences[at(sequence)] = sequence;
       results[at(sequence)] = result;
       failed[at(sequence)] = hasFailed;
+    }
+
+    private void count(long added) {
+      bytes += added;
+      resultBytes += added;
     }
 
     private int bytesAt(int place) {
@@ -173,20 +189,48 @@ public final class Sessions {
     return session;
   }
 
-  /** Whether a session should end, so that the results take at most so many bytes. */
-  boolean holdMoreThan(long bytes) {
-    return resultBytes > bytes && sessions.size() > SESSIONS_MIN;
+  /**
+   * Bounds the kept results after a command, as {@link StateMachine#keptResultBytesMax} describes.
+   *
+   * @param ended gets the sessions that end for it
+   */
+  void limitResults(long bytesMax, FeatureTable features, Consumer<Session> ended) {
+    if (resultBytes <= bytesMax) {
+      return;
+    }
+    if (features.isOn(Release.LIMITS)) {
+      dropOldResults(Math.max(RESULT_BYTES_MIN, bytesMax));
+      return;
+    }
+    while (resultBytes > bytesMax && sessions.size() > SESSIONS_MIN) {
+      ended.accept(endEldest());
+    }
+  }
+
+  /** Spares the session of the last command, whose client may not have had its results yet. */
+  private void dropOldResults(long bytesMax) {
+    long spared = last == null ? 0 : last.bytes;
+    if (resultBytes - spared <= bytesMax) {
+      return;
+    }
+    // It drops more than it must, so that the next commands need no search.
+    for (Iterator<Session> eldest = sessions.values().iterator();
+        resultBytes - spared > bytesMax - bytesMax / 4; ) {
+      Session session = eldest.next();
+      if (session.bytes > 0) {
+        // Safety: the commands still count as applied, so a repeat is not applied again.
+        session.answered(Arrays.stream(session.sequences).max().orElseThrow() + 1);
+      }
+    }
   }
 
   /** Ends the session that was used longest ago. */
-  Session endEldest() {
+  private Session endEldest() {
     Iterator<Session> eldest = sessions.values().iterator();
     Session unused = eldest.next();
     eldest.remove();
     byId.remove(unused.id);
-    for (int place = 0; place < unused.results.length; place++) {
-      resultBytes -= unused.bytesAt(place);
-    }
+    resultBytes -= unused.bytes;
     return unused;
   }
 

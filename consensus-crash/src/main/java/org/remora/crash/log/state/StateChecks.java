@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * times as much as its hash.
  *
  * <p>The store gets a snapshot after each hash, also in a group of one. A replay checks only
- * outcomes, and would miss a command whose effect has changed.
+ * outcomes, and would miss a command whose effect has changed. A machine with a stable replay needs
+ * no such snapshot.
  */
 final class StateChecks {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -96,7 +97,7 @@ final class StateChecks {
 
   /** Has the states compared now, or after a pause if a hash is under way. */
   void hurry() {
-    if (!urgent) {
+    if (!urgent && machine.hasComparableState()) {
       urgent = true;
       if (hashing == 0) {
         core.after(0, appendCompare);
@@ -120,7 +121,10 @@ final class StateChecks {
 
   /** Sets the timer for the next comparison, if one is needed. */
   void plan() {
-    if (timer == null && (work > 0 || urgent)) {
+    if (timer == null
+        && (work > 0 || urgent)
+        && machine.hasComparableState()
+        && !(machine.hasStableReplay() && isAlone())) {
       // The replicas wait for different times, so that usually one of them appends the command.
       timer =
           core.after(
@@ -149,7 +153,8 @@ final class StateChecks {
     long now = core.process().clock().now();
     // A replica that catches up passes many such entries in a short time.
     boolean rested = hashing == 0 && now - hashedAt >= pause() / 2;
-    if (!(rested || requested || urgent || !ballots.dispute().isEmpty())) {
+    if (!(rested || requested || urgent || !ballots.dispute().isEmpty())
+        || !machine.hasComparableState()) {
       return;
     }
     hashedAt = now;
@@ -205,6 +210,9 @@ final class StateChecks {
   }
 
   private void coverLater(long index) {
+    if (machine.hasStableReplay()) {
+      return;
+    }
     if (uncovered == 0) {
       core.after(
           SNAPSHOT_NANOS_PER_BYTE * bytes,

@@ -1,12 +1,13 @@
 package org.remora.crash.log.state;
 
 import java.util.Iterator;
-import java.util.Objects;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.format.Command;
+import org.remora.crash.log.machine.Applier;
 import org.remora.log.Origin;
+import org.remora.log.internal.FeatureTable;
 import org.remora.log.internal.OutcomeHash;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
@@ -20,10 +21,11 @@ import org.remora.memory.release.Release;
  * which commands count, as in {@link ReplicatedState}.
  */
 public final class StoredState implements Archive.Recovery {
-  private final StateMachine machine;
+  private final Applier machine;
   private final LogRules rules;
   private final Sessions sessions;
   private final OutcomeHash hash = new OutcomeHash();
+  private FeatureTable features = FeatureTable.EMPTY;
 
   /** The outcomes of the present entry. */
   private ValueWriter outcomes = new ValueWriter();
@@ -35,14 +37,14 @@ public final class StoredState implements Archive.Recovery {
 
   StoredState(StateMachine machine, LogSettings settings, LogRules rules) {
     this.rules = rules;
-    this.machine = machine;
+    this.machine = new Applier(machine);
     sessions = new Sessions(settings, IllegalStateException::new);
   }
 
   @Override
   public void snapshot(long number, Iterator<Value> parts) {
-    var unused = SnapshotCodec.decode(parts.next(), sessions, Release.CURRENT);
-    machine.restore(parts);
+    features = SnapshotCodec.decode(parts.next(), sessions, Release.CURRENT).features();
+    machine.restore(parts, false);
   }
 
   @Override
@@ -52,6 +54,9 @@ public final class StoredState implements Archive.Recovery {
     for (Command command : Command.decodeAll(stored.batch())) {
       if (command.kind() == Command.Kind.OPEN) {
         sessions.open(command.session(), ended -> {});
+      } else if (command.kind() == Command.Kind.FEATURE) {
+        features = features.with(command.payload().asText(), number, Release.CURRENT);
+        machine.switchedOn(command.payload().asText(), number);
       } else if (command.kind() != Command.Kind.MEMORIES) {
         inSession(number, command);
       }
@@ -73,9 +78,7 @@ public final class StoredState implements Archive.Recovery {
     if (!session.isDone(command.sequence()) || !rules.deduplicates()) {
       apply(index, command, session);
     }
-    while (sessions.holdMoreThan(machine.keptResultBytesMax())) {
-      sessions.endEldest();
-    }
+    sessions.limitResults(machine.keptResultBytesMax(), features, ended -> {});
   }
 
   private void apply(long index, Command command, Sessions.Session session) {
@@ -85,7 +88,7 @@ public final class StoredState implements Archive.Recovery {
           command.kind() == Command.Kind.APPLY
               ? machine.apply(Origin.TRUSTED, index, command.payload())
               : Value.ofWord(0);
-      session.done(command.sequence(), Objects.requireNonNull(result), false);
+      session.done(command.sequence(), result, false);
       if (command.kind() == Command.Kind.APPLY) {
         outcomes.putInt(hash.of(result));
       }

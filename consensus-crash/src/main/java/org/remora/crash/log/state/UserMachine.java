@@ -86,6 +86,15 @@ public final class UserMachine {
     }
   }
 
+  /** Notifies the state machine of a feature. Stops this replica if that fails. */
+  void switchedOn(String feature, long index) {
+    try {
+      applier.switchedOn(feature, index);
+    } catch (Throwable thrown) {
+      core.leave("the state machine threw " + Thrown.text(thrown) + " in entry " + index, thrown);
+    }
+  }
+
   /** Logs failures of one kind, at a bounded rate, because clients can cause them at will. */
   private final class Warnings {
     private final String kind;

@@ -2,6 +2,7 @@ package org.remora.admin.http;
 
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.http.HttpTimeoutException;
 import java.security.cert.CertificateException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,9 @@ public final class FailureText {
       boolean byPeer = text.contains("Received fatal alert") && text.contains("certificate");
       return "TLS: " + (byPeer ? "the other end refuses this end's certificate: " : "") + text;
     } else if (cause(failure, ConnectException.class) != null) {
-      return "cannot connect";
+      return cause(failure, HttpTimeoutException.class) == null
+          ? "cannot connect"
+          : "cannot connect in time";
     }
     Throwable io = cause(failure, IOException.class);
     return line(io != null && io.getMessage() != null ? io.getMessage() : failure.toString());

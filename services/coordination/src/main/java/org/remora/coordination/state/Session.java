@@ -1,10 +1,10 @@
 package org.remora.coordination.state;
 
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.TreeSet;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
+import org.remora.memory.hash.Sha256;
 
 /** The replicated state of a client's session. */
 public final class Session {
@@ -63,10 +63,6 @@ public final class Session {
 
   /** The SHA-256 hash of a password. It needs no salt, because passwords are random. */
   public static Value hash(Value password) {
-    try {
-      return Value.of(MessageDigest.getInstance("SHA-256").digest(password.toBytes()));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java runtime lacks SHA-256", e);
-    }
+    return Sha256.of(password);
   }
 }

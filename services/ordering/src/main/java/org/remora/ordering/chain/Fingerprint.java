@@ -3,8 +3,8 @@ package org.remora.ordering.chain;
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Comparator;
+import org.remora.memory.hash.Sha256;
 
 /**
  * Identifies an envelope in one life of a channel, by a SHA-256 hash. It covers the signature, so a
@@ -28,11 +28,7 @@ record Fingerprint(long first, long second, long third, long fourth)
   }
 
   static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java has no SHA-256", e);
-    }
+    return Sha256.create();
   }
 
   @Override

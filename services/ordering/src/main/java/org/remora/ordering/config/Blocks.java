@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1Integer;
@@ -22,6 +21,7 @@ import org.hyperledger.fabric.protos.common.LastConfig;
 import org.hyperledger.fabric.protos.common.Metadata;
 import org.hyperledger.fabric.protos.common.OrdererBlockMetadata;
 import org.hyperledger.fabric.protos.common.Payload;
+import org.remora.memory.hash.Sha256;
 
 /** The hashes and the form of blocks. Block numbers are unsigned. */
 public final class Blocks {
@@ -146,14 +146,10 @@ public final class Blocks {
   }
 
   static ByteString sha256(List<ByteString> parts) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      for (ByteString part : parts) {
-        part.asReadOnlyByteBufferList().forEach(digest::update);
-      }
-      return ByteString.copyFrom(digest.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
+    MessageDigest digest = Sha256.create();
+    for (ByteString part : parts) {
+      part.asReadOnlyByteBufferList().forEach(digest::update);
     }
+    return ByteString.copyFrom(digest.digest());
   }
 }

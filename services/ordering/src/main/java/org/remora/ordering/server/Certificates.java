@@ -14,7 +14,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -27,6 +26,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Access;
+import org.remora.memory.hash.Sha256;
 import org.remora.ordering.OrdererSettings;
 import org.remora.ordering.OrdererSettings.Port;
 import org.remora.ordering.OrdererSettings.Tls;
@@ -268,8 +268,7 @@ public final class Certificates implements AutoCloseable {
   /** The {@code tls_cert_hash} of a client with this certificate. */
   static ByteString hash(Certificate certificate) {
     try {
-      return ByteString.copyFrom(
-          MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded()));
+      return ByteString.copyFrom(Sha256.create().digest(certificate.getEncoded()));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("a certificate that was decoded cannot be hashed", e);
     }

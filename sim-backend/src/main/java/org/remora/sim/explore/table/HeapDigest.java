@@ -9,8 +9,6 @@ import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -30,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Forgettable;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.hash.Sha256;
 
 /**
  * Computes a digest of all objects that are reachable from given roots, so that the explorer (the
@@ -95,14 +94,12 @@ public final class HeapDigest {
       for (Object root : roots) {
         digest.visit(root);
       }
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(digest.bytes.toByteArray());
+      byte[] hash = Sha256.create().digest(digest.bytes.toByteArray());
       return Optional.of(new String(hash, StandardCharsets.ISO_8859_1));
     } catch (OpaqueException opaque) {
       return Optional.empty();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java runtime lacks SHA-256", e);
     }
   }
 

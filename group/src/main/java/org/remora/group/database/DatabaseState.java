@@ -1,0 +1,148 @@
+package org.remora.group.database;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.remora.group.Database;
+import org.remora.group.StateLimit;
+import org.remora.group.service.ApplicationState;
+import org.remora.group.service.Frame;
+import org.remora.group.service.ServiceBackup;
+import org.remora.group.service.ServiceCore;
+import org.remora.memory.Value;
+
+/** A service's state in a database. Each step is one transaction of the {@link DatabaseMachine}. */
+final class DatabaseState implements ApplicationState {
+  private final Database database;
+  private final DatabaseMachine machine;
+  private final ServiceCore core;
+  private final Value encoded;
+
+  /** The size before the present command; negative if its growth is not limited. */
+  private long bytesBefore = -1;
+
+  DatabaseState(Database database, DatabaseMachine machine, ServiceCore core, Value encoded) {
+    this.database = database;
+    this.machine = machine;
+    this.core = core;
+    this.encoded = encoded;
+  }
+
+  @Override
+  public Object get() {
+    return database;
+  }
+
+  @Override
+  public boolean canUndo() {
+    return true;
+  }
+
+  @Override
+  public Value transact(Frame frame, Supplier<Value> step) {
+    return machine.transact(frame, step);
+  }
+
+  @Override
+  public void undo(Throwable thrown) {
+    machine.undo(thrown);
+  }
+
+  @Override
+  public void admit(Value command, BooleanSupplier isExempt) {
+    boolean isLimited = core.limit.bytes().isPresent() && !isExempt.getAsBoolean();
+    bytesBefore = isLimited ? machine.orStop(database::bytes) : -1;
+  }
+
+  @Override
+  public void checkGrowth() {
+    if (bytesBefore < 0) {
+      return;
+    }
+    long bytes = machine.orStop(database::bytes);
+    core.limit.setSize(bytesBefore);
+    if (!core.limit.admits(bytes - bytesBefore)) {
+      throw new StateLimit.FullException(
+          bytesBefore + " bytes. Delete data, or raise 'state-limit'");
+    }
+    core.limit.setSize(bytes);
+  }
+
+  @Override
+  public void succeeded(String name) {}
+
+  @Override
+  public void migrate(Migration migration) {
+    Supplier<Value> steps =
+        () -> {
+          migration.steps().forEach(step -> step.accept(database));
+          return Value.EMPTY;
+        };
+    if (migration.steps().isEmpty()) {
+      return;
+    }
+    if (migration.isTrial()) {
+      machine.tryOut(steps);
+    } else {
+      var unused = machine.transact(migration.frame(), steps);
+    }
+  }
+
+  @Override
+  public void clear() {
+    change(() -> machine.orStop(machine::clearInTransaction));
+  }
+
+  @Override
+  public void load(Value part) {
+    change(
+        () -> {
+          database.load(part.toBytes());
+          return true;
+        });
+  }
+
+  private void change(Callable<Boolean> work) {
+    var unused =
+        machine.transact(
+            null,
+            () -> {
+              try {
+                work.call();
+                return Value.EMPTY;
+              } catch (RuntimeException e) {
+                throw e;
+              } catch (Exception e) {
+                throw new IllegalStateException(e); // The database says whether it has failed.
+              }
+            });
+  }
+
+  /** Every new database is empty, so a constant stands for it. */
+  @Override
+  public Value encode() {
+    return encoded;
+  }
+
+  @Override
+  public boolean isStill(Value first) {
+    return machine.isEmpty();
+  }
+
+  @Override
+  public ServiceBackup readBackup(Path file, boolean mayBeginWithIt) throws IOException {
+    return DatabaseBackup.read(file, core);
+  }
+
+  @Override
+  public long snapshotBytes() {
+    return -1;
+  }
+
+  @Override
+  public String trouble() {
+    return "";
+  }
+}

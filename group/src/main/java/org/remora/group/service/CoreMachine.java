@@ -1,0 +1,68 @@
+package org.remora.group.service;
+
+import org.remora.crash.log.CheckedMachine;
+import org.remora.group.StateLimit;
+import org.remora.log.Origin;
+import org.remora.log.internal.FeatureListener;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
+import org.remora.memory.release.Release;
+
+/** The state machine of any typed service: the calls that its {@link ServiceCore} answers. */
+public interface CoreMachine extends CheckedMachine, StateLimit.Machine, FeatureListener {
+  /** The core, always the same object. */
+  ServiceCore core();
+
+  @Override
+  default StateLimit stateLimit() {
+    return core().limit;
+  }
+
+  @Override
+  default long keptResultBytesMax() {
+    return core().frame.hasLimits ? core().limit.keptResultBytes() : Long.MAX_VALUE;
+  }
+
+  /** As a command, so that a replay of the commands repeats it. */
+  @Override
+  default void switchedOn(String feature, long index) {
+    if (feature.equals(Release.LIMITS)) {
+      var unused = apply(Origin.TRUSTED, index, Control.LIMITS_ON);
+    }
+  }
+
+  @Override
+  default void amongLiars(int count) {
+    amongLiars(ProcessSet.all(count));
+  }
+
+  @Override
+  default void amongLiars(ProcessSet replicas) {
+    core().amongLiars(replicas);
+  }
+
+  @Override
+  default void beginSuccessor() {
+    core().beginSuccessor();
+  }
+
+  @Override
+  default void check(Value command) {
+    core().commands.check(command);
+  }
+
+  @Override
+  default String describe(Value command) {
+    return CommandRunner.describe(command);
+  }
+
+  @Override
+  default String trouble() {
+    return core().trouble();
+  }
+
+  @Override
+  default boolean hasWorked() {
+    return core().hasWorked;
+  }
+}

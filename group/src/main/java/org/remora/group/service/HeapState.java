@@ -1,0 +1,217 @@
+package org.remora.group.service;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.group.Service;
+import org.remora.group.StateLimit;
+import org.remora.group.codec.Schema;
+import org.remora.memory.Value;
+import org.slf4j.LoggerFactory;
+
+/** A service's state as objects on the heap. It cannot undo a command. */
+final class HeapState implements ApplicationState {
+  /** How many of the first commands of each class are followed by a test of the state. */
+  private static final int TESTS_MAX = 8;
+
+  /** A larger state is tested only by the snapshots that the log takes. */
+  private static final int TESTED_BYTES_MAX = 256 * 1024;
+
+  /** A larger state is measured during a pause. */
+  private static final int MEASURED_BYTES_MAX = 1 << 20;
+
+  private static final long UNKNOWN = -1;
+
+  final StateHolder holder;
+  final Snapshots snapshots;
+
+  private final ServiceCore core;
+  private final Map<String, Integer> uses = new HashMap<>();
+
+  /** Gets the size from a job; null unless a job has measured the present state. */
+  private @Nullable AtomicLong measured;
+
+  HeapState(ServiceCore core) {
+    this.core = core;
+    // A new replica begins as a restored one does, and shares no object with another one.
+    holder = new StateHolder(core.program.restore(core.program.schema().initial()));
+    snapshots = new Snapshots(core, holder);
+  }
+
+  @Override
+  public Object get() {
+    return holder.get();
+  }
+
+  // ---- Commands.
+
+  @Override
+  public boolean canUndo() {
+    return false;
+  }
+
+  @Override
+  public Value transact(Frame frame, Supplier<Value> step) {
+    return step.get();
+  }
+
+  @Override
+  public void undo(Throwable thrown) {}
+
+  @Override
+  public void admit(Value command, BooleanSupplier isExempt) {
+    if (core.isFull() && !isExempt.getAsBoolean() && !core.limit.admits(1)) {
+      throw new StateLimit.FullException(
+          core.limit.size()
+              + " bytes. Raise the members' heaps or 'state-limit', or send a command of Service.allowWhenFull");
+    }
+    core.frame.size.count(command.length());
+  }
+
+  @Override
+  public void checkGrowth() {}
+
+  /**
+   * Takes a snapshot after the first uses of a command. Declared types do not show a comparator or
+   * a subclass, and the log may take its own next snapshot only after thousands of commands.
+   */
+  @Override
+  public void succeeded(String name) {
+    int used = uses.getOrDefault(name, 0);
+    if (used < TESTS_MAX) {
+      uses.put(name, used + 1);
+      try {
+        snapshots.testIfAtMost(TESTED_BYTES_MAX);
+      } catch (IllegalArgumentException lossy) {
+        if (!core.hasJoined || core.watcher != null) {
+          throw new LinkageError("no snapshot after " + name + ": " + lossy.getMessage(), lossy);
+        }
+        uses.put(name, TESTS_MAX);
+        LoggerFactory.getLogger(Service.class)
+            .error("{}. This was found after a {}", snapshots.trouble, name);
+      }
+    }
+  }
+
+  // ---- The size.
+
+  /** Takes the size that was due after an earlier entry. */
+  void beginCommand(long index) {
+    SizeEstimate size = core.frame.size;
+    if (size.dueAfter == 0 || index <= size.dueAfter) {
+      return;
+    }
+    Object state = holder.get();
+    long bytes = measured == null ? UNKNOWN : measured.get();
+    measured = null;
+    try {
+      bytes = bytes == UNKNOWN ? core.agreed.schema().heapBytes(state) : bytes;
+      size.measured(bytes + core.frame.timers.bytes());
+    } catch (IllegalArgumentException reportedBySnapshots) {
+      size.measured(size.bytes);
+    }
+    core.limit.setSize(size.bytes);
+  }
+
+  void endCommand(long index) {
+    SizeEstimate size = core.frame.size;
+    if (size.dueAfter == 0 && size.isDue(core.limit.bytes().orElse(Long.MAX_VALUE))) {
+      size.dueAfter = index;
+    }
+  }
+
+  /** Measures a large state on another thread. The result is the same without this call. */
+  void endEntry() {
+    SizeEstimate size = core.frame.size;
+    if (size.dueAfter != 0
+        && measured == null
+        && Math.max(size.bytes + size.work, snapshots.bytes) > MEASURED_BYTES_MAX) {
+      AtomicLong result = new AtomicLong(UNKNOWN);
+      Schema schema = core.agreed.schema();
+      measured = result;
+      // After a failure the next command tries again, and handles it.
+      holder.lend(state -> result.set(schema.heapBytes(state)), thrown -> result.set(UNKNOWN));
+    }
+  }
+
+  /** A snapshot has replaced the state. */
+  void restored() {
+    measured = null;
+    if (holder.isLent()) {
+      snapshots.bytes = Math.max(snapshots.bytes, MEASURED_BYTES_MAX + 1); // It is still loading.
+    }
+    endEntry();
+  }
+
+  // ---- Other states.
+
+  @Override
+  public void migrate(Migration migration) {
+    Program program = core.program;
+    Value first = migration.first();
+    if (first == null && migration.steps().isEmpty()) {
+      return;
+    }
+    // The copy also resets the new fields, whose values depend on when each replica was upgraded.
+    Object changed = program.restore(first == null ? migration.before().encodeState(get()) : first);
+    for (Consumer<Object> step : migration.steps()) {
+      step.accept(changed);
+      changed = program.restore(migration.after().encodeState(changed));
+    }
+    if (!migration.isTrial()) {
+      holder.set(changed);
+      snapshots.bytes = Math.max(snapshots.bytes, first == null ? 0 : first.length());
+    }
+  }
+
+  @Override
+  public void clear() {
+    throw new LinkageError("the group restores a database, but this member's service has none");
+  }
+
+  @Override
+  public void load(Value part) {
+    clear();
+  }
+
+  @Override
+  public Value encode() {
+    return core.agreed.schema().encodeState(get());
+  }
+
+  @Override
+  public boolean isStill(Value encoded) {
+    try {
+      return Objects.equals(encoded, snapshots.small(encoded.length(), encoded.length()));
+    } catch (IllegalArgumentException reportedAsTrouble) {
+      return false;
+    }
+  }
+
+  @Override
+  public ServiceBackup readBackup(Path file, boolean mayBeginWithIt) throws IOException {
+    if (!mayBeginWithIt) {
+      return new ServiceMachine(core.program).core.state.readBackup(file, true);
+    }
+    snapshots.restore(file);
+    core.join();
+    return new ServiceBackup(core.backup, core.start, null);
+  }
+
+  @Override
+  public long snapshotBytes() {
+    return snapshots.bytes;
+  }
+
+  @Override
+  public String trouble() {
+    return snapshots.trouble;
+  }
+}

@@ -1,0 +1,375 @@
+package org.remora.group.service;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.StateMachine;
+import org.remora.group.StateLimit;
+import org.remora.group.codec.Shape;
+import org.remora.log.Origin;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+
+/**
+ * The replicated part of every typed service: its {@link Frame} and its {@link ApplicationState}.
+ * It applies the members' own commands, and passes the application's to {@link CommandRunner}.
+ *
+ * <p>It stops its replica by a {@link LinkageError}, which both logs take as a fault of this
+ * program, and not as the result of a command. Used on the event loop.
+ */
+public final class ServiceCore {
+  private static final Value NEEDS_MEMBER = Value.of("this service needs a member");
+
+  /** Spares the state machines of all other programs the question of {@link #isHiddenIn}. */
+  private static final AtomicBoolean ANY_NEEDS_MEMBER = new AtomicBoolean();
+
+  /** The limit of the state. The frame has its votes. */
+  public final StateLimit limit = new StateLimit();
+
+  final Program program;
+  final ApplicationState state;
+  Frame frame = new Frame();
+  volatile Agreed agreed;
+
+  // The other fields are not replicated.
+
+  final CommandRunner commands = new CommandRunner(this);
+  final Upgrades upgrades = new Upgrades(this);
+  Voters voters = Voters.TRUSTED;
+
+  /** The snapshot of this service when it joined its group; empty once nobody needs it. */
+  Value start = Value.EMPTY;
+
+  /** The hash of the backup that {@link #start} comes from; else empty. */
+  Value backup = Value.EMPTY;
+
+  /** Whether the log may have had a command: one has succeeded here, or a snapshot has come. */
+  boolean isUsed;
+
+  boolean hasJoined;
+  boolean hasReadTime;
+  boolean hasWorked;
+  boolean wantsSnapshot;
+
+  /** Runs after each {@link Control} command and each restore. */
+  Runnable listener = () -> {};
+
+  /** Runs after each command that has emitted an event. */
+  Runnable onEvent = () -> {};
+
+  /** Null outside a test group. */
+  Rehearsal.@Nullable Run watcher;
+
+  /** A service in its initial state. */
+  public ServiceCore(Program program, Function<ServiceCore, ApplicationState> state) {
+    // A program of release 0.3 may have a harmless cache, so it only gets a warning.
+    if (program.needsAgreement() && program.lostField().isPresent()) {
+      throw new IllegalArgumentException(program.lostField().orElseThrow());
+    }
+    this.program = program;
+    agreed = Agreed.of(program, frame, Voters.TRUSTED);
+    this.state = state.apply(this);
+    if (program.needsMember()) {
+      ANY_NEEDS_MEMBER.set(true);
+    }
+  }
+
+  /** The core of a state machine; empty unless it is that of a typed service. */
+  public static Optional<ServiceCore> of(StateMachine machine) {
+    return machine.feature(CoreMachine.class).map(CoreMachine::core);
+  }
+
+  /**
+   * Whether a machine wraps a service that has versions or uses the time, and keeps its member from
+   * finding it. Its replicas would migrate alone, and its clock would stand still.
+   */
+  public static boolean isHiddenIn(StateMachine machine) {
+    try {
+      return ANY_NEEDS_MEMBER.get()
+          && of(machine).isEmpty()
+          && NEEDS_MEMBER.equals(machine.query(Control.PROBE));
+    } catch (RuntimeException | AssertionError unknownQuestion) {
+      return false;
+    }
+  }
+
+  // ---- The group.
+
+  /**
+   * Makes this service part of a group, which then decides its version. Its present state is the
+   * one that it founds a new group with.
+   */
+  public void join() {
+    if (!hasJoined) {
+      hasJoined = true;
+      isUsed = false;
+      clearVotes();
+      install(new Frame().continuing(frame), agreed);
+      start = Frame.join(frame.prefix(), state.encode());
+      if (watcher != null) {
+        watcher.restores(start, frame);
+      }
+    }
+  }
+
+  void amongLiars(ProcessSet replicas) {
+    voters = new Voters(replicas);
+    limit.amongLiars(replicas);
+    join();
+  }
+
+  /** The numbers now belong to other replicas, and the liars of two logs must not add up. */
+  void beginSuccessor() {
+    frame.ballot.clear();
+    frame.time.clocks.clear();
+    clearVotes();
+  }
+
+  private void clearVotes() {
+    if (program.decisionsIn(state.get()) instanceof Electorate table) {
+      table.clearVotes();
+    }
+  }
+
+  /** As {@link ApplicationState#readBackup}. */
+  public ServiceBackup readBackup(Path file, boolean mayBeginWithIt) throws IOException {
+    return state.readBackup(file, mayBeginWithIt);
+  }
+
+  /** Whether the members' own commands are taken. A database's replica of release 0.4 has none. */
+  boolean takesControl() {
+    return frame.hasLimits || !program.isInDatabase();
+  }
+
+  boolean isRestoring() {
+    Ballot.Vote chosen = frame.blank ? frame.ballot.chosen(voters) : null;
+    return frame.partial || (chosen != null && chosen.kind() == Ballot.Kind.RESTORE);
+  }
+
+  boolean isFull() {
+    return limit.size() >= limit.bytes().orElse(Long.MAX_VALUE);
+  }
+
+  /** Whether the state counts as full, but may have shrunk. */
+  boolean needsMeasuring() {
+    return frame.size.work > 0 && frame.size.dueAfter == 0 && isFull();
+  }
+
+  String trouble() {
+    return upgrades.failure.isEmpty() ? state.trouble() : upgrades.failure;
+  }
+
+  // ---- Commands.
+
+  /** As {@link StateMachine#apply(Origin, long, Value)}. */
+  public Value apply(Origin origin, long index, Value command) {
+    Value result = Value.BOTTOM;
+    hasWorked = false;
+    long lastEvent = frame.events.last;
+    try {
+      if (Control.is(command) && takesControl()) {
+        result = control(origin, index, command);
+      } else if (changesLimits(origin, index, command)) {
+        result = Value.EMPTY;
+        listener.run();
+      } else {
+        upgrades.runOwnVersionIfAlone();
+        result = commands.apply(origin, index, command);
+      }
+      return result;
+    } finally {
+      if (frame.events.last != lastEvent) {
+        onEvent.run();
+      }
+      if (watcher != null) {
+        watcher.applied(origin, index, command, result);
+      }
+    }
+  }
+
+  /** Until the log has switched the feature on, a vote is refused as release 0.4 refuses it. */
+  private boolean changesLimits(Origin origin, long index, Value command) {
+    if (command.equals(Control.LIMITS_ON) && origin.equals(Origin.TRUSTED)) {
+      frame.hasLimits = true;
+      frame.size.dueAfter = index;
+      return true;
+    }
+    if (frame.hasLimits && limit.apply(origin, command)) {
+      frame.limitVotes = limit.prepend(Value.EMPTY);
+      return true;
+    }
+    return false;
+  }
+
+  private Value control(Origin origin, long index, Value command) {
+    Value result = Value.EMPTY;
+    try {
+      ValueReader in = new ValueReader(command.slice(2, command.length() - 2));
+      int kind = in.takeByte();
+      int from = in.takeInt();
+      if (from < 1 || !voters.mayVoteAs(origin, from) || (kind != Control.BEGIN && !frame.begun)) {
+        throw new MalformedValueException("the sender may not give it");
+      }
+      switch (kind) {
+        case Control.BEGIN -> {
+          // A liar could say that the log has had commands, and so keep a backup out. So among
+          // liars each voter checks that itself.
+          frame.blank |= (in.takeByte() == 1 || voters.mayLie()) && !frame.begun;
+          frame.begun = true;
+        }
+        case Control.VOTE -> vote(from, in.isAtEnd() ? null : Ballot.Vote.take(in));
+        case Control.COMPARE -> compare(from, index);
+        case Control.PART -> result = upgrades.add(in.takeValue(), index);
+        default -> {
+          frame.time.add(from, AgreedTime.Report.take(in), voters);
+          result = commands.fireTimers(index);
+        }
+      }
+    } catch (MalformedValueException e) {
+      throw new IllegalArgumentException("a member's own command is invalid: " + e.getMessage(), e);
+    }
+    listener.run();
+    return result;
+  }
+
+  private void vote(int from, Ballot.@Nullable Vote vote) {
+    if (vote != null && frame.admits(vote.kind())) {
+      frame.ballot.votes.put(from, vote);
+    } else {
+      frame.ballot.votes.remove(from);
+    }
+  }
+
+  private void compare(int from, long index) {
+    if ((voters.mayLie() || frame.hasLimits) && frame.position != frame.compared) {
+      frame.comparing = frame.comparing.union(ProcessSet.of(from));
+      // Liars alone must not cause a snapshot after each command.
+      if (voters.includeCorrect(frame.comparing.size())) {
+        frame.comparing = ProcessSet.none();
+        frame.compared = frame.position;
+        wantsSnapshot = true;
+        frame.size.dueAfter = needsMeasuring() ? index : frame.size.dueAfter;
+      }
+    }
+  }
+
+  /** As {@link org.remora.crash.log.CheckedMachine#takeSnapshotRequest}. */
+  public boolean takeSnapshotRequest() {
+    boolean was = wantsSnapshot;
+    wantsSnapshot = false;
+    return was;
+  }
+
+  /** Runs commands of earlier entries again. They must not request a snapshot after this one. */
+  public void replay(Runnable earlier) {
+    boolean was = wantsSnapshot;
+    earlier.run();
+    wantsSnapshot = was;
+  }
+
+  // ---- Questions.
+
+  /** Whether {@link #query} needs the application's state for a question. */
+  public static boolean needsState(Value question) {
+    return !question.equals(Control.MARK) && !Events.isQuestion(question);
+  }
+
+  /** As {@link StateMachine#query}. */
+  public Value query(Value question) {
+    if (!needsState(question)) {
+      return Events.isQuestion(question) ? frame.events.answer(question) : Value.EMPTY;
+    }
+    if (!hasJoined && program.needsMember() && question.equals(Control.PROBE)) {
+      return NEEDS_MEMBER;
+    }
+    upgrades.runOwnVersionIfAlone();
+    // A newer query may need the migration.
+    return agreed.version() < program.version() ? queryInLog(question) : commands.answer(question);
+  }
+
+  /** As {@link org.remora.crash.log.CheckedMachine#queryInLog}. */
+  public Value queryInLog(Value question) {
+    // Without events, a replica may run an earlier Remora. That refuses this question below.
+    Shape shape = agreed.shape();
+    if (Events.isQuestion(question) && shape != null && shape.hasEvents()) {
+      return frame.events.answer(question);
+    }
+    agreed.check(question);
+    return commands.answer(question);
+  }
+
+  // ---- Snapshots.
+
+  /** The encoded frame; empty while it is not in use. */
+  public Value framePrefix() {
+    return frame.prefix();
+  }
+
+  /**
+   * Takes the frame of a snapshot whose application's state is not on the heap.
+   *
+   * @throws IllegalArgumentException if this program cannot run its version
+   */
+  public void restoreFrame(Value prefix) {
+    Frame next = Frame.of(prefix);
+    restored(next, agreedOn(next), Value.EMPTY);
+    if (watcher != null) {
+      watcher.restores(prefix, next);
+    }
+  }
+
+  /**
+   * The snapshot that founds a group with the frame of a backup. For any thread.
+   *
+   * @throws IllegalArgumentException if this program cannot run its version
+   */
+  public Value founding(Value prefix) {
+    Frame next = Frame.of(prefix);
+    var unused = readable(next, Voters.TRUSTED);
+    return Frame.join(new Frame().continuing(next).prefix(), program.schema().initial());
+  }
+
+  /** This program within that of a snapshot's frame. */
+  Agreed agreedOn(Frame next) {
+    boolean isSame = next.version == frame.version && next.shape.equals(frame.shape);
+    return isSame ? checkTimers(next, agreed) : readable(next, voters);
+  }
+
+  private Agreed readable(Frame next, Voters among) {
+    try {
+      return checkTimers(next, Agreed.of(program, next, among));
+    } catch (LinkageError newer) {
+      throw new IllegalArgumentException(newer.getMessage(), newer);
+    }
+  }
+
+  /** A timer that this program cannot read would fail at upgraded members only, and be lost. */
+  private Agreed checkTimers(Frame next, Agreed then) {
+    if (next.hasShape() && !then.isOwn()) {
+      next.timers.commands().forEach(program.schema()::decode);
+    }
+    return then;
+  }
+
+  /** Takes the frame of a snapshot. The snapshot is whole if this service has not joined yet. */
+  void restored(Frame next, Agreed then, Value snapshot) {
+    install(next, then);
+    isUsed = true;
+    if (!hasJoined) {
+      backup = Control.hash(snapshot);
+    }
+    listener.run();
+  }
+
+  void install(Frame next, Agreed then) {
+    frame = next;
+    agreed = then;
+    var unused = limit.restore(next.limitVotes);
+    limit.setSize(next.size.bytes);
+  }
+}

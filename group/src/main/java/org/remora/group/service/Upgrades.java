@@ -1,0 +1,139 @@
+package org.remora.group.service;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.remora.group.Context;
+import org.remora.group.Service;
+import org.remora.group.codec.Codec;
+import org.remora.log.Origin;
+import org.remora.log.internal.Thrown;
+import org.remora.memory.Value;
+import org.slf4j.LoggerFactory;
+
+/** Carries out the chosen {@link Proposal}: it founds, restores or migrates the service. */
+final class Upgrades {
+  /** Why the last switch has failed; else empty. Not replicated. */
+  String failure = "";
+
+  private final ServiceCore core;
+
+  Upgrades(ServiceCore core) {
+    this.core = core;
+  }
+
+  /** Outside a group nobody votes, so the service runs its own version. */
+  void runOwnVersionIfAlone() {
+    Program program = core.program;
+    if (!core.hasJoined && !core.frame.begun && !core.agreed.isOwn() && program.needsAgreement()) {
+      run(Proposal.of(program, Value.EMPTY, Value.EMPTY), false);
+    }
+  }
+
+  /** Takes a part of a proposal, and returns the result of its command. */
+  Value add(Value encoded, long index) {
+    Ballot.Part whole = core.frame.ballot.add(encoded, core.voters);
+    if (whole == null) {
+      return Value.EMPTY;
+    }
+    if (whole.kind() == Ballot.Part.CLEAR) {
+      core.frame.partial = true;
+      core.state.clear();
+      return Value.EMPTY;
+    }
+    if (whole.kind() == Ballot.Part.LOAD) {
+      boolean isLoaded =
+          attempt(
+              "the backup cannot be loaded",
+              "Restore another one",
+              () -> core.state.load(whole.content()));
+      if (!isLoaded) {
+        core.frame.ballot.clear(); // The group must not begin without this part.
+      }
+      return isLoaded ? Value.EMPTY : CommandRunner.FAILED;
+    }
+    // No replay runs a migration again, so a later program can mend one that has failed.
+    core.wantsSnapshot = true;
+    if (!attempt(Proposal.decode(whole.content()), false)) {
+      return CommandRunner.FAILED;
+    }
+    core.frame.size.dueAfter = core.frame.hasLimits ? index : 0;
+    return Value.EMPTY;
+  }
+
+  /** Tries the migrations without a trace, so that a member does not vote for one that throws. */
+  boolean canRun(Proposal own) {
+    return attempt(own, true);
+  }
+
+  private boolean attempt(Proposal chosen, boolean isTrial) {
+    return attempt(
+        "the migration to version " + chosen.version() + " has failed, and changed nothing",
+        "Restart each upgraded member with a corrected or the former program",
+        () -> run(chosen, isTrial));
+  }
+
+  private boolean attempt(String problem, String cure, Runnable work) {
+    try {
+      work.run();
+      failure = "";
+      return true;
+    } catch (Throwable thrown) {
+      if (Thrown.isOfThisJvm(thrown)) {
+        throw thrown;
+      }
+      failure = problem + ": " + Codec.printable(Thrown.text(thrown)) + ". " + cure;
+      LoggerFactory.getLogger(Service.class).error("{}", failure, thrown);
+      return false;
+    }
+  }
+
+  /** Works on a copy of the frame, which is installed only if all migrations succeed. */
+  private void run(Proposal chosen, boolean isTrial) {
+    Program program = core.program;
+    Frame next = Frame.of(core.frame.prefix());
+    boolean replaces = chosen.snapshot().length() > 0;
+    if (replaces) {
+      next.continuing(Frame.of(chosen.snapshot())).backup = chosen.backup();
+      next.partial = false;
+    }
+    int from = next.version;
+    // The log may have had commands before BEGIN. So the group stays open for a backup only if a
+    // founding state has replaced whatever they did.
+    next.blank &= replaces || next.founded;
+    next.founded = true;
+    next.version = chosen.version();
+    next.shape = chosen.shape();
+    Agreed then = Agreed.of(program, next, core.voters);
+    next.timers.commands().forEach(program.schema()::decode); // as in a restore
+    List<Consumer<Object>> steps = new ArrayList<>();
+    if (from != next.version) {
+      program
+          .migrations()
+          .subMap(from, false, next.version, true)
+          .forEach((version, step) -> steps.add(step(next, then, ++next.position, version, step)));
+    }
+    core.state.migrate(
+        new ApplicationState.Migration(
+            next,
+            replaces ? Frame.stateOf(chosen.snapshot()) : null,
+            steps,
+            core.agreed.schema(),
+            then.schema(),
+            isTrial));
+    if (!isTrial) {
+      core.install(next, then);
+    }
+  }
+
+  private static Consumer<Object> step(
+      Frame next, Agreed then, long position, int version, BiConsumer<Object, Context> migration) {
+    return state -> {
+      next.position = position;
+      CommandContext context = new CommandContext(next, then, Origin.TRUSTED, version);
+      migration.accept(state, context);
+      context.end(true);
+    };
+  }
+}

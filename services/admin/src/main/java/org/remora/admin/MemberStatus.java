@@ -1,0 +1,121 @@
+package org.remora.admin;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.DetailedStatus;
+import org.remora.crash.log.ReplicaStatus;
+import org.remora.group.StateLimit;
+import org.remora.log.FaultStatus;
+import org.remora.log.Log;
+import org.remora.log.LogStatus;
+import org.remora.log.internal.ReleaseExchange;
+import org.remora.memory.Value;
+import org.remora.memory.release.Release;
+
+/**
+ * The health and the status of a member, for any service on either log. {@code /health}, {@code
+ * /ready}, {@code /status} and {@code /metrics} all take them from here. {@link
+ * AdminServer.Builder} sets and explains the fields.
+ */
+final class MemberStatus {
+  Supplier<Optional<String>> waitsFor = Optional::empty;
+  @Nullable Value question;
+  @Nullable StateLimit stateLimit;
+  @Nullable Function<Value, Optional<String>> stateWaitsFor;
+  Function<Value, Map<String, Object>> fields = answer -> Map.of();
+
+  private final Log log;
+
+  MemberStatus(Log log) {
+    this.log = log;
+  }
+
+  CompletableFuture<Response> health() {
+    return log.summary().thenCompose(this::health).thenApply(Health::response);
+  }
+
+  CompletableFuture<Health> health(LogStatus status) {
+    Value asked = stateWaitsFor == null ? null : question;
+    return asked != null && status.health().serves()
+        ? log.readStale(asked).thenApply(answer -> health(status, answer))
+        : CompletableFuture.completedFuture(health(status, null));
+  }
+
+  /** The answer is that to the {@link #question}; null without one. */
+  private Health health(LogStatus status, @Nullable Value answer) {
+    Optional<String> ofState =
+        answer == null || stateWaitsFor == null ? Optional.empty() : stateWaitsFor.apply(answer);
+    return Health.of(status, waitsFor.get().or(() -> ofState));
+  }
+
+  private Map<String, Object> fields(@Nullable Value answer) {
+    Map<String, Object> all = new LinkedHashMap<>(answer == null ? Map.of() : fields.apply(answer));
+    if (stateLimit != null) {
+      all.put("stateBytes", stateLimit.size());
+      stateLimit.bytes().ifPresent(bytes -> all.put("stateLimitBytes", bytes));
+    }
+    // A service may have had fields of these names before the host had them.
+    all.putIfAbsent("release", Release.CURRENT.version());
+    log.feature(ReleaseExchange.class)
+        .ifPresent(
+            exchange -> {
+              all.putIfAbsent("replicaReleases", exchange.versions());
+              all.putIfAbsent("featuresSince", exchange.features().since());
+            });
+    return all;
+  }
+
+  CompletableFuture<Response> json() {
+    return log.feature(DetailedStatus.class)
+        .map(each -> each.stored().thenCompose(stored -> json(each, stored, question)))
+        .or(() -> log.feature(FaultStatus.class).map(this::json))
+        .orElseGet(
+            () ->
+                question == null
+                    ? log.summary().thenApply(now -> json(now, null))
+                    : log.summary().thenCombine(log.readStale(question), this::json))
+        .thenApply(json -> Response.json(200, json));
+  }
+
+  private String json(LogStatus now, @Nullable Value answer) {
+    return StatusJson.of(now, health(now, answer), fields(answer));
+  }
+
+  private CompletableFuture<String> json(FaultStatus faults) {
+    return question == null
+        ? faults.report().thenApply(now -> json(now, null))
+        : faults.report(question, this::json);
+  }
+
+  private String json(FaultStatus.Report now, @Nullable Value answer) {
+    return StatusJson.of(now, health(now.summary(), answer), fields(answer));
+  }
+
+  /** The status and the service's fields are of one moment, so that replicas can be compared. */
+  private CompletableFuture<String> json(
+      DetailedStatus detailed, long stored, @Nullable Value asked) {
+    CompletableFuture<Function<LogStatus, String>> json =
+        asked == null
+            ? detailed.status().thenApply(now -> json(now, stored, null))
+            : detailed.status(asked, (now, answer) -> json(now, stored, answer));
+    // A replica that differs from another one answers no question, but must still say so.
+    return json.thenCompose(with -> log.summary().thenApply(with))
+        .exceptionallyCompose(
+            failure ->
+                log.summary()
+                    .thenCompose(
+                        all ->
+                            asked != null && all.health() == LogStatus.Health.CUT_OFF
+                                ? json(detailed, stored, null)
+                                : CompletableFuture.failedFuture(failure)));
+  }
+
+  private Function<LogStatus, String> json(ReplicaStatus now, long stored, @Nullable Value answer) {
+    return all -> StatusJson.of(now, stored, health(all, answer), fields(answer));
+  }
+}

@@ -1,0 +1,245 @@
+package org.remora.tests.services;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.remora.admin.Backup;
+import org.remora.admin.ServiceHost;
+import org.remora.apps.Main;
+import org.remora.apps.group.LearnerFile;
+import org.remora.coordination.CoordinationSettings;
+import org.remora.coordination.Migration;
+import org.remora.group.Client;
+import org.remora.group.DecisionTable;
+import org.remora.group.Decisions;
+import org.remora.group.Member;
+import org.remora.group.Replicated;
+import org.remora.group.StateLimit;
+import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
+
+/** Runs each "yes" of the manual's table of features on both logs, in groups from {@code init}. */
+@Integration
+@Timeout(240)
+class FeatureTableTest {
+  private static final Path PAGE =
+      Path.of(System.getProperty("build.root"), "docs/log/features.md");
+
+  @TempDir private Path directory;
+  private ServiceKind service;
+  private String options;
+
+  static Stream<Arguments> columns() throws IOException {
+    List<List<String>> rows =
+        Files.readAllLines(PAGE).stream()
+            .filter(line -> line.startsWith("| "))
+            .map(line -> List.of(line.substring(2, line.length() - 2).split(" \\| ", -1)))
+            .toList();
+    List<Arguments> columns = new ArrayList<>();
+    for (int column = 1; column < rows.get(0).size(); column++) {
+      int at = column;
+      List<String> features =
+          rows.stream()
+              .filter(row -> row.get(at).startsWith("yes"))
+              .map(row -> row.get(0).replaceAll("\\[|]\\(.*?\\)", ""))
+              .toList();
+      columns.add(Arguments.of(rows.get(0).get(at), "--members 3", features));
+      columns.add(Arguments.of(rows.get(0).get(at), "--byzantine --members 4", features));
+    }
+    return columns.stream();
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    service.close();
+  }
+
+  @ParameterizedTest(name = "{0} {1}")
+  @MethodSource("columns")
+  void eachFeatureWorks(String kind, String layout, List<String> features) throws Exception {
+    service = ServiceKind.of(kind);
+    options = layout + service.options();
+    service.start(init("first"), false);
+    assertThat(features).isNotEmpty();
+    for (String feature : features) {
+      switch (feature) {
+        case "state limit" -> theStateIsLimited();
+        case "bounded results" -> theResultsAreBounded();
+        case "replicas are compared" -> aReplicaThatDiffersStops();
+        case "backup and restore" -> aBackupFillsANewGroup();
+        case "versions" -> theStateIsMigrated();
+        case "time, timers and events" -> aTimerEmitsAnEvent();
+        case "typed clients" -> aClientIsServed();
+        case "decisions" -> aDecisionIsFinal();
+        default -> throw new AssertionError("no test of " + feature);
+      }
+    }
+  }
+
+  private static String remora(int code, String command) {
+    StringWriter printed = new StringWriter();
+    PrintWriter out = new PrintWriter(printed, true);
+    assertThat(Main.run(out, out, command.split(" ", -1))).as("%s", printed).isEqualTo(code);
+    return printed.toString();
+  }
+
+  private String client(int code, String action) {
+    return remora(code, "client --patience 60 --group " + service.file + " " + action);
+  }
+
+  private Path init(String name) throws IOException {
+    remora(0, "init " + directory.resolve(name) + " " + options);
+    Path file = directory.resolve(name).resolve("group.yaml");
+    String text =
+        Files.readString(file)
+            .replaceAll("state-limit:.*", "state-limit: 2MiB")
+            .replace("\nbyzantine:\n", "\nbyzantine:\n  checkpoint-entries: 16\n");
+    return Files.writeString(file, text);
+  }
+
+  private StateLimit limit() {
+    StateLimit limit = service.members.get(1).stateLimit().orElseThrow();
+    await("the limit").until(() -> limit.bytes().isPresent());
+    return limit;
+  }
+
+  private void theStateIsLimited() throws Exception {
+    assertThat(limit().bytes()).hasValue(2 << 20);
+    int boxes = 0;
+    while (service.put("box" + boxes)) {
+      assertThat(++boxes).isLessThan(130);
+    }
+    assertThat(boxes).isGreaterThan(20);
+    assertThat(service.has("box" + boxes)).isFalse();
+    for (int box = 10; box < boxes; box++) {
+      service.remove("box" + box);
+    }
+    await("room").until(() -> service.put("after"));
+    assertThat(client(0, "status")).contains("\"stateLimitBytes\":2097152");
+  }
+
+  /**
+   * The Byzantine log has one budget for every state machine. The only sessions of a coordination
+   * service are its servers' own, whose next commands confirm the results.
+   */
+  private void theResultsAreBounded() {
+    if (!service.group.toleratesLies() && !(service instanceof ServiceKind.Coordination)) {
+      long budget =
+          service.machines.isEmpty()
+              ? limit().keptResultBytes()
+              : service.machines.get(1).keptResultBytesMax();
+      assertThat(budget).isBetween(1L, Runtime.getRuntime().maxMemory() / 16);
+    }
+  }
+
+  private void aReplicaThatDiffersStops() throws Exception {
+    Member third = service.members.get(3);
+    third.log().read(Value.BOTTOM).handle((any, thrown) -> true).get();
+    Runnable forget =
+        CompletableFuture.supplyAsync(() -> service.forgetLater(3), third.node()::execute).get();
+    assertThat(service.put("forgotten")).isTrue();
+    third.log().read(Value.BOTTOM).handle((any, thrown) -> true).get();
+    CompletableFuture.runAsync(forget, third.node()::execute).get();
+    await("the stop of replica 3")
+        .within(ServiceKind.WAIT)
+        .until(
+            () -> {
+              if (service.group.toleratesLies()) { // It compares at checkpoints.
+                assertThat(service.put("checkpoint")).isTrue();
+                service.remove("checkpoint");
+              }
+              return third.failure().isPresent();
+            });
+    assertThat(third.failure().orElseThrow()).containsPattern("differ|other result|another result");
+    assertThat(service.has("forgotten")).isTrue();
+  }
+
+  private void aBackupFillsANewGroup() throws Exception {
+    Path backup = directory.resolve("backup");
+    Path later = directory.resolve("later");
+    client(0, "backup " + backup);
+    assertThat(service.put("later")).isTrue();
+    client(0, "backup " + later);
+    service.close();
+    service.start(init("second"), false);
+    if (service instanceof ServiceKind.Coordination && service.group.toleratesLies()) {
+      assertThat(client(2, "restore " + backup)).contains("--learner NAME --restore");
+      restoreAtALearner(backup);
+    } else {
+      client(0, "restore " + backup);
+      client(0, "restore " + backup);
+      assertThat(client(2, "restore " + later)).containsPattern("other data|already has data");
+    }
+    assertThat(service.has("box9") && service.has("forgotten")).isTrue();
+    assertThat(service.has("later")).isFalse();
+  }
+
+  private void restoreAtALearner(Path backup) throws Exception {
+    client(0, "allow app super");
+    LearnerFile learner = LearnerFile.read(service.file, "app");
+    try (ServiceHost host = ServiceKind.Coordination.server().start(service.group, learner)) {
+      Migration.ofBackup(backup, Backup::read)
+          .run(host.awaitReady(ServiceKind.WAIT).log(), CoordinationSettings.DEFAULT);
+    }
+  }
+
+  private void theStateIsMigrated() throws Exception {
+    service.close();
+    service.start(service.file, true);
+    await("the migration").until(() -> service.has("migrated"));
+    assertThat(service.has("box9")).isTrue();
+  }
+
+  private void aTimerEmitsAnEvent() throws Exception {
+    var member = ((ServiceKind.Typed) service).first();
+    BlockingQueue<Shelf.Removed> events = new LinkedBlockingQueue<>();
+    service.own(
+        member.subscribe(
+            Shelf.Removed.class, member.lastEvent().get(), (at, event) -> events.add(event)));
+    member.submit(new Shelf.RemoveLater("box9")).get();
+    assertThat(events.poll(1, TimeUnit.MINUTES)).isEqualTo(new Shelf.Removed("box9"));
+    assertThat(service.has("box9")).isFalse();
+  }
+
+  private void aClientIsServed() throws Exception {
+    if (service instanceof ServiceKind.Typed typed) {
+      Client<Shelf> client = typed.client();
+      client.submit(new Shelf.Put("client", new byte[] {'c'})).get();
+      assertThat(client.read(new Shelf.Has("box8")).get()).isTrue();
+    } else {
+      propose("client", "c");
+    }
+    assertThat(service.has("client")).isTrue();
+  }
+
+  /** The client of the decisions alone also fits a service that has more. */
+  private String propose(String name, String text) throws Exception {
+    try (Client<DecisionTable> client = service.group.client(Decisions.SERVICE, 1)) {
+      return client.submit(new DecisionTable.Propose(name, Value.of(text))).get().text();
+    }
+  }
+
+  private void aDecisionIsFinal() throws Exception {
+    Decisions second = ((Replicated<?>) service.members.get(2)).decisions();
+    assertThat(second.propose("owner", "second").get().text()).isEqualTo("second");
+    assertThat(propose("owner", "client")).isEqualTo("second");
+  }
+}
