@@ -368,6 +368,7 @@ public final class MemberStarter {
       throw new GroupException("restoreFrom needs a Service; use forRestore for a state machine");
     }
     // A liar's command may overtake the backup in the log, and must then be applied to the backup.
+    // A database cannot begin with the backup, so its restore fails then.
     return typed.readBackup(backup, group.toleratesLies());
   }
 

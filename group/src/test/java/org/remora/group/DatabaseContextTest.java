@@ -3,7 +3,9 @@ package org.remora.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -221,6 +223,35 @@ class DatabaseContextTest {
 
       assertEverywhere(group, Map.of(0L, 0L, 1L, 1L, 2L, 1L, 9L, 9L));
       assertThat(events(group, group.any())).containsExactly(1L, 2L);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBackupOfOtherTablesStopsNoReplica(boolean byzantine) throws Exception {
+    Path backup = directory.resolve("backup");
+    try (var group = three(Stock.SERVICE, byzantine, Seeds.SEED).start()) {
+      group.any().submit(new Stock.Add(1, 1)).join();
+      group.member(1).backup(backup);
+    }
+    files = newFiles();
+    try (var group = three(Stock.SERVICE, byzantine, Seeds.SEED).start()) {
+      for (Stock.Files each : files) {
+        each.before =
+            statement -> {
+              if (statement.equals("load")) {
+                throw new IllegalStateException("no such table", new SQLException());
+              }
+            };
+      }
+
+      assertThatThrownBy(() -> group.member(1).restore(backup))
+          .isInstanceOf(IOException.class)
+          .hasMessageContaining("cannot be loaded")
+          .hasMessageContaining("no such table");
+
+      group.member(1).submit(new Stock.Add(2, 1)).join();
+      assertEverywhere(group, Map.of(2L, 1L));
     }
   }
 

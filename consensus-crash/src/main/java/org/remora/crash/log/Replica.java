@@ -483,7 +483,7 @@ public final class Replica
   private void observe(long periodNanos, Consumer<ReplicaStatus> observer) {
     ReplicaStatus status = core.status();
     observer.accept(status);
-    if (status.health() != ReplicaStatus.Health.ENDED) {
+    if (status.ended().isEmpty()) {
       process.clock().after(periodNanos, () -> observe(periodNanos, observer));
     }
   }

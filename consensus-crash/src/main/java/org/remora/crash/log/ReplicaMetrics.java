@@ -66,7 +66,7 @@ public final class ReplicaMetrics implements MeterBinder, ReplicaListener {
         registry,
         "serves",
         "1 if this replica is healthy enough to serve requests",
-        s -> s.health().serves() ? 1 : 0);
+        s -> s.summary().health().serves() ? 1 : 0);
     gauge(registry, "term", "The term number of the known leader", s -> s.proposal());
     gauge(registry, "applied", "The last entry applied", s -> s.applied());
     gauge(registry, "decided", "The last entry known to be decided", s -> s.decided());

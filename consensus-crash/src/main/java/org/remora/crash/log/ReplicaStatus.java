@@ -146,7 +146,7 @@ public record ReplicaStatus(
         List.of());
   }
 
-  /** A summary for operators. */
+  /** A subset of {@link LogStatus.Health}, which new programs use. */
   public enum Health {
     /** There is a leader, and this replica keeps up. */
     UP,
@@ -170,37 +170,39 @@ public record ReplicaStatus(
     }
   }
 
-  /** The summary of this status. */
+  /**
+   * The summary of this status.
+   *
+   * @deprecated the health of {@link #summary} has the same words, and is that of both logs
+   */
+  @Deprecated
   public Health health() {
+    return Health.valueOf(logHealth().name());
+  }
+
+  private LogStatus.Health logHealth() {
     if (!ended.isEmpty()) {
-      return Health.ENDED;
+      return LogStatus.Health.ENDED;
     } else if (cutOff) {
-      return Health.CUT_OFF;
+      return LogStatus.Health.CUT_OFF;
     } else if (transferring) {
-      return Health.BEHIND;
+      return LogStatus.Health.BEHIND;
     } else if (leader == 0) {
-      return Health.NO_LEADER;
+      return LogStatus.Health.NO_LEADER;
     }
     boolean whole =
         silentMemories.isEmpty()
             && configuration.deciding().size() == configuration.memories().size();
-    return leads && !whole ? Health.DEGRADED : Health.UP;
+    return leads && !whole ? LogStatus.Health.DEGRADED : LogStatus.Health.UP;
   }
 
   /** The part of this status that both logs have, with the reason for the health. */
   public LogStatus summary() {
-    Health health = health();
-    return new LogStatus(
-        process,
-        leads,
-        leader,
-        proposal,
-        applied,
-        LogStatus.Health.valueOf(health.name()),
-        detail(health));
+    LogStatus.Health health = logHealth();
+    return new LogStatus(process, leads, leader, proposal, applied, health, detail(health));
   }
 
-  private String detail(Health health) {
+  private String detail(LogStatus.Health health) {
     String memories =
         (silentMemories.isEmpty() ? "" : "; memories " + silentMemories + " do not answer")
             + (emptiedMemories.isEmpty()
@@ -215,7 +217,7 @@ public record ReplicaStatus(
               + (applied == 0 ? " (a new log begins only when all its memories answer)" : "")
               + memories;
       case CUT_OFF -> "it reaches no majority of the memories" + memories;
-      case ENDED -> ended;
+      default -> ended;
     };
   }
 }

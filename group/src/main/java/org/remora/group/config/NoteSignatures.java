@@ -72,21 +72,21 @@ public final class NoteSignatures {
   }
 
   /**
-   * The administrator's signature for the restore of a backup with this hash.
+   * The administrator's signature for the restore of a backup, which the text identifies.
    *
    * @throws GroupException if the members would not accept it
    */
-  public static String signRestore(Group group, String hash) {
+  public static String signRestore(Group group, String backup) {
     ByzantineGroup keys = ByzantineGroup.of(group);
-    return String.join(",", sign(keys, ofRestore(keys, hash), true));
+    return String.join(",", sign(keys, ofRestore(keys, backup), true));
   }
 
   /** Whether a signature is one of {@link #signRestore}. Any input is safe. */
-  public static boolean acceptsRestore(Group group, String hash, String signature) {
+  public static boolean acceptsRestore(Group group, String backup, String signature) {
     ByzantineGroup keys = ByzantineGroup.of(group);
     List<String> links =
         Stream.of(signature.split(",", -1)).filter(link -> link.matches(LINK)).toList();
-    return keys.log().administrator() > 0 && reachesKnownKey(keys, ofRestore(keys, hash), links);
+    return keys.log().administrator() > 0 && reachesKnownKey(keys, ofRestore(keys, backup), links);
   }
 
   private static List<String> sign(ByzantineGroup keys, Value message, boolean isChecked) {
@@ -160,9 +160,9 @@ public final class NoteSignatures {
     return Value.of("Remora: the administrator ends log " + log + " with " + replacement.note());
   }
 
-  private static Value ofRestore(ByzantineGroup keys, String hash) {
+  private static Value ofRestore(ByzantineGroup keys, String backup) {
     String log = SignedNote.label(keys.log(), keys.verifier().group());
-    return Value.of("Remora: the administrator fills log " + log + " from the backup " + hash);
+    return Value.of("Remora: the administrator fills log " + log + " from the backup " + backup);
   }
 
   private static Value ofKey(String key) {

@@ -13,6 +13,7 @@ final class Backlog {
   private static final int BATCH_BYTES = 1 << 18;
 
   private final Archive.Staging room;
+  private Value head;
   private ValueWriter batch = new ValueWriter();
   private long batchBytes;
   private int parts;
@@ -23,7 +24,11 @@ final class Backlog {
 
   Backlog(Archive.Staging room, Value head) {
     this.room = room;
-    add(head);
+    this.head = head;
+  }
+
+  synchronized void setHead(Value head) {
+    this.head = head;
   }
 
   synchronized void add(Value part) {
@@ -57,12 +62,15 @@ final class Backlog {
     flush();
     users++;
     int end = parts;
+    Value first = head;
     return new Captures.Source() {
-      private int next;
+      private int next = -1;
 
       @Override
       public @Nullable Value next() {
-        return next < end ? part(next++) : null;
+        int number = next;
+        next = Math.min(number + 1, end);
+        return number < 0 ? first : number < end ? part(number) : null;
       }
 
       @Override

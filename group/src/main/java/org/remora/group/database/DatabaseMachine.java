@@ -687,6 +687,13 @@ public final class DatabaseMachine implements CoreMachine {
     return backlog;
   }
 
+  /** Keeps a rewind from bringing back the frame that was restored. No command came since. */
+  void renewHead() {
+    if (backlog != null) {
+      backlog.setHead(Part.head(at, core.framePrefix()));
+    }
+  }
+
   private void dropBacklog() {
     if (backlog != null) {
       backlog.release();

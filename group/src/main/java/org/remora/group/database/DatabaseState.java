@@ -54,6 +54,12 @@ final class DatabaseState implements ApplicationState {
   public void admit(Value command, BooleanSupplier isExempt) {
     boolean isLimited = core.limit.bytes().isPresent() && !isExempt.getAsBoolean();
     bytesBefore = isLimited ? machine.orStop(database::bytes) : -1;
+    if (isLimited && bytesBefore < 0) {
+      // The other replicas may refuse this command.
+      throw new LinkageError(
+          "upgrade this member: the group has a 'state-limit', but this program lacks"
+              + " Database.bytes");
+    }
   }
 
   @Override
@@ -105,19 +111,34 @@ final class DatabaseState implements ApplicationState {
   }
 
   private void change(Callable<Boolean> work) {
-    var unused =
-        machine.transact(
-            null,
-            () -> {
-              try {
-                work.call();
-                return Value.EMPTY;
-              } catch (RuntimeException e) {
-                throw e;
-              } catch (Exception e) {
-                throw new IllegalStateException(e); // The database says whether it has failed.
-              }
-            });
+    var unused = machine.transact(null, () -> unchecked(work));
+  }
+
+  private static Value unchecked(Callable<Boolean> work) {
+    try {
+      work.call();
+      return Value.EMPTY;
+    } catch (RuntimeException e) {
+      throw e;
+    } catch (Exception e) {
+      throw new IllegalStateException(e); // The database says whether it has failed.
+    }
+  }
+
+  @Override
+  public void tryLoad(Value part) {
+    Callable<Boolean> work =
+        () -> {
+          database.clear();
+          database.load(part.toBytes());
+          return true;
+        };
+    machine.tryOut(() -> unchecked(work));
+  }
+
+  @Override
+  public void changedSinceRestore() {
+    machine.renewHead();
   }
 
   /** Every new database is empty, so a constant stands for it. */

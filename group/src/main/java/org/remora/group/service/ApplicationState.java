@@ -75,6 +75,12 @@ public interface ApplicationState {
   /** Adds a part of {@link ServiceBackup#data}. */
   void load(Value part);
 
+  /** Clears and loads without a trace, and throws if that fails. */
+  void tryLoad(Value part);
+
+  /** The restored frame or state has changed without a command. */
+  void changedSinceRestore();
+
   /** The encoded state with which a new group begins. */
   Value encode();
 

@@ -63,14 +63,15 @@ final class CommandRunner {
   }
 
   private Value step(Origin origin, long index, Value command, boolean isTimer) {
-    Schema.Request request = decode(origin, command);
-    // As in release 0.4, only a database's rule about senders can give a typed refusal.
+    // As in release 0.4, only a database gives a typed refusal before the command runs.
     boolean mayBeTyped = core.program.isInDatabase();
     try {
+      Schema.Request request = decode(origin, command);
       if (!isTimer) {
         checkSender(origin, request);
       }
-      if (core.frame.hasLimits) {
+      // A query counts for nothing, because a program that lacks it has refused it above.
+      if (core.frame.hasLimits && request.value() instanceof Command) {
         // Nobody could repeat a timer that is refused.
         core.state.admit(command, () -> isTimer || runsWhenFull(request));
       }
@@ -152,7 +153,7 @@ final class CommandRunner {
     try {
       result = applyTo((Command<Object, ?>) command, targetOf(request), origin, index, context);
       if (core.state.canUndo()) {
-        encoded = encode(request, result, ": its result cannot be encoded: ");
+        encoded = request.kind().result().encode(Value.EMPTY, result);
         core.state.checkGrowth();
       }
       hasSucceeded = true;

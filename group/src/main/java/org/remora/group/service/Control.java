@@ -1,6 +1,7 @@
 package org.remora.group.service;
 
 import java.util.BitSet;
+import org.remora.log.Origin;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -39,8 +40,11 @@ final class Control {
    */
   static final int COMPARE = 5;
 
-  /** Stands for the log's entry that switches the limits on. It is never sent. */
+  /** Stands for the log's entry that switches the limits on. It counts only from {@link #LOG}. */
   static final Value LIMITS_ON = Value.of(new byte[] {-1, 'o', 'n'});
+
+  /** No log names this sender. */
+  static final Origin LOG = Origin.replica(Integer.MAX_VALUE);
 
   static final int HASH_BYTES = 32;
 

@@ -2,7 +2,6 @@ package org.remora.group.service;
 
 import org.remora.crash.log.CheckedMachine;
 import org.remora.group.StateLimit;
-import org.remora.log.Origin;
 import org.remora.log.internal.FeatureListener;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -27,7 +26,7 @@ public interface CoreMachine extends CheckedMachine, StateLimit.Machine, Feature
   @Override
   default void switchedOn(String feature, long index) {
     if (feature.equals(Release.LIMITS)) {
-      var unused = apply(Origin.TRUSTED, index, Control.LIMITS_ON);
+      var unused = apply(Control.LOG, index, Control.LIMITS_ON);
     }
   }
 

@@ -17,6 +17,12 @@ import org.slf4j.LoggerFactory;
  * heap holds only their hashes. The parts are needed in order, so the file is read forwards.
  */
 final class DataParts implements AutoCloseable {
+  /** The most parts that one call reads, because it blocks the event loop. */
+  private static final int SKIPPED_MAX = 32;
+
+  /** The view's first part; bottom if the database was empty. */
+  final Value first;
+
   private final ServiceBackup.Data data;
   private final int pieceBytes;
   private final List<Value> contentHashes = new ArrayList<>();
@@ -38,7 +44,8 @@ final class DataParts implements AutoCloseable {
   DataParts(ServiceBackup.Data data, int pieceBytes) throws IOException {
     this.data = data;
     this.pieceBytes = pieceBytes;
-    try {
+    try (StateFile.Parts all = data.open()) {
+      first = all.hasNext() ? all.next() : Value.BOTTOM;
       reopen();
       do {
         contentHashes.add(last.contentHash());
@@ -87,8 +94,8 @@ final class DataParts implements AutoCloseable {
     return ids[0];
   }
 
-  /** The encoded part with this id; null if it is none of these. */
-  @Nullable Value find(Value id) throws IOException {
+  /** The encoded part with this id; null if it is none of these, or is not reached yet. */
+  synchronized @Nullable Value find(Value id) throws IOException {
     Integer wanted = byId.get(id);
     if (wanted == null) {
       return null;
@@ -96,8 +103,12 @@ final class DataParts implements AutoCloseable {
     if (source == null || wanted < number) {
       reopen();
     }
+    int end = number + SKIPPED_MAX;
     try {
       for (boolean hasMore = true; hasMore && number < wanted; ) {
+        if (number == end) {
+          return null;
+        }
         hasMore = advance();
       }
     } catch (UncheckedIOException e) {
@@ -111,7 +122,7 @@ final class DataParts implements AutoCloseable {
 
   @Override
   @SuppressWarnings("try") // The resource is only there to be closed.
-  public void close() {
+  public synchronized void close() {
     try (StateFile.Parts open = source) {
       source = null;
     } catch (IOException e) {

@@ -182,6 +182,16 @@ final class HeapState implements ApplicationState {
   }
 
   @Override
+  public void tryLoad(Value part) {
+    clear();
+  }
+
+  @Override
+  public void changedSinceRestore() {
+    restored();
+  }
+
+  @Override
   public Value encode() {
     return core.agreed.schema().encodeState(get());
   }

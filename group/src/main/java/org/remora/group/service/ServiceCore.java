@@ -128,6 +128,7 @@ public final class ServiceCore {
     frame.ballot.clear();
     frame.time.clocks.clear();
     clearVotes();
+    state.changedSinceRestore();
   }
 
   private void clearVotes() {
@@ -194,9 +195,10 @@ public final class ServiceCore {
 
   /** Until the log has switched the feature on, a vote is refused as release 0.4 refuses it. */
   private boolean changesLimits(Origin origin, long index, Value command) {
-    if (command.equals(Control.LIMITS_ON) && origin.equals(Origin.TRUSTED)) {
+    if (command.equals(Control.LIMITS_ON) && origin.equals(Control.LOG)) {
+      // A liar can repeat the entry, and must not cause a measurement each time.
+      frame.size.dueAfter = frame.hasLimits ? frame.size.dueAfter : index;
       frame.hasLimits = true;
-      frame.size.dueAfter = index;
       return true;
     }
     if (frame.hasLimits && limit.apply(origin, command)) {
@@ -330,6 +332,9 @@ public final class ServiceCore {
    */
   public Value founding(Value prefix) {
     Frame next = Frame.of(prefix);
+    if (next.partial) {
+      throw new IllegalArgumentException("it was made during a restore, and lacks data");
+    }
     var unused = readable(next, Voters.TRUSTED);
     return Frame.join(new Frame().continuing(next).prefix(), program.schema().initial());
   }

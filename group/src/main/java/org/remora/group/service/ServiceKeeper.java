@@ -28,6 +28,9 @@ import org.slf4j.LoggerFactory;
 public final class ServiceKeeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Service.class);
   private static final long PERIOD_MILLIS = 1000;
+  private static final String NEEDS_FEATURE =
+      "a database has versions, a context and restores once all replicas have run together with"
+          + " release 0.5 or later";
 
   /** How long a member waits for others that may be starting at the same time. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -60,6 +63,9 @@ public final class ServiceKeeper implements AutoCloseable {
   private final VoteSender comparisons;
   private final CompletableFuture<@Nullable Void> upgraded;
   private final CompletableFuture<@Nullable Void> limited = new CompletableFuture<>();
+
+  /** That of the backup with which this member was started. */
+  private volatile CompletableFuture<?> firstRestore = CompletableFuture.completedFuture(true);
 
   private enum Phase {
     /** The replica may lag, so it must not vote. */
@@ -115,7 +121,7 @@ public final class ServiceKeeper implements AutoCloseable {
   public void start(@Nullable ServiceBackup backup) throws IOException {
     core.program.lostField().ifPresent(LOG::warn);
     if (backup != null) {
-      var unused = voter().offer(backup).whenComplete((none, thrown) -> failUnless(thrown));
+      firstRestore = voter().offer(backup).whenComplete((none, thrown) -> failUnless(thrown));
     }
     node.onEnd(why -> close());
     node.execute(
@@ -142,12 +148,26 @@ public final class ServiceKeeper implements AutoCloseable {
    * @throws IOException if the file is damaged, or no backup of this service
    */
   public CompletableFuture<@Nullable Void> restore(Path file) throws IOException {
+    if (!firstRestore.isDone()) {
+      throw new IOException("this member still restores the backup that it was started with");
+    }
     CompletableFuture<@Nullable Void> restored = voter().offer(core.readBackup(file, false));
     if (phase == Phase.STOPPED) {
       close(); // It fails the offer.
     }
-    node.execute(this::check);
+    node.execute(
+        () -> {
+          node.clock().after(2 * GRACE_NANOS, () -> failIfTooOld(restored));
+          check();
+        });
     return restored;
+  }
+
+  /** The log serves meanwhile, so the caller would wait without learning why. */
+  private void failIfTooOld(CompletableFuture<?> restored) {
+    if (!core.takesControl()) {
+      restored.completeExceptionally(new IllegalStateException(NEEDS_FEATURE));
+    }
   }
 
   private Voter voter() {
@@ -421,8 +441,7 @@ public final class ServiceKeeper implements AutoCloseable {
     Ballot.Kind wanted = voter == null ? null : voter.wanted();
     boolean needsFounding = !frame.founded && core.program.needsAgreement();
     if (!core.takesControl() && (needsFounding || (voter != null && voter.isRestoring()))) {
-      return "a database has versions, a context and restores once all replicas have run together"
-          + " with release 0.5 or later";
+      return NEEDS_FEATURE;
     }
     if (core.isRestoring()) {
       return "the group is restoring a backup. If the member that has it is down, start it or"

@@ -43,11 +43,7 @@ final class Upgrades {
       return Value.EMPTY;
     }
     if (whole.kind() == Ballot.Part.LOAD) {
-      boolean isLoaded =
-          attempt(
-              "the backup cannot be loaded",
-              "Restore another one",
-              () -> core.state.load(whole.content()));
+      boolean isLoaded = attemptLoad(() -> core.state.load(whole.content()));
       if (!isLoaded) {
         core.frame.ballot.clear(); // The group must not begin without this part.
       }
@@ -65,6 +61,17 @@ final class Upgrades {
   /** Tries the migrations without a trace, so that a member does not vote for one that throws. */
   boolean canRun(Proposal own) {
     return attempt(own, true);
+  }
+
+  /**
+   * Tries a part of a backup's data. In the log, the database's failure would stop all replicas.
+   */
+  boolean canLoad(Value part) {
+    return attemptLoad(() -> core.state.tryLoad(part));
+  }
+
+  private boolean attemptLoad(Runnable work) {
+    return attempt("the backup cannot be loaded", "Restore another one", work);
   }
 
   private boolean attempt(Proposal chosen, boolean isTrial) {

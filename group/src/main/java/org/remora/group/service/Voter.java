@@ -76,7 +76,11 @@ final class Voter {
   /** Fails the offered backups. For any thread. */
   void stop(Exception why) {
     fail(arriving.get(), why);
-    fail(restore, why);
+    Restore own = restore;
+    fail(own, why);
+    if (own != null && own.data != null) {
+      own.data.close();
+    }
   }
 
   boolean isRestoring() {
@@ -255,7 +259,9 @@ final class Voter {
             ? Proposal.of(core.program, Value.EMPTY, Value.EMPTY)
             : Proposal.of(core.program, founding().snapshot(), founding().hash());
     // A database does not have the backup's data yet, so its migration cannot be tried.
-    if (data == null && !core.upgrades.canRun(proposal)) {
+    if (data == null
+        ? !core.upgrades.canRun(proposal)
+        : !data.first.isBottom() && !core.upgrades.canLoad(data.first)) {
       return null;
     }
     Proposal.Parts parts = proposal.split(partBytes());

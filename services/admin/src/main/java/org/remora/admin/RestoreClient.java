@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.util.ArrayList;
-import java.util.HexFormat;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionService;
@@ -34,8 +34,10 @@ final class RestoreClient {
   private final AdminClient admin;
   private final Path file;
   private final LongConsumer progress;
-  private final String hash;
-  private Map<String, String> headers = Map.of();
+  private final String name;
+
+  /** By replica; empty on the crash log. */
+  private final Map<Integer, Map<String, String>> headers = new HashMap<>();
 
   /** Reads and checks the whole file. */
   RestoreClient(AdminClient admin, Path file, LongConsumer progress) throws IOException {
@@ -45,9 +47,9 @@ final class RestoreClient {
     StateFile.open(file).check();
     MessageDigest digest = Sha256.create();
     try (InputStream in = new DigestInputStream(Files.newInputStream(file), digest)) {
-      in.transferTo(OutputStream.nullOutputStream());
+      long bytes = in.transferTo(OutputStream.nullOutputStream());
+      name = RestoreRoute.name(digest, bytes);
     }
-    hash = HexFormat.of().formatHex(digest.digest());
   }
 
   /**
@@ -61,11 +63,14 @@ final class RestoreClient {
               .replica());
     }
     var unused = Succession.administrator(group);
-    headers = Map.of(RestoreRoute.SIGNATURE, NoteSignatures.signRestore(group, hash));
+    int count = group.replicas().size();
+    for (int replica = 1; replica <= count; replica++) {
+      String signature = NoteSignatures.signRestore(group, RestoreRoute.signed(name, replica));
+      headers.put(replica, Map.of(RestoreRoute.SIGNATURE, signature));
+    }
     ExecutorService threads = Executors.newCachedThreadPool();
     try {
       CompletionService<String> replicas = new ExecutorCompletionService<>(threads);
-      int count = group.replicas().size();
       for (int replica = 1; replica <= count; replica++) {
         int number = replica;
         if (!group.removed().contains(number)) {
@@ -114,8 +119,8 @@ final class RestoreClient {
 
   private void upload(int replica) throws IOException, AdminException, InterruptedException {
     MessageDigest digest = Sha256.create();
+    long sent = 0;
     try (InputStream in = new DigestInputStream(Files.newInputStream(file), digest)) {
-      long sent = 0;
       for (byte[] piece = in.readNBytes(RestoreRoute.CHUNK_BYTES);
           piece.length > 0;
           piece = in.readNBytes(RestoreRoute.CHUNK_BYTES)) {
@@ -126,14 +131,20 @@ final class RestoreClient {
         progress.accept(sent);
       }
     }
-    if (!HexFormat.of().formatHex(digest.digest()).equals(hash)) {
+    if (!RestoreRoute.name(digest, sent).equals(name)) {
       throw new IOException(file + " has changed while it was sent");
     }
   }
 
   private Answer call(int replica, String method, String query, byte[] body)
       throws IOException, AdminException, InterruptedException {
-    Answer answer = admin.sendTo(replica, method, "/restore/" + hash + query, body, headers);
+    Answer answer =
+        admin.sendTo(
+            replica,
+            method,
+            "/restore/" + name + query,
+            body,
+            headers.getOrDefault(replica, Map.of()));
     if (answer.code() == 404) {
       throw new IOException("replica " + replica + " takes no backups: upgrade it");
     } else if (answer.code() >= 400 && answer.code() != RestoreRoute.NOT_UPLOADED) {

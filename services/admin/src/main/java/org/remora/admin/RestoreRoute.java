@@ -24,13 +24,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Receives a backup from {@link RestoreClient} into a temporary file, and lets the service restore
- * it. The path has the file's SHA-256 hash. Each request may be repeated, and a newer backup
- * displaces the former one.
+ * it. The path has the file's SHA-256 hash and length, with a hyphen between them. Each request may
+ * be repeated, and a newer backup displaces the former one.
  */
 final class RestoreRoute implements AutoCloseable {
   static final int CHUNK_BYTES = 256 << 10;
 
-  /** Has the administrator's signature of the hash, in a Byzantine group. */
+  /** Has the administrator's signature of {@link #signed}, in a Byzantine group. */
   static final String SIGNATURE = "Remora-Signature";
 
   static final int UNDER_WAY = 202;
@@ -48,7 +48,7 @@ final class RestoreRoute implements AutoCloseable {
   private final ExecutorService disk = Executors.newSingleThreadExecutor(RestoreRoute::thread);
 
   private final MessageDigest digest = Sha256.create();
-  private String hash = "";
+  private String current = "";
   private long bytes;
   private @Nullable Path file;
   private @Nullable FutureTask<String> restore;
@@ -57,7 +57,7 @@ final class RestoreRoute implements AutoCloseable {
    * Creates no file yet.
    *
    * @param directory that of the replica's store; null for the system's temporary one
-   * @param isSigned checks the signature of a hash
+   * @param isSigned checks the signature of a text
    */
   RestoreRoute(
       Log log,
@@ -74,6 +74,11 @@ final class RestoreRoute implements AutoCloseable {
     Thread thread = new Thread(work, "remora-restore");
     thread.setDaemon(true);
     return thread;
+  }
+
+  /** Names the replica, or a liar could use the signature that it got at the others. */
+  static String signed(String file, int replica) {
+    return file + " at replica " + replica;
   }
 
   Route route() {
@@ -101,7 +106,8 @@ final class RestoreRoute implements AutoCloseable {
   private CompletableFuture<Response> onDisk(Request request, Callable<Response> work) {
     return CompletableFuture.supplyAsync(
         () -> {
-          if (!isSigned.test(request.rest(), request.header(SIGNATURE).orElse(""))) {
+          String signature = request.header(SIGNATURE).orElse("");
+          if (!isSigned.test(signed(request.rest(), log.process()), signature)) {
             return Response.text(403, "only the administrator may restore a backup");
           }
           try {
@@ -119,10 +125,15 @@ final class RestoreRoute implements AutoCloseable {
     if (!offset.matches("0|[1-9][0-9]{0,17}")) {
       return Response.text(400, "offset must be the number of bytes before this piece");
     }
-    if (offset.equals("0") && !(wanted.equals(hash) && restore != null)) {
+    if (!wanted.matches("[0-9a-f]{64}-[0-9]{1,18}")
+        || Long.parseLong(offset) + request.body().length()
+            > Long.parseLong(wanted.substring(wanted.indexOf('-') + 1))) {
+      return Response.text(400, "the path must have the file's hash and its whole length");
+    }
+    if (offset.equals("0") && !(wanted.equals(current) && restore != null)) {
       begin(wanted);
     }
-    if (!wanted.equals(hash) || Long.parseLong(offset) > bytes) {
+    if (!wanted.equals(current) || Long.parseLong(offset) > bytes) {
       return Response.text(NOT_UPLOADED, "an earlier piece is missing");
     }
     if (Long.parseLong(offset) == bytes && file != null && restore == null) {
@@ -148,16 +159,16 @@ final class RestoreRoute implements AutoCloseable {
       }
       file = Files.createTempFile(directory, PREFIX, "");
     }
-    hash = wanted;
+    current = wanted;
   }
 
   private Response progress(String wanted) throws Exception {
     Path whole = file;
-    if (restore == null && whole != null && wanted.equals(hash) && isComplete()) {
+    if (restore == null && whole != null && wanted.equals(current) && isComplete()) {
       restore = new FutureTask<>(() -> run(whole));
       thread(restore).start();
     }
-    if (restore == null || whole == null || !wanted.equals(hash)) {
+    if (restore == null || whole == null || !wanted.equals(current)) {
       return Response.text(NOT_UPLOADED, "this replica does not have that backup");
     }
     if (!restore.isDone()) {
@@ -176,7 +187,12 @@ final class RestoreRoute implements AutoCloseable {
   }
 
   private boolean isComplete() throws CloneNotSupportedException {
-    return HexFormat.of().formatHex(((MessageDigest) digest.clone()).digest()).equals(hash);
+    return name((MessageDigest) digest.clone(), bytes).equals(current);
+  }
+
+  /** A file's name in the path. */
+  static String name(MessageDigest ofContents, long bytes) {
+    return HexFormat.of().formatHex(ofContents.digest()) + "-" + bytes;
   }
 
   /** Deletes the file also if the client is gone, and never asks for the outcome. */
@@ -197,7 +213,7 @@ final class RestoreRoute implements AutoCloseable {
     }
     restore = null;
     file = null;
-    hash = "";
+    current = "";
     bytes = 0;
     digest.reset();
   }

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.SessionEndedException;
@@ -99,6 +100,14 @@ public final class Sessions {
     /** Whether a command was applied. */
     public boolean isDone(long sequence) {
       return sequence < answeredBelow || sequences[at(sequence)] == sequence;
+    }
+
+    private long firstMissing() {
+      long sequence = answeredBelow;
+      while (isDone(sequence)) {
+        sequence++;
+      }
+      return sequence;
     }
 
     /** Whether a command was applied, and failed. */
@@ -210,16 +219,24 @@ public final class Sessions {
   /** Spares the session of the last command, whose client may not have had its results yet. */
   private void dropOldResults(long bytesMax) {
     long spared = last == null ? 0 : last.bytes;
-    if (resultBytes - spared <= bytesMax) {
-      return;
-    }
     // It drops more than it must, so that the next commands need no search.
+    long target = spared + bytesMax - bytesMax / 4;
+    if (resultBytes > spared + bytesMax) {
+      dropResults(target, Session::firstMissing);
+    }
+    // A missing command of these sessions is then never applied, and its outcome is unknown.
+    if (resultBytes > spared + bytesMax) {
+      dropResults(target, session -> Arrays.stream(session.sequences).max().orElseThrow() + 1);
+    }
+  }
+
+  private void dropResults(long target, ToLongFunction<Session> below) {
     for (Iterator<Session> eldest = sessions.values().iterator();
-        resultBytes - spared > bytesMax - bytesMax / 4; ) {
+        resultBytes > target && eldest.hasNext(); ) {
       Session session = eldest.next();
-      if (session.bytes > 0) {
+      if (session.bytes > 0 && !session.equals(last)) {
         // Safety: the commands still count as applied, so a repeat is not applied again.
-        session.answered(Arrays.stream(session.sequences).max().orElseThrow() + 1);
+        session.answered(below.applyAsLong(session));
       }
     }
   }
