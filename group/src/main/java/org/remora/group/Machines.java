@@ -5,7 +5,9 @@ import java.util.function.Consumer;
 
 /**
  * Changes the machines of a running group, through one of its members. A machine is a replica and
- * the memory with its number. No other member restarts. Thread-safe; programs do not implement it.
+ * the memory with its number, or one of them if they have different hosts. Only a group of the
+ * first kind adds and removes machines. No other member restarts. Thread-safe; programs do not
+ * implement it.
  *
  * <pre>{@code
  * member.machines().replace(2, Location.of("d.example")).join();
@@ -48,6 +50,12 @@ public interface Machines {
    * already. The old machine stops. A majority must answer without them.
    */
   CompletableFuture<Boolean> replace(int number, Location location);
+
+  /**
+   * As {@link #replace}, for a machine that holds only this memory. The old one runs until you stop
+   * it, and the new one must start empty.
+   */
+  CompletableFuture<Boolean> replaceMemory(int number, Location location);
 
   /**
    * As {@link #replace}, but the new machine may have the stores that the old one leaves at that

@@ -2,6 +2,7 @@ package org.remora.memory;
 
 import java.net.InetSocketAddress;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One running process of a group, over any transport. Thread-safe.
@@ -46,9 +47,12 @@ public interface Node extends ProcessContext, Machine, AutoCloseable {
    *
    * @param machine the number of both. The number after the last adds a machine; every algorithm on
    *     this node must be prepared for that
+   * @param process null if only the memory moves
+   * @param memory null if only the process moves
    * @throws UnsupportedOperationException if the transport has no addresses
    */
-  default void relocate(int machine, InetSocketAddress process, InetSocketAddress memory) {
+  default void relocate(
+      int machine, @Nullable InetSocketAddress process, @Nullable InetSocketAddress memory) {
     throw new UnsupportedOperationException("this node has no addresses");
   }
 

@@ -126,8 +126,12 @@ public final class SocketGuest extends ForwardingProcess implements Node {
 
   /** A guest uses only the address of the process. */
   @Override
-  public void relocate(int machine, InetSocketAddress process, InetSocketAddress memory) {
+  public void relocate(
+      int machine, @Nullable InetSocketAddress process, @Nullable InetSocketAddress memory) {
     own.loop().check();
+    if (process == null) {
+      return;
+    }
     Endpoint endpoint = Endpoint.tcp(process.getHostString(), process.getPort());
     if (machine == callers.size() + 1) {
       callers.add(new GuestCaller(own, machine, endpoint));

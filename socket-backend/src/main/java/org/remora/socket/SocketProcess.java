@@ -175,7 +175,8 @@ public final class SocketProcess implements Node {
   }
 
   @Override
-  public void relocate(int machine, InetSocketAddress process, InetSocketAddress memory) {
+  public void relocate(
+      int machine, @Nullable InetSocketAddress process, @Nullable InetSocketAddress memory) {
     transport.relocate(machine, process, memory);
   }
 

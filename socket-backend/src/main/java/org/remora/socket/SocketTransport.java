@@ -47,15 +47,26 @@ final class SocketTransport implements Transport, Network.Ticking {
   }
 
   /** As {@link org.remora.memory.Node#relocate}. */
-  void relocate(int machine, InetSocketAddress ofProcess, InetSocketAddress ofMemory) {
+  void relocate(
+      int machine, @Nullable InetSocketAddress ofProcess, @Nullable InetSocketAddress ofMemory) {
     process.loop().check();
-    Endpoint peer = Endpoint.tcp(ofProcess.getHostString(), ofProcess.getPort());
-    Endpoint host = Endpoint.tcp(ofMemory.getHostString(), ofMemory.getPort());
+    if (ofProcess != null) {
+      relocateProcess(machine, Endpoint.tcp(ofProcess.getHostString(), ofProcess.getPort()));
+    }
+    if (ofMemory != null) {
+      Endpoint host = Endpoint.tcp(ofMemory.getHostString(), ofMemory.getPort());
+      group =
+          new SocketProcess.Group(
+              group.processes(), put(new ArrayList<>(group.memories()), machine, host));
+      put(hosts, machine, new Destination(host, MemoryConnection.SILENCE_NANOS));
+      process.remotes().relocate(machine);
+    }
+  }
+
+  private void relocateProcess(int machine, Endpoint peer) {
     group =
         new SocketProcess.Group(
-            put(new ArrayList<>(group.processes()), machine, peer),
-            put(new ArrayList<>(group.memories()), machine, host));
-    put(hosts, machine, new Destination(host, MemoryConnection.SILENCE_NANOS));
+            put(new ArrayList<>(group.processes()), machine, peer), group.memories());
     if (machine <= process.senders.size()) {
       process.sender(machine).relocate(peer);
     } else {
@@ -67,7 +78,6 @@ final class SocketTransport implements Transport, Network.Ticking {
         process.sender(machine).start();
       }
     }
-    process.remotes().relocate(machine);
   }
 
   private static <T> List<T> put(List<T> list, int number, T element) {

@@ -129,13 +129,16 @@ public final class VerbsNode extends ForwardingProcess implements Node {
   }
 
   @Override
-  public void relocate(int machine, InetSocketAddress process, InetSocketAddress memory) {
-    own.relocate(machine, memory);
-    Group before = members;
-    members =
-        new Group(
-            with(before.processes(), machine, process), with(before.memories(), machine, memory));
-    links.relocate(machine, process);
+  public void relocate(
+      int machine, @Nullable InetSocketAddress process, @Nullable InetSocketAddress memory) {
+    if (memory != null) {
+      own.relocate(machine, memory);
+      members = new Group(members.processes(), with(members.memories(), machine, memory));
+    }
+    if (process != null) {
+      members = new Group(with(members.processes(), machine, process), members.memories());
+      links.relocate(machine, process);
+    }
   }
 
   private static List<InetSocketAddress> with(

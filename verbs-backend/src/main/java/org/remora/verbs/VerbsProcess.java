@@ -183,8 +183,8 @@ final class VerbsProcess implements ProcessContext {
     } else {
       hosts.add(NamedAddress.of(memory));
       transport.addMemory();
+      processes = Math.max(processes, machine);
     }
-    processes = Math.max(processes, machine);
     memories.relocate(machine);
   }
 

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient;
 import org.remora.admin.AdminException;
 import org.remora.admin.MachineClient;
+import org.remora.admin.signed.Succession;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.Terminal;
@@ -59,7 +60,7 @@ final class Arrival {
   boolean keepsSigner;
 
   /** Checks all options, before anything is changed. */
-  Location location(CommandSpec command, Group group, String host) {
+  Location location(CommandSpec command, Group group, boolean hasReplica, String host) {
     certificates.within(command);
     certificates.check(group);
     Seat first = MachineFiles.seats(group).get(0);
@@ -68,6 +69,7 @@ final class Arrival {
     } else if (card != null && !group.isOverRdma()) {
       throw new BadInputException("--card needs a group over RDMA");
     } else if (card == null
+        && hasReplica
         && group.isOverRdma()
         && !first.at().getHostString().equals(first.at("admin", "clients").getHostString())) {
       throw new BadInputException(
@@ -81,27 +83,29 @@ final class Arrival {
   }
 
   /** Writes the machine's files, says what to do, and waits until it has caught up. */
-  int await(ClientCommand parent, Group group, int number, Kind kind)
+  int await(ClientCommand parent, Group group, String machine, Kind kind)
       throws AdminException, InterruptedException {
     PrintWriter notes = parent.notes();
-    String host = MachineFiles.seats(group).get(number - 1).at().getHostString();
+    Seat seat = Succession.seat(group, machine);
+    int number = seat.number();
+    String host = seat.at().getHostString();
     if (!group.toleratesLies()) {
       MachineFiles.saveOrWarn(group, parent.err());
     }
-    for (String name : List.of("process-" + number, "memory-" + number)) {
+    for (String name : seat.members()) {
       Path file = RosterFiles.certificate(group, name).orElse(null);
       if (file != null && !certificates.issueFor(group, name, host, kind == Kind.MOVED)) {
         notes.println(
             "The authority is not here: issue " + file + " yourself, or give --authority.");
       }
     }
-    OrderingLimits.Steps ordering = OrderingLimits.stepsFor(group, number, keepsSigner);
-    List<String> files = new ArrayList<>(RosterFiles.neededBy(group, number));
+    OrderingLimits.Steps ordering = OrderingLimits.stepsFor(group, seat, keepsSigner);
+    List<String> files = new ArrayList<>(RosterFiles.neededBy(group, seat));
     files.addAll(ordering.files());
-    String command = MachineFiles.command(group, number) + ordering.options();
+    String command = MachineFiles.command(group, seat) + ordering.options();
     notes.println(
         "Machine "
-            + number
+            + machine
             + (wasThere
                 ? " has the address " + host + " already, so the group is unchanged."
                 : " is "
@@ -113,12 +117,12 @@ final class Arrival {
     }
     notes.println("  copy: " + String.join(" ", files));
     notes.println("  run:  " + command);
-    if (BackupAction.mayBeOwnProgram(group)) {
+    if (seat.hasReplica() && BackupAction.mayBeOwnProgram(group)) {
       notes.println("        or, if the group runs your own program, that as member " + number);
     }
     ordering.lines().forEach(notes::println);
     notes.flush();
-    Optional<String> lack = watch(parent, group, number, kind == Kind.ADDED);
+    Optional<String> lack = watch(parent, group, seat, kind == Kind.ADDED);
     parent.print(
         object -> {
           object.writeNumberField("machine", number);
@@ -128,16 +132,17 @@ final class Arrival {
           object.writeBooleanField("ready", lack.isEmpty());
         },
         "Machine "
-            + number
+            + machine
             + lack.map(why -> " " + why + ". Run the same command again to go on.")
                 .orElse(" is ready."));
     return lack.isEmpty() ? ExitCode.HOLDS : ExitCode.FAILS;
   }
 
-  private Optional<String> watch(ClientCommand parent, Group group, int number, boolean admits)
+  private Optional<String> watch(ClientCommand parent, Group group, Seat seat, boolean admits)
       throws AdminException, InterruptedException {
     AdminClient admin = parent.admin(group);
     MachineClient client = new MachineClient(group, admin);
+    int number = seat.number();
     long start = System.nanoTime();
     boolean isMember = !admits;
     if (admits && client.answers(number)) {
@@ -150,13 +155,13 @@ final class Arrival {
       }
       Optional<String> lack =
           isMember
-              ? client.lack(number)
+              ? (seat.hasReplica() ? client.lack(number) : client.lackOfMemory(number))
               : Optional.of("does not answer: " + admin.silence(number).orElse(""));
       if (lack.isEmpty() || System.nanoTime() - start >= TimeUnit.SECONDS.toNanos(seconds)) {
         Terminal.clear(parent.err());
         return lack;
       }
-      Terminal.progress(parent.err(), "machine %d %.66s", number, lack.get());
+      Terminal.progress(parent.err(), "machine %s %.66s", seat.name(), lack.get());
       Thread.sleep(POLL_MILLIS);
     }
   }

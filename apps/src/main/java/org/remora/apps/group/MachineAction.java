@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.remora.admin.MachineClient;
+import org.remora.admin.signed.Succession;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.group.Group;
@@ -21,7 +22,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "machine",
     description =
-        "Adds, replaces, moves or removes a machine: a replica with its memory. No other member"
+        "Adds, replaces, moves or removes a machine: a replica with its memory, or one of them. No other member"
             + " restarts, and no group file changes. If it is interrupted, run it again.",
     synopsisSubcommandLabel = "CHANGE",
     footer = {
@@ -30,6 +31,8 @@ import picocli.CommandLine.Spec;
       "  remora client --group shop/group.yaml machine replace 2 d.example"
     })
 final class MachineAction implements Runnable {
+  private static final String NAME = "Or memory-NUMBER, for a machine with only a memory.";
+
   @ParentCommand private ClientCommand parent;
   @Spec private CommandSpec spec;
 
@@ -64,7 +67,7 @@ final class MachineAction implements Runnable {
                 object.writeEndArray();
               },
               seats.stream()
-                  .map(seat -> seat.number() + " " + seat.addresses().get("listen"))
+                  .map(seat -> seat.name() + " " + seat.address())
                   .collect(Collectors.joining(System.lineSeparator())));
         });
   }
@@ -75,14 +78,14 @@ final class MachineAction implements Runnable {
       sortOptions = false,
       footer = {"", "Examples:", "  remora client --group shop/group.yaml machine add e.example"})
   int add(@Parameters(paramLabel = "HOST") String host, @Mixin Arrival arrival) {
-    Group group = changeable();
-    Location location = arrival.location(spec, group, host);
-    refuseOtherName(group, 0, location);
+    Group group = resizable();
+    Location location = arrival.location(spec, group, true, host);
+    refuseOtherName(group, "", location);
     return parent.answered(
         () -> {
           MachineClient client = client(group, arrival.certificates);
           int number = client.add(location);
-          return arrival.await(parent, client.group(), number, Arrival.Kind.ADDED);
+          return arrival.await(parent, client.group(), "" + number, Arrival.Kind.ADDED);
         });
   }
 
@@ -96,10 +99,10 @@ final class MachineAction implements Runnable {
         "  remora client --group shop/group.yaml machine replace 2 d.example"
       })
   int replace(
-      @Parameters(paramLabel = "NUMBER") int number,
+      @Parameters(paramLabel = "NUMBER", description = NAME) String machine,
       @Parameters(paramLabel = "HOST") String host,
       @Mixin Arrival arrival) {
-    return relocate(number, host, arrival, Arrival.Kind.REPLACED);
+    return relocate(machine, host, arrival, Arrival.Kind.REPLACED);
   }
 
   @Command(
@@ -112,39 +115,49 @@ final class MachineAction implements Runnable {
         "  remora client --group shop/group.yaml machine move 3 f.example"
       })
   int move(
-      @Parameters(paramLabel = "NUMBER") int number,
+      @Parameters(paramLabel = "NUMBER", description = NAME) String machine,
       @Parameters(paramLabel = "HOST") String host,
       @Mixin Arrival arrival) {
-    return relocate(number, host, arrival, Arrival.Kind.MOVED);
+    return relocate(machine, host, arrival, Arrival.Kind.MOVED);
   }
 
-  private int relocate(int number, String host, Arrival arrival, Arrival.Kind kind) {
-    Group group = changeable();
-    Location location = arrival.location(spec, group, host);
-    refuseOtherName(group, number, location);
+  private int relocate(String given, String host, Arrival arrival, Arrival.Kind kind) {
+    if (!given.matches("(?i)(memory-)?[+-]?[0-9]{1,9}")) {
+      throw new BadInputException("NUMBER must be as 'machine list' prints it, not " + given);
+    }
+    Group group = parent.newest();
+    int number = Integer.parseInt(given.replaceFirst("(?i)^memory-", ""));
+    boolean isMemory =
+        Character.isLetter(given.charAt(0))
+            || (number > group.replicas().size() && number <= group.memories().size());
+    String machine = isMemory ? Seat.nameOfMemory(number) : Integer.toString(number);
+    Location location = arrival.location(spec, group, !isMemory, host);
+    refuseOtherName(group, machine, location);
     arrival.keepsSigner = kind == Arrival.Kind.MOVED;
-    if (!arrival.keepsSigner) {
+    if (!arrival.keepsSigner && !isMemory) {
       OrderingLimits.checkReplacement(parent, group, number, location);
     }
+    // Nothing stops a lone memory at its old address, so its journal must not run at two.
+    boolean moves = kind == Arrival.Kind.MOVED && !isMemory;
     return parent.answered(
         () -> {
           MachineClient client = client(group, arrival.certificates);
           List<Seat> before = MachineFiles.seats(client.refresh());
-          if (kind == Arrival.Kind.MOVED) {
+          if (moves) {
             client.move(number, location);
           } else {
-            client.replace(number, location);
+            client.replace(machine, location);
           }
           Group next = client.group();
-          arrival.wasThere = before.contains(MachineFiles.seats(next).get(number - 1));
+          arrival.wasThere = before.contains(Succession.seat(next, machine));
           // A successor has new stores, so a machine that moves starts empty too.
           return arrival.await(
-              parent, next, number, next.toleratesLies() ? Arrival.Kind.REPLACED : kind);
+              parent, next, machine, moves && !next.toleratesLies() ? kind : Arrival.Kind.REPLACED);
         });
   }
 
   private MachineClient client(Group group, Revocation certificates) {
-    return new MachineClient(group, parent.admin(group)).revoking(certificates::hashes);
+    return new MachineClient(group, parent.admin(group)).revoking(certificates);
   }
 
   @Command(
@@ -153,7 +166,7 @@ final class MachineAction implements Runnable {
       sortOptions = false,
       footer = {"", "Examples:", "  remora client --group shop/group.yaml machine remove 4"})
   int remove(@Parameters(paramLabel = "NUMBER") int number, @Mixin Revocation certificates) {
-    Group group = changeable();
+    Group group = resizable();
     certificates.within(spec);
     certificates.check(group);
     OrderingLimits.checkWithout(parent, group, number);
@@ -171,23 +184,23 @@ final class MachineAction implements Runnable {
   }
 
   /** The members compare addresses only as text, because they must not wait for a name server. */
-  private static void refuseOtherName(Group group, int number, Location to) {
+  private static void refuseOtherName(Group group, String machine, Location to) {
     InetAddress address = new InetSocketAddress(to.card(), 0).getAddress();
     for (Seat seat : MachineFiles.seats(group)) {
       String host = seat.at().getHostString();
       if (address != null
           && to.firstPort() == 0
           && !seat.isRemoved()
-          && seat.number() != number
+          && !seat.name().equals(machine)
           && !host.equals(to.card())
           && address.equals(new InetSocketAddress(host, 0).getAddress())) {
-        throw new BadInputException(to.card() + " is the host of machine " + seat.number());
+        throw new BadInputException(to.card() + " is the host of machine " + seat.name());
       }
     }
   }
 
-  private Group changeable() {
-    var unused = MachineFiles.seats(parent.group()); // refuses other layouts
+  private Group resizable() {
+    var unused = Succession.wholeSeats(parent.group());
     return parent.newest();
   }
 }

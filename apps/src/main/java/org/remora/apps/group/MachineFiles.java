@@ -49,13 +49,16 @@ final class MachineFiles {
   }
 
   /** The command that starts a machine, in the directory with its files. */
-  static String command(Group group, int number) {
+  static String command(Group group, Seat machine) {
+    String file = CommandLineText.quoted("" + group.file().getFileName());
+    int number = machine.number();
+    if (!machine.hasReplica()) {
+      return "remora memory --group " + file + " --number " + number;
+    }
     return List.of("store", "coordination", "ordering").contains(group.service().orElse("store"))
-        ? "remora %s --group %s --number %s --with-memory"
+        ? "remora %s --group %s --number %s%s"
             .formatted(
-                Hosting.commandOf(group),
-                CommandLineText.quoted("" + group.file().getFileName()),
-                number)
+                Hosting.commandOf(group), file, number, machine.hasMemory() ? " --with-memory" : "")
         : "your program, as member " + number;
   }
 }

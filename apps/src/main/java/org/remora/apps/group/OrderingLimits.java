@@ -34,12 +34,12 @@ final class OrderingLimits {
   /**
    * Also writes those files, in a network of {@code init}. A moved orderer keeps its signing key.
    */
-  static Steps stepsFor(Group group, int number, boolean isMoved) {
-    if (!appliesTo(group)) {
+  static Steps stepsFor(Group group, Seat seat, boolean isMoved) {
+    if (!appliesTo(group) || !seat.hasReplica()) {
       return new Steps(List.of(), "", List.of());
     }
     Path network = group.file().toAbsolutePath().resolveSibling("");
-    Seat seat = MachineFiles.seats(group).get(number - 1);
+    int number = seat.number();
     String yaml = OrderingModule.configName(number);
     List<String> folders;
     try {
@@ -88,6 +88,7 @@ final class OrderingLimits {
             .anyMatch(
                 seat ->
                     seat.number() == number
+                        && seat.hasReplica()
                         && !seat.addresses()
                             .equals(seat.addressesOn(to.host(), to.card(), to.firstPort())))) {
       checkWithout(parent, group, number);

@@ -10,6 +10,7 @@ import java.util.Set;
 import org.remora.admin.AdminException;
 import org.remora.admin.Backup;
 import org.remora.admin.LossJson;
+import org.remora.admin.signed.Succession;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.coordination.CoordinationState;
@@ -34,7 +35,7 @@ final class Refounding {
     if (group.toleratesLies()) {
       throw new BadInputException("--on: restore a Byzantine group into one from 'remora init'");
     }
-    List<Seat> seats = MachineFiles.seats(group);
+    List<Seat> seats = Succession.wholeSeats(group);
     if (numbers.isEmpty() || Set.copyOf(numbers).size() < numbers.size()) {
       throw new BadInputException("--on must name each machine once");
     }
@@ -79,7 +80,7 @@ final class Refounding {
                 "  "
                     + seats.get(number - 1).at().getHostString()
                     + ": "
-                    + MachineFiles.command(group, number)));
+                    + MachineFiles.command(group, seats.get(number - 1))));
     if (BackupAction.mayBeOwnProgram(group) && !isOfStore(backup)) {
       lines.add("The backup is not of the key-value store: start your own program instead.");
     }

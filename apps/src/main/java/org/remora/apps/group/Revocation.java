@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.MachineClient;
+import org.remora.admin.signed.Succession;
 import org.remora.apps.common.BadInputException;
 import org.remora.group.Group;
 import org.remora.group.config.InputFile;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** The options and steps with which a replacement revokes certificates, and issues new ones. */
-public final class Revocation {
+public final class Revocation implements MachineClient.Revoker {
   private static final int FILE_BYTES_MAX = 1 << 20;
 
   @Spec(Spec.Target.MIXEE)
@@ -92,9 +93,18 @@ public final class Revocation {
     return hashes(group, names(group, replacement), mayStay);
   }
 
-  /** The same for a whole machine. */
-  Set<String> hashes(Group group, int machine) {
-    return hashes(group, names(group, machine), false);
+  @Override
+  public Set<String> keysOf(Group group, int machine) {
+    List<String> names = new ArrayList<>(List.of("process-" + machine));
+    if (Succession.seats(group).get(machine - 1).hasMemory()) {
+      names.addAll(ofMemory(group, machine));
+    }
+    return hashes(group, names, false);
+  }
+
+  @Override
+  public Set<String> keysOfMemory(Group group, int memory) {
+    return hashes(group, ofMemory(group, memory), false);
   }
 
   private Set<String> hashes(Group group, List<String> names, boolean mayStay) {
@@ -239,11 +249,6 @@ public final class Revocation {
       names.addAll(ofMemory(group, memory.number()));
     }
     return names;
-  }
-
-  private static List<String> names(Group group, int machine) {
-    return Stream.concat(Stream.of("process-" + machine), ofMemory(group, machine).stream())
-        .toList();
   }
 
   /** A memory behind a card needs no certificate. */

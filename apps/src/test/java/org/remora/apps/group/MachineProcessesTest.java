@@ -17,6 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.admin.AdminClient;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
@@ -163,6 +165,60 @@ class MachineProcessesTest {
       next.succeed("restore " + directory + "/monday.backup");
       assertThat(Long.parseLong(next.succeed("get count").strip()))
           .isGreaterThanOrEqualTo(answered);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", " --byzantine --clients 2"})
+  void memoriesOnOtherHosts(String log) throws Exception {
+    try (Shop shop = new Shop(directory, 3, 3, log);
+        ByzantineStoreClient signed =
+            log.isEmpty() ? null : ByzantineStoreClient.of(shop.group(), 2, WAIT);
+        Load load =
+            new Load(
+                signed != null
+                    ? signed
+                    : new StoreClient(
+                        AdminClient.of(shop.group(), shop.group().clients(), 1, WAIT)))) {
+      assertThat(shop.client("machine add " + shop.nextHost()).err())
+          .contains("a replica and a memory on each machine");
+      assertThat(shop.client("machine replace memory-2 " + shop.hosts.get(2)).err())
+          .contains("machine 2 has that address");
+      shop.cluster.kill(shop.hosts.get(-2));
+      String former = shop.hosts.get(-1);
+      for (String change :
+          List.of(
+              manual("machine replace memory"),
+              "machine move memory-1 x.example",
+              manual("machine replace"),
+              manual("machine move"))) {
+        shop.change(change);
+        load.goesOn(change);
+      }
+      // Only the new memories are left.
+      shop.cluster.kill(former, shop.hosts.get(-3));
+      load.goesOn("the loss of memory 3");
+      assertThat(shop.succeed("machine list"))
+          .hasLineCount(6)
+          .contains("memory-2 tcp:" + shop.hosts.get(-2), "\n2 tcp:" + shop.hosts.get(2));
+    }
+  }
+
+  @Test
+  void aByzantineMachineWithOnlyAMemory() throws Exception {
+    try (Shop shop = new Shop(directory, 4, " --byzantine --replicas 3 --clients 2");
+        ByzantineStoreClient client = ByzantineStoreClient.of(shop.group(), 2, WAIT);
+        Load load = new Load(client)) {
+      assertThat(shop.client("machine replace memory-2 " + shop.nextHost()).err())
+          .contains("memory-2 is part of machine 2");
+      shop.cluster.kill(shop.hosts.get(-4));
+      assertThat(shop.client("machine replace 2 " + shop.nextHost() + " --patience 5").err())
+          .contains("2 replicas with 3 memories");
+      shop.change("machine replace 4 x.example");
+      shop.change(manual("machine replace"));
+      shop.cluster.kill(shop.hosts.get(1));
+      load.goesOn("the loss of machine 1");
+      assertThat(shop.succeed("machine list")).contains("memory-4 tcp:" + shop.hosts.get(-4));
     }
   }
 

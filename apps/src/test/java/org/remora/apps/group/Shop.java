@@ -30,12 +30,12 @@ import org.remora.tests.support.Processes;
 final class Shop implements AutoCloseable {
   private static final boolean IN_NAMESPACES = System.getenv("REMORA_NAMESPACES") != null;
   private static final Pattern STEPS =
-      Pattern.compile("  copy: (.*)\\R  run:  remora (.* --number (\\d+) .*)");
+      Pattern.compile("  copy: (.*)\\R  run:  remora (.* --number (\\d+).*)");
 
   final Path directory;
   final Cluster cluster;
 
-  /** By number: the host of the machine. */
+  /** By number: the host of the machine. Those with only a memory have negative numbers. */
   final SortedMap<Integer, String> hosts = new TreeMap<>();
 
   private final Map<String, String> commands = new HashMap<>();
@@ -43,13 +43,20 @@ final class Shop implements AutoCloseable {
   private int used;
 
   Shop(Path directory, int size, String options) throws IOException {
+    this(directory, size, 0, options);
+  }
+
+  Shop(Path directory, int size, int memoryHosts, String options) throws IOException {
     this.directory = Files.createDirectories(directory);
     cluster = new Cluster(directory);
     int unique = Ports.reserve();
     network = IN_NAMESPACES ? "10.77.0." : "127." + (unique >> 8) + "." + (unique & 255) + ".";
-    List<String> first = Stream.generate(this::nextHost).limit(size).toList();
-    Ran init =
-        Ran.remora("init --tls --hosts " + String.join(",", first) + options, directory + "/shop");
+    List<String> first = Stream.generate(this::nextHost).limit(size + memoryHosts).toList();
+    String layout =
+        String.join(",", first.subList(0, size))
+            + (memoryHosts == 0 ? "" : " --memory-hosts ")
+            + String.join(",", first.subList(size, first.size()));
+    Ran init = Ran.remora("init --tls --hosts " + layout + options, directory + "/shop");
     assertThat(init.code()).as(init.err()).isZero();
     Matcher steps = STEPS.matcher(init.out());
     for (String host : first) {
@@ -83,7 +90,7 @@ final class Shop implements AutoCloseable {
 
   Ran client(String action) {
     return Ran.remora(
-        "client --patience 120 --group "
+        (action.contains("--patience") ? "client --group " : "client --patience 120 --group ")
             + directory
             + "/shop/group.yaml "
             + action.replaceAll(" (\\w+[.]backup)", " " + directory + "/$1"));
@@ -103,8 +110,8 @@ final class Shop implements AutoCloseable {
     Matcher steps = STEPS.matcher(first.out());
     assertThat(steps.find()).as(first.err()).isTrue();
     assertThat(first.code()).isEqualTo(1);
-    String old = hosts.get(Integer.valueOf(steps.group(3)));
-    if (old != null) {
+    String old = hosts.get(number(steps));
+    if (old != null && number(steps) > 0) {
       Await.await("the stop of " + old).until(() -> !cluster.runs(old));
     }
     if (first.out().contains("  move: ")) {
@@ -114,11 +121,15 @@ final class Shop implements AutoCloseable {
     assertThat(succeed(line + " --wait 120")).contains(" is ready.");
   }
 
+  private static int number(Matcher steps) {
+    return Integer.parseInt((steps.group(2).startsWith("memory ") ? "-" : "") + steps.group(3));
+  }
+
   private void install(String host, Matcher steps) throws IOException {
     for (String file : steps.group(1).split(" ", -1)) {
       copy(file, host);
     }
-    hosts.put(Integer.valueOf(steps.group(3)), host);
+    hosts.put(number(steps), host);
     commands.put(host, steps.group(2));
     start(host, "");
   }
@@ -131,11 +142,13 @@ final class Shop implements AutoCloseable {
   }
 
   void start(String host, String options) throws IOException {
+    String command = commands.get(host);
+    String ending = command.startsWith("memory ") ? "" : " --until-input-ends";
     ProcessBuilder program =
         Processes.java(
             List.of("-Xmx256m"),
             "org.remora.apps.Main",
-            List.of((commands.get(host) + " --until-input-ends" + options).split(" ", -1)));
+            List.of((command + ending + options).split(" ", -1)));
     if (IN_NAMESPACES) {
       program.command().addAll(0, List.of("ip", "netns", "exec", host));
     }

@@ -14,6 +14,7 @@ import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
 import org.remora.crash.log.Configuration.Change.Kind;
 import org.remora.crash.log.testing.Journal;
+import org.remora.log.LogStatus;
 import org.remora.memory.Memory;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
@@ -162,7 +163,7 @@ class LogStandingTest {
       appendNow(2);
     }
     assertThat(status(2).leads()).isTrue();
-    assertThat(status(1).health()).isEqualTo(ReplicaStatus.Health.CUT_OFF);
+    assertThat(status(1).summary().health()).isEqualTo(LogStatus.Health.CUT_OFF);
     run(60);
     appendNow(3);
     assertThat(told).contains("1 misses 2", "1 misses 3").doesNotContain("1 misses 1");

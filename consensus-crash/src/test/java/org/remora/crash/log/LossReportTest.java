@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.remora.log.LogStatus;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.sim.Fault;
@@ -121,7 +122,7 @@ class LossReportTest {
     assertThat(report.emptiedMemories()).containsExactly(1);
     assertThat(report.silentMemories()).containsExactly(2);
     ReplicaStatus status = log.await(log.replicas.get(0).status());
-    assertThat(status.health()).isEqualTo(ReplicaStatus.Health.CUT_OFF);
+    assertThat(status.summary().health()).isEqualTo(LogStatus.Health.CUT_OFF);
     assertThat(status.silentMemories()).containsExactly(2);
     assertThat(status.emptiedMemories()).containsExactly(1);
     assertThat(log.world.now()).isLessThan(20_000 * DELAY);

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
 import org.remora.crash.log.testing.Journal;
+import org.remora.log.LogStatus;
 import org.remora.memory.Archive;
 import org.remora.memory.Clock;
 import org.remora.memory.EarlierRuns;
@@ -60,7 +61,7 @@ class ReplicaStatusTest {
           .require(
               status(
                   "a restarted replica gets ready",
-                  status -> status.health() == ReplicaStatus.Health.UP));
+                  status -> status.summary().health() == LogStatus.Health.UP));
 
   /**
    * In about half of the plans a memory crashes at a random time. The status is asked for soon

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
+import org.remora.log.LogStatus;
 import org.remora.memory.Archive;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
@@ -148,8 +149,8 @@ class UserCodeTest {
     world.run(() -> world.now() >= until, 10_000_000);
   }
 
-  private ReplicaStatus.Health health(int process) {
-    return await(replicas[process].status()).health();
+  private LogStatus.Health health(int process) {
+    return await(replicas[process].status()).summary().health();
   }
 
   private void failsAs(CompletableFuture<?> future, Class<? extends Throwable> type, String why) {
@@ -195,7 +196,7 @@ class UserCodeTest {
       assertThat(test.ended).hasSize(1);
       assertThat(test.ended.get(0))
           .startsWith(alone + ": the outcome of a command in entry 3 differs between replicas");
-      assertThat(test.health(alone)).isEqualTo(ReplicaStatus.Health.ENDED);
+      assertThat(test.health(alone)).isEqualTo(LogStatus.Health.ENDED);
       test.failsAs(
           test.replicas[alone].append(Value.ofWord(1)),
           ClosedReplicaException.class,
@@ -268,7 +269,7 @@ class UserCodeTest {
     assertThat(append(2, 1)).isEqualTo(101);
     assertThat(append(1, 1)).isEqualTo(102);
     assertThat(machines.get(2).sum).isZero();
-    assertThat(health(1)).isEqualTo(ReplicaStatus.Health.UP);
+    assertThat(health(1)).isEqualTo(LogStatus.Health.UP);
     machines.get(0).snapshotThrows = false;
     runFor(2_000_000);
     assertThat(append(3, 1)).isEqualTo(103);

@@ -95,11 +95,11 @@ final class Replicas implements AutoCloseable {
     roster = next;
     for (Seat seat : next.changed()) {
       // A client's file may lack some members. It can do without those after the gap.
-      if (!known.changed().contains(seat) && seat.number() <= count + 1) {
+      if (seat.hasReplica() && !known.changed().contains(seat) && seat.number() <= count + 1) {
         count = Math.max(count, seat.number());
         guest.execute(
             () -> {
-              guest.relocate(seat.number(), seat.at("learners"), seat.at("memory"));
+              guest.relocate(seat.number(), seat.at("learners"), null);
               if (seat.isRemoved()) {
                 guest.disconnect(seat.number());
               }

@@ -310,12 +310,17 @@ public final class ByzantineGroup {
   }
 
   /** The files with the present private keys of a replica and of the memory with its number. */
-  public List<Path> keyFilesOf(int number) {
-    Path own = keyFile(keyName(number));
+  public List<Path> keyFilesOf(Seat machine) {
+    int number = machine.number();
+    List<Path> files = new ArrayList<>();
     try {
-      return hasMemoryKeys()
-          ? List.of(own, keyFile(keyName("memory-" + number, memoryKeys().get(number - 1))))
-          : List.of(own);
+      if (machine.hasReplica()) {
+        files.add(keyFile(keyName(number)));
+      }
+      if (machine.hasMemory() && hasMemoryKeys()) {
+        files.add(keyFile(keyName("memory-" + number, memoryKeys().get(number - 1))));
+      }
+      return files;
     } catch (IOException e) {
       throw settings.mistake("memories", String.valueOf(e.getMessage()));
     }

@@ -10,7 +10,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -143,7 +142,10 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
 
   /** Sorts the seats. */
   public Roster {
-    changed = changed.stream().sorted(Comparator.comparingInt(Seat::number)).toList();
+    changed =
+        changed.stream()
+            .sorted(Comparator.comparingInt(Seat::number).thenComparing(Seat::name))
+            .toList();
   }
 
   /** The roster of a group. */
@@ -151,9 +153,13 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
     return GroupFile.of(group).roster();
   }
 
-  /** The seat with this number, unless it is as in the group file. */
-  public Optional<Seat> seat(int number) {
-    return changed.stream().filter(seat -> seat.number() == number).findAny();
+  /** The seat of this replica, unless it is as in the group file. */
+  public Optional<Seat> seat(int replica) {
+    return seat(Integer.toString(replica));
+  }
+
+  Optional<Seat> seat(String name) {
+    return changed.stream().filter(seat -> seat.name().equals(name)).findAny();
   }
 
   /** The numbers that no machine has at present. */
@@ -164,51 +170,74 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
   /** The next version, with this seat. */
   public Roster with(Seat seat) {
     List<Seat> seats = new ArrayList<>(changed);
-    seats.removeIf(old -> old.number() == seat.number());
+    seats.removeIf(old -> old.name().equals(seat.name()));
     seats.add(seat);
     return new Roster(group, version + 1, restored, seats);
   }
 
   /**
-   * All seats of a group under this roster. It looks up no name.
+   * All seats of a group under this roster: one for each replica, in their order, and then the
+   * memories that run apart. It looks up no name.
    *
-   * @throws IllegalArgumentException if the group does not consist of whole machines
+   * @throws IllegalArgumentException if this roster does not fit the group
    */
   public List<Seat> seats(Group described) {
     GroupFile file = GroupFile.of(described);
-    int count = file.replicas().size();
-    if (file.memories().size() != count
-        || !IntStream.rangeClosed(1, count).allMatch(file::hasMemoryBeside)) {
-      if (version > 0) {
-        throw new IllegalArgumentException(
-            "after a change of machines, each replica must keep a memory on its host: undo the edit of "
-                + file);
-      }
-      throw new IllegalArgumentException(
-          "each replica must have the host of its memory; change this group with "
-              + (file.toleratesLies()
-                  ? "'replace-replica' and 'replace-memory'"
-                  : "'remora client members'"));
-    }
     List<Seat> seats = new ArrayList<>();
-    for (int number = 1; number <= count; number++) {
+    for (int number = 1; number <= file.replicas().size(); number++) {
       Map<String, String> addresses = new TreeMap<>();
       YamlMap replica = file.replicaEntries.get(number - 1);
       Seat.KEYS.stream()
           .filter(replica::has)
           .forEach(key -> addresses.put(key, replica.value(key, text -> text)));
-      addresses.put("memory", file.memories().get(number - 1).toString());
+      if (file.hasMemoryBeside(number) && seat(Seat.nameOfMemory(number)).isEmpty()) {
+        addresses.put("memory", file.memories().get(number - 1).toString());
+      }
       seats.add(seat(number).orElse(new Seat(number, 0, 0, false, addresses)));
     }
-    for (Seat seat : changed) {
-      if (seat.number() > seats.size() + 1) {
-        throw new IllegalArgumentException("the group file lacks machine " + (seats.size() + 1));
-      }
-      if (seat.number() > seats.size()) {
-        seats.add(seat);
+    for (int number = 1; number <= file.memories().size(); number++) {
+      if (number > file.replicas().size() || !seats.get(number - 1).hasMemory()) {
+        Map<String, String> address = Map.of("memory", file.memories().get(number - 1).toString());
+        seats.add(seat(Seat.nameOfMemory(number)).orElse(new Seat(number, 0, 0, false, address)));
       }
     }
+    boolean isResized = restored != null || !removed().isEmpty();
+    for (Seat seat : changed) {
+      if (!seats.contains(seat)) {
+        if (seat.number() != seats.size() + 1) {
+          throw new IllegalArgumentException("the group file does not fit machine " + seat.name());
+        }
+        seats.add(seat);
+        isResized = true;
+      }
+    }
+    if (isResized && !areWhole(seats)) {
+      throw new IllegalArgumentException(
+          "after this change of machines, each replica must keep a memory on its host: undo the edit of "
+              + file);
+    }
     return seats;
+  }
+
+  /**
+   * As {@link #seats}, for a change of their number.
+   *
+   * @throws IllegalArgumentException also if a machine lacks a replica or a memory
+   */
+  public List<Seat> wholeSeats(Group group) {
+    List<Seat> seats = seats(group);
+    if (!areWhole(seats)) {
+      throw new IllegalArgumentException(
+          "this needs a replica and a memory on each machine. "
+              + (group.toleratesLies()
+                  ? "Use 'remora client hand-over'"
+                  : "Add and remove single members with 'remora client members', and restore without --on"));
+    }
+    return seats;
+  }
+
+  private static boolean areWhole(List<Seat> seats) {
+    return seats.stream().allMatch(seat -> seat.hasReplica() && seat.hasMemory());
   }
 
   /** A later version, for a new log with this id on these machines alone. */
@@ -218,7 +247,7 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
 
   /** As above, under given rules. */
   public Roster foundedOn(Group file, ProcessSet founders, int id, Rules rules) {
-    List<Seat> seats = seats(file);
+    List<Seat> seats = wholeSeats(file);
     // This copy may be old, and the new one must outrank those at members and clients.
     Roster next =
         new Roster(
@@ -238,7 +267,7 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
     List<YamlMap> replicas = new ArrayList<>(replicaEntries);
     for (Seat seat : changed) {
       int at = seat.number() - 1;
-      if (at == replicas.size()) {
+      if (at == replicas.size() && seat.hasReplica()) {
         memories.add(
             memories
                 .get(0)

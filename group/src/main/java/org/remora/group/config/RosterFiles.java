@@ -82,7 +82,7 @@ public final class RosterFiles {
             InputFile.read(file.file(), BYTES_MAX), null, false, file.file().getFileSystem());
     List<String> lines = new ArrayList<>();
     for (Seat given : written.roster().seats(written)) {
-      Seat seat = file.roster().seat(given.number()).orElse(given);
+      Seat seat = file.roster().seat(given.name()).orElse(given);
       List<String> edited =
           given.addresses().keySet().stream()
               .filter(key -> seat.addresses().containsKey(key) && !seat.hasHad(given.at(key)))
@@ -90,12 +90,12 @@ public final class RosterFiles {
               .toList();
       if (!edited.isEmpty()) {
         lines.add(
-            "%s: ignored %s, because machine %d %s. Only 'remora client machine' changes its address"
+            "%s: ignored %s, because machine %s %s. Only 'remora client machine' changes its address"
                 .formatted(
                     file,
                     String.join(", ", edited),
-                    seat.number(),
-                    seat.isRemoved() ? "was removed" : "is at " + seat.addresses().get("listen")));
+                    seat.name(),
+                    seat.isRemoved() ? "was removed" : "is at " + seat.address()));
       }
     }
     return lines;
@@ -124,15 +124,15 @@ public final class RosterFiles {
    * The files that a new machine needs, relative to the group file. They include no other member's
    * key.
    */
-  public static List<String> neededBy(Group group, int number) {
+  public static List<String> neededBy(Group group, Seat seat) {
     GroupFile file = GroupFile.of(group);
     List<Path> files = new ArrayList<>(List.of(group.file()));
-    List<String> holders = new ArrayList<>(List.of("process-" + number, "memory-" + number));
+    List<String> holders = new ArrayList<>(seat.members());
     if (group.toleratesLies()) {
 
       holders.add("client");
       files.addAll(file.byzantineFiles());
-      files.addAll(ByzantineGroup.of(group).keyFilesOf(number));
+      files.addAll(ByzantineGroup.of(group).keyFilesOf(seat));
     } else {
       files.add(beside(file).orElseThrow());
     }

@@ -6,12 +6,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.remora.socket.Endpoint;
 
 /**
- * The machine that has a number in a group: a replica and its memory.
+ * A machine of a group: a replica and the memory with its number, or one of them.
  *
  * @param generation how often the number has got other addresses; 0 for those of the group file
  * @param since the generation in which the present machine has got the number; a move keeps it
@@ -48,8 +49,7 @@ public record Seat(
         || generation < since
         || generation > GENERATION_MAX
         || !KEYS.containsAll(addresses.keySet())
-        || !addresses.containsKey("listen")
-        || !addresses.containsKey("memory")) {
+        || !(addresses.containsKey("listen") || addresses.keySet().equals(Set.of("memory")))) {
       throw new IllegalArgumentException(
           "machine " + number + " is incomplete, or has moved too often");
     }
@@ -66,10 +66,62 @@ public record Seat(
     return InetSocketAddress.createUnresolved(at.host(), at.port());
   }
 
-  /** The first of these addresses that the machine has, or else {@code listen}. Not resolved. */
+  /** Whether the machine runs a replica. */
+  public boolean hasReplica() {
+    return addresses.containsKey("listen");
+  }
+
+  /** Whether the machine holds a memory. */
+  public boolean hasMemory() {
+    return addresses.containsKey("memory");
+  }
+
+  /** The operator's name for the machine: its number, or {@code memory-N} without a replica. */
+  public String name() {
+    return hasReplica() ? Integer.toString(number) : nameOfMemory(number);
+  }
+
+  /** The {@link #name} of a machine with only this memory. */
+  public static String nameOfMemory(int number) {
+    return "memory-" + number;
+  }
+
+  /**
+   * The machine with a {@link #name}.
+   *
+   * @throws IllegalArgumentException if there is none, or it was removed
+   */
+  public static Seat named(String name, List<Seat> seats) {
+    for (Seat seat : seats) {
+      if (seat.isRemoved) {
+        continue;
+      }
+      if (seat.name().equals(name)) {
+        return seat;
+      } else if (seat.hasMemory() && nameOfMemory(seat.number).equals(name)) {
+        throw new IllegalArgumentException(name + " is part of machine " + seat.name());
+      }
+    }
+    throw new IllegalArgumentException("the group has no machine " + name);
+  }
+
+  /** The names of the keys and certificates of the machine's members. */
+  public List<String> members() {
+    return Stream.of("process-", "memory-")
+        .filter(kind -> kind.equals("memory-") ? hasMemory() : hasReplica())
+        .map(kind -> kind + number)
+        .toList();
+  }
+
+  /** The address for other members, as in the group file. */
+  public String address() {
+    return Objects.requireNonNull(addresses.get(hasReplica() ? "listen" : "memory"));
+  }
+
+  /** The first of these addresses that the machine has, or else {@link #address}. Not resolved. */
   public InetSocketAddress at(String... keys) {
-    String key = Stream.of(keys).filter(addresses::containsKey).findFirst().orElse("listen");
-    return parse(Objects.requireNonNull(addresses.get(key)));
+    return parse(
+        Stream.of(keys).map(addresses::get).filter(Objects::nonNull).findFirst().orElse(address()));
   }
 
   /** This seat without a machine. */
@@ -100,10 +152,15 @@ public record Seat(
         .anyMatch(address::equals);
   }
 
-  /** Whether two machines would listen at the same address for members. */
+  /**
+   * Whether two machines would listen at the same address for members. A replica and the memory
+   * with its number must not share a host either, because they would then be one machine.
+   */
   public boolean collidesWith(Seat other) {
-    return !Collections.disjoint(
-        List.of(at(), at("memory")), List.of(other.at(), other.at("memory")));
+    return number == other.number
+        ? at().getHostString().equalsIgnoreCase(other.at().getHostString())
+        : !Collections.disjoint(
+            List.of(at(), at("memory")), List.of(other.at(), other.at("memory")));
   }
 
   /**

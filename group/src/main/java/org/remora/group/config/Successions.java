@@ -343,9 +343,9 @@ public final class Successions {
    * The hashes of a machine's TLS keys, from its certificates on this machine. With one of those
    * keys, a former machine would be one more liar in the successor.
    */
-  public static Set<String> certificatesOf(Group group, int number) {
+  public static Set<String> certificatesOf(Group group, Seat machine) {
     Set<String> hashes = new TreeSet<>();
-    for (String name : List.of("process-" + number, "memory-" + number)) {
+    for (String name : machine.members()) {
       Path file = RosterFiles.certificate(group, name).orElse(null);
       if (file == null
           || (name.startsWith("memory") && group.isOverRdma() && Files.notExists(file))) {
@@ -363,7 +363,7 @@ public final class Successions {
         throw new GroupException(
             file
                 + " is outdated: put the present certificate of machine "
-                + number
+                + machine.name()
                 + " there, so that it is revoked");
       }
       hashes.add(hash);

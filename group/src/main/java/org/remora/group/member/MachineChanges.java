@@ -102,7 +102,7 @@ public final class MachineChanges implements Machines {
   public CompletableFuture<Integer> add(Location location) {
     AtomicInteger number = new AtomicInteger();
     return run((roster, members) -> {
-          List<Seat> seats = roster.seats(keeper.group);
+          List<Seat> seats = roster.wholeSeats(keeper.group);
           // Its store and its services have started as the only ones.
           require(
               seats.size() > 1,
@@ -154,32 +154,48 @@ public final class MachineChanges implements Machines {
 
   @Override
   public CompletableFuture<Boolean> replace(int number, Location location) {
-    return relocate(number, location, false);
+    return relocate(Integer.toString(number), location, false);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> replaceMemory(int number, Location location) {
+    return relocate(Seat.nameOfMemory(number), location, false);
   }
 
   @Override
   public CompletableFuture<Boolean> move(int number, Location location) {
-    return relocate(number, location, true);
+    return relocate(Integer.toString(number), location, true);
   }
 
-  private CompletableFuture<Boolean> relocate(int number, Location location, boolean keepsStores) {
+  private CompletableFuture<Boolean> relocate(String name, Location location, boolean keepsStores) {
     return run(
         (roster, members) -> {
-          Seat old = present(roster, number);
+          Seat old = Seat.named(name, roster.seats(keeper.group));
+          int number = old.number();
           require(
-              members.replicas().contains(number) && members.memories().contains(number),
-              "machine " + number + " is no member: remove it, and add the new one");
+              (!old.hasReplica() || members.replicas().contains(number))
+                  && (!old.hasMemory() || members.memories().contains(number)),
+              "machine " + name + " is no member: remove it, and add the new one");
           Seat next =
               old.next(addresses(old, location), keepsStores || !keeper.rules.barsReplacedStores());
           boolean isThere =
               old.addresses().keySet().stream().allMatch(key -> old.at(key).equals(next.at(key)));
-          return isThere ? null : without(number, members, publish(roster, next, number));
+          return isThere
+              ? null
+              : without(
+                  old.hasReplica() ? number : 0,
+                  members,
+                  publish(roster, next, old.hasMemory() ? number : 0));
         });
   }
 
   @Override
   public CompletableFuture<Boolean> remove(int number) {
-    return run((roster, members) -> removal(number, roster, members));
+    return run(
+        (roster, members) -> {
+          var unused = roster.wholeSeats(keeper.group);
+          return removal(number, roster, members);
+        });
   }
 
   /** Also removes a member that was admitted just before its address went. */
@@ -233,8 +249,8 @@ public final class MachineChanges implements Machines {
   private Step publish(Roster before, Seat seat, int leaving) {
     for (Seat other : before.seats(keeper.group)) {
       require(
-          other.isRemoved() || other.number() == seat.number() || !other.collidesWith(seat),
-          "machine " + other.number() + " has that address");
+          other.isRemoved() || other.name().equals(seat.name()) || !other.collidesWith(seat),
+          "machine " + other.name() + " has that address");
     }
     Roster next = before.with(seat);
     require(
@@ -252,7 +268,7 @@ public final class MachineChanges implements Machines {
         : () -> replica.change(new Change(kind, number), members);
   }
 
-  /** First takes the lead from a machine that is to leave. */
+  /** First takes the lead from a replica that is to leave; 0 for none. */
   private Step without(int number, Configuration members, Step step) {
     require(
         (number != replica.process() && members.replicas().contains(replica.process()))
@@ -261,16 +277,14 @@ public final class MachineChanges implements Machines {
     return () ->
         replica
             .leader()
-            .thenCompose(leader -> leader == number ? replica.takeLead() : completedFuture(false))
+            .thenCompose(
+                leader ->
+                    leader == number && number > 0 ? replica.takeLead() : completedFuture(false))
             .thenCompose(led -> step.take());
   }
 
   private Seat present(Roster roster, int number) {
-    List<Seat> seats = roster.seats(keeper.group);
-    require(
-        number >= 1 && number <= seats.size() && !seats.get(number - 1).isRemoved(),
-        "the group has no machine " + number);
-    return seats.get(number - 1);
+    return Seat.named(Integer.toString(number), roster.wholeSeats(keeper.group));
   }
 
   private static Map<String, String> addresses(Seat like, Location location) {

@@ -133,7 +133,9 @@ public final class RosterKeeper implements AddressBook.Follower {
     for (Seat seat : next.changed()) {
       if (!roster.changed().contains(seat)) {
         // The old machine may never see this entry decided, because nobody calls it from now on.
-        if (seat.number() <= node.processes() && rules.dismissesOldMachines()) {
+        if (seat.hasReplica()
+            && seat.number() <= node.processes()
+            && rules.dismissesOldMachines()) {
           links.send(seat.number(), Value.of(next.text()));
         }
         apply(seat);
@@ -152,7 +154,7 @@ public final class RosterKeeper implements AddressBook.Follower {
     }
     return "machine "
         + own.number()
-        + (own.isRemoved() ? " was removed" : " is now at " + own.addresses().get("listen"))
+        + (own.isRemoved() ? " was removed" : " is now at " + own.address())
         + ", so switch this one off";
   }
 
@@ -210,7 +212,10 @@ public final class RosterKeeper implements AddressBook.Follower {
 
   private void apply(Seat seat) {
     if (!seat.isRemoved() || seat.number() > node.processes()) {
-      node.relocate(seat.number(), seat.at(), seat.at("memory"));
+      node.relocate(
+          seat.number(),
+          seat.hasReplica() ? seat.at() : null,
+          seat.hasMemory() ? seat.at("memory") : null);
     }
     if (seat.isRemoved()) {
       disconnectLater(seat);
@@ -218,8 +223,8 @@ public final class RosterKeeper implements AddressBook.Follower {
     LOG.info(
         "replica {}: machine {} is {}",
         node.self(),
-        seat.number(),
-        seat.isRemoved() ? "removed" : "at " + seat.addresses().get("listen"));
+        seat.name(),
+        seat.isRemoved() ? "removed" : "at " + seat.address());
   }
 
   synchronized void watch(Consumer<Group> listener) {

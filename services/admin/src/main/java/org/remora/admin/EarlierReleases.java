@@ -10,9 +10,13 @@ final class EarlierReleases {
 
   private EarlierReleases() {}
 
-  /** Whether a replica would stop at a change of machines, as those before 0.4 do. */
-  static boolean stopsAtMachineChange(Map<String, Object> status) {
-    return !status.containsKey(FOLLOWS_MACHINES);
+  /**
+   * Whether a replica would stop at a change of machines, as those before 0.4 do. Release 0.4 also
+   * does unless each machine has a replica and a memory.
+   */
+  static boolean stopsAtMachineChange(Map<String, Object> status, boolean areWhole) {
+    return !status.containsKey(FOLLOWS_MACHINES)
+        || (!areWhole && "0.4".equals(status.get("release")));
   }
 
   /** The status with the field {@code release} at its end, if it lacks that. */
@@ -27,7 +31,7 @@ final class EarlierReleases {
     if (fields.containsKey("release") || !fields.containsKey("replica") || end < 0) {
       return status;
     }
-    String release = stopsAtMachineChange(fields) ? "0.3 or earlier" : "0.4";
+    String release = fields.containsKey(FOLLOWS_MACHINES) ? "0.4" : "0.3 or earlier";
     return status.substring(0, end) + ",\"release\":\"" + release + "\"}";
   }
 }

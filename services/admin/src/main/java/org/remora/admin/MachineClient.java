@@ -17,6 +17,7 @@ import org.remora.group.Machines;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Replacement;
+import org.remora.group.config.Seat;
 import org.remora.group.config.Successions;
 import org.remora.memory.ProcessSet;
 
@@ -33,7 +34,8 @@ public final class MachineClient {
 
   private AdminClient admin;
   private Group group;
-  private Revoker revoker = Successions::certificatesOf;
+  private Revoker revoker =
+      (of, number) -> Successions.certificatesOf(of, Succession.seat(of, Integer.toString(number)));
 
   /** The entry that the awaited machine must reach; −1 before it has answered. */
   private long goal = -1;
@@ -49,6 +51,11 @@ public final class MachineClient {
   public interface Revoker {
     /** The hashes of all TLS keys of a machine, as {@code TlsSecurity.keyHash} gives them. */
     Set<String> keysOf(Group group, int machine);
+
+    /** The same for a machine with only a memory; by default from the group's directory. */
+    default Set<String> keysOfMemory(Group group, int memory) {
+      return Successions.certificatesOf(group, Succession.seat(group, Seat.nameOfMemory(memory)));
+    }
   }
 
   /** Uses a revoker, in place of the certificates that the group's directory has for a machine. */
@@ -96,11 +103,26 @@ public final class MachineClient {
 
   /** As {@link Machines#replace}. */
   public void replace(int number, Location location) throws AdminException, InterruptedException {
+    replace(Integer.toString(number), location);
+  }
+
+  /**
+   * As {@link Machines#replace} for a number, and as {@link Machines#replaceMemory} for a name such
+   * as {@code memory-2}.
+   */
+  public void replace(String machine, Location location)
+      throws AdminException, InterruptedException {
+    if (!machine.matches("(memory-)?-?[0-9]+")) {
+      throw new IllegalArgumentException("a machine is named NUMBER or memory-NUMBER");
+    }
     if (!group.toleratesLies()) {
-      change("replace/" + number + query(location));
+      change(
+          (machine.startsWith("memory-") ? "replace-memory/" : "replace/")
+              + machine.replaceFirst("^memory-", "")
+              + query(location));
       return;
     }
-    Optional<Replacement> planned = Succession.replacement(administered(), number, location);
+    Optional<Replacement> planned = Succession.replacement(administered(), machine, location);
     if (planned.isPresent()) {
       succeed(planned.get());
     }
@@ -212,13 +234,26 @@ public final class MachineClient {
   /** Ends a Byzantine log, unless its successor would have to wait for the changed machine. */
   private void succeed(Replacement planned) throws AdminException, InterruptedException {
     int number = planned.replica();
-    Replacement change = planned.adds() ? planned : planned.revoking(revoker.keysOf(group, number));
+    int memory = planned.memory() == null ? 0 : planned.memory().number();
+    Replacement change =
+        planned.adds()
+            ? planned
+            : planned.revoking(
+                number == 0 ? revoker.keysOfMemory(group, memory) : revoker.keysOf(group, number));
     Group next = Successions.after(group, change);
-    int needed = Succession.quorum(next);
+    int memories = Succession.quorum(next);
+    boolean isWhole = isWhole();
+    // The replica of a whole machine stands for its memory.
+    int needed = isWhole ? memories : Succession.faults(next) + 1;
     long end = System.nanoTime() + admin.patience.toNanos();
     while (true) {
       List<Optional<String>> statuses = admin.statuses();
-      ProcessSet others = serving(statuses).without(ProcessSet.of(number));
+      ProcessSet others =
+          ProcessSet.of(
+              serving(statuses).stream()
+                  .filter(p -> p != number)
+                  .filter(p -> isWhole || reached(statuses.get(p - 1), memory) >= memories)
+                  .toArray());
       if (others.size() >= needed) {
         if (change.resize() != null) {
           requireRelease(
@@ -234,10 +269,26 @@ public final class MachineClient {
       }
       pause(
           end,
-          "the group would need %s machines besides machine %s, but only %s serve; nothing was changed"
-              .formatted(needed, number, others.stream().boxed().toList()));
+          "the group would need %s besides machine %s, but only %s serve; nothing was changed"
+              .formatted(
+                  needed + (isWhole ? " machines" : " replicas with " + memories + " memories"),
+                  number == 0 ? Seat.nameOfMemory(memory) : number,
+                  others.stream().boxed().toList()));
     }
     moveTo(Succession.end(group, change, admin.patience));
+  }
+
+  /** How many memories count for a replica, besides one. */
+  private long reached(Optional<String> status, int besides) {
+    Map<String, Object> fields = Json.parse(status.orElseThrow());
+    return IntStream.rangeClosed(1, group.memories().size())
+        .filter(memory -> memory != besides && counts(fields, memory))
+        .count();
+  }
+
+  private static boolean counts(Map<String, Object> status, long memory) {
+    return !Json.numbers(status, "emptiedMemories").contains(memory)
+        && !Json.numbers(status, "silentMemories").contains(memory);
   }
 
   /**
@@ -271,15 +322,19 @@ public final class MachineClient {
     return Integer.parseInt(answer[0]);
   }
 
-  private static void requireRelease(List<Map<String, Object>> statuses) throws AdminException {
+  private void requireRelease(List<Map<String, Object>> statuses) throws AdminException {
     for (Map<String, Object> status : statuses) {
-      if (!status.isEmpty() && EarlierReleases.stopsAtMachineChange(status)) {
+      if (!status.isEmpty() && EarlierReleases.stopsAtMachineChange(status, isWhole())) {
         throw new AdminException(
             "replica "
                 + status.get("replica")
                 + " runs an earlier release, and would stop: upgrade it first; nothing was changed");
       }
     }
+  }
+
+  private boolean isWhole() {
+    return Succession.seats(group).stream().allMatch(seat -> seat.hasReplica() && seat.hasMemory());
   }
 
   private List<Map<String, Object>> statuses() throws AdminException, InterruptedException {
@@ -311,24 +366,45 @@ public final class MachineClient {
           FailureText.line(
               progress + ", and is " + health + ": " + own.getOrDefault("detail", "")));
     }
-    boolean counts =
-        !Json.numbers(own, "emptiedMemories").contains((long) number)
-            && !Json.numbers(own, "silentMemories").contains((long) number);
+    boolean hasMemory = Succession.seats(group).get(number - 1).hasMemory();
+    boolean counts = !hasMemory || counts(own, number);
     if (group.toleratesLies()) {
       return counts && Boolean.FALSE.equals(own.get("countsAsFaulty"))
           ? Optional.empty()
           : Optional.of(progress + ", and does not count yet");
     }
     goal = goal < 0 ? Json.number(leader, "applied") : goal;
-    List<Long> filled = Json.numbers(leader, "acknowledgedAt");
     if (Json.number(own, "stored") < goal) {
       return Optional.of(progress);
     }
-    return counts
-            && Json.numbers(leader, "memories").contains((long) number)
-            && filled.size() >= number
-            && filled.get(number - 1) >= goal
+    return !hasMemory || (counts && isFilled(leader, number))
         ? Optional.empty()
         : Optional.of(progress + ", and its memory does not count yet");
+  }
+
+  /** As {@link #lack}, for a machine with only a memory. On the crash log it writes one entry. */
+  public Optional<String> lackOfMemory(int number) throws AdminException, InterruptedException {
+    if (goal < 0 && !group.toleratesLies()) {
+      var unused = admin.post("/sessions"); // The old memory may have all earlier entries.
+    }
+    List<Map<String, Object>> serving = statuses().stream().filter(MachineClient::serves).toList();
+    if (goal < 0) {
+      goal = serving.stream().mapToLong(each -> Json.number(each, "applied")).max().orElse(-1);
+    }
+    long witnesses =
+        serving.stream()
+            .filter(status -> counts(status, number))
+            .filter(status -> group.toleratesLies() || isFilled(status, number))
+            .count();
+    return witnesses > (group.toleratesLies() ? Succession.faults(group) : 0)
+        ? Optional.empty()
+        : Optional.of("does not answer, or does not count yet");
+  }
+
+  private boolean isFilled(Map<String, Object> leader, int memory) {
+    List<Long> filled = Json.numbers(leader, "acknowledgedAt");
+    return Json.numbers(leader, "memories").contains((long) memory)
+        && filled.size() >= memory
+        && filled.get(memory - 1) >= goal;
   }
 }

@@ -18,7 +18,7 @@ import org.remora.memory.Value;
  */
 final class MachineRoutes {
   private static final Pattern CHANGE =
-      Pattern.compile("add|(admit|replace|move|remove)/([0-9]{1,9})");
+      Pattern.compile("add|(admit|replace|replace-memory|move|remove)/([0-9]{1,9})");
 
   private MachineRoutes() {}
 
@@ -37,7 +37,8 @@ final class MachineRoutes {
   private static CompletableFuture<Response> change(Member member, Request request) {
     Matcher words = CHANGE.matcher(request.rest());
     if (!words.matches()) {
-      throw new HttpException(400, "expected add, admit/N, replace/N, move/N or remove/N");
+      throw new HttpException(
+          400, "expected add, admit/N, replace/N, replace-memory/N, move/N or remove/N");
     }
     String verb = Objects.requireNonNullElse(words.group(1), "add");
     int number = verb.equals("add") ? 0 : Integer.parseInt(words.group(2));
@@ -50,7 +51,8 @@ final class MachineRoutes {
         .thenCompose(
             members -> {
               // The only member refuses by itself, and says why.
-              if ((number == member.number() && members.replicas().size() > 1)
+              boolean isOwn = number == member.number() && !verb.equals("replace-memory");
+              if ((isOwn && members.replicas().size() > 1)
                   || !members.replicas().contains(member.number())) {
                 throw new HttpException(503, "another member must make this change");
               }
@@ -59,6 +61,8 @@ final class MachineRoutes {
                 case "admit" -> machines.admit(number).thenApply(changed -> number);
                 case "replace" ->
                     machines.replace(number, location(request)).thenApply(changed -> number);
+                case "replace-memory" ->
+                    machines.replaceMemory(number, location(request)).thenApply(changed -> number);
                 case "move" ->
                     machines.move(number, location(request)).thenApply(changed -> number);
                 default -> machines.remove(number).thenApply(changed -> number);

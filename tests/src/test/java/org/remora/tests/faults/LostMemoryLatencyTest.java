@@ -14,6 +14,7 @@ import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
+import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.support.Integration;
@@ -91,8 +92,8 @@ class LostMemoryLatencyTest {
       measure(replica, "memory 3 killed");
       await("the silence to be told")
           .until(
-              () -> replica.status().join().health(),
-              seen -> seen == ReplicaStatus.Health.DEGRADED);
+              () -> replica.status().join().summary().health(),
+              seen -> seen == LogStatus.Health.DEGRADED);
       ReplicaStatus status = replica.status().get(60, TimeUnit.SECONDS);
       assertThat(status.silentMemories()).containsExactly(3);
       assertThat(status.applied()).isGreaterThanOrEqualTo(6L * APPENDS);

@@ -16,8 +16,8 @@ import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaListener;
 import org.remora.crash.log.ReplicaStarter;
-import org.remora.crash.log.ReplicaStatus;
 import org.remora.crash.log.ReplicatedLog;
+import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.members.Simulation;
@@ -73,7 +73,7 @@ class AbsentMemoryTest {
     CompletableFuture<Value> early = replica.append(Value.ofWord(3));
     sim.runFor(Duration.ofSeconds(4));
     assertThat(silent).containsExactly(1, 2, 3);
-    assertThat(sim.get(replica.status()).health()).isEqualTo(ReplicaStatus.Health.CUT_OFF);
+    assertThat(sim.get(replica.status()).summary().health()).isEqualTo(LogStatus.Health.CUT_OFF);
 
     startMemories();
     assertThat(early.get(2, TimeUnit.SECONDS).word()).isEqualTo(3);

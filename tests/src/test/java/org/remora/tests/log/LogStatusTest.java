@@ -19,6 +19,7 @@ import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaListener;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.crash.log.ReplicatedLog;
+import org.remora.log.LogStatus;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -98,7 +99,7 @@ class LogStatusTest {
       join(world, 3);
       runFor(world, 1_000);
       ReplicaStatus status = await(world, replicas[3].status());
-      assertThat(status.health()).isEqualTo(ReplicaStatus.Health.UP);
+      assertThat(status.summary().health()).isEqualTo(LogStatus.Health.UP);
       assertThat(status.leader()).isEqualTo(1);
       assertThat(await(world, replicas[3].readStale(Value.EMPTY)).word()).isEqualTo(commands);
       assertThat(await(world, replicas[1].status()).mayRestartNext()).isTrue();

@@ -8,6 +8,7 @@ import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.LogWorld;
 import org.remora.crash.log.ReplicaStatus;
+import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
@@ -110,7 +111,7 @@ class LogTransferTest {
     }
     ReplicaStatus status = log.await(log.replicas.get(2).status());
     assertThat(status.leader()).isEqualTo(2);
-    assertThat(status.health()).isEqualTo(ReplicaStatus.Health.UP);
+    assertThat(status.summary().health()).isEqualTo(LogStatus.Health.UP);
     log.runUntilAllApplied(40);
     assertThat(log.journal.violations()).isEmpty();
   }

@@ -42,7 +42,7 @@ public record Ports(int version, List<InetSocketAddress> addresses, ProcessSet r
       return "";
     }
     StringBuilder text = new StringBuilder().append(roster.version());
-    for (Seat seat : roster.seats(GroupFile.of(group))) {
+    for (Seat seat : roster.seats(group).stream().filter(Seat::hasReplica).toList()) {
       text.append(seat.isRemoved() ? " -" : seat.generation() > 0 ? " +" : " =");
       text.append(text(group.clients(seat.number()).orElse(seat.at("admin"))))
           .append(',')

@@ -10,6 +10,7 @@ import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.group.Location;
 import org.remora.group.Machines;
+import org.remora.group.config.Seat;
 import org.remora.group.config.Successions;
 
 /**
@@ -58,10 +59,19 @@ public final class SignedMachines implements Machines {
 
   @Override
   public CompletableFuture<Boolean> replace(int number, Location location) {
+    return replace(Integer.toString(number), location);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> replaceMemory(int number, Location location) {
+    return replace(Seat.nameOfMemory(number), location);
+  }
+
+  private CompletableFuture<Boolean> replace(String machine, Location location) {
     return run(
         client -> {
           Group before = client.refresh();
-          client.replace(number, location);
+          client.replace(machine, location);
           return !client.group().equals(before);
         });
   }

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient;
 import org.remora.admin.AdminException;
@@ -64,10 +65,26 @@ public final class Succession {
 
   /** The machines of a group, on either log. The removed ones keep their last addresses. */
   public static List<Seat> seats(Group group) {
+    return checked(group, () -> Roster.of(group).seats(group)).stream()
+        .map(seat -> group.removed().contains(seat.number()) ? seat.removed() : seat)
+        .toList();
+  }
+
+  /** As {@link #seats}, but refuses a group in which a machine lacks a replica or a memory. */
+  public static List<Seat> wholeSeats(Group group) {
+    var unused = checked(group, () -> Roster.of(group).wholeSeats(group));
+    return seats(group);
+  }
+
+  /** The present machine with a {@link Seat#name}. */
+  public static Seat seat(Group group, String name) {
+    List<Seat> seats = seats(group);
+    return checked(group, () -> Seat.named(name, seats));
+  }
+
+  private static <T> T checked(Group group, Supplier<T> result) {
     try {
-      return Roster.of(group).seats(group).stream()
-          .map(seat -> group.removed().contains(seat.number()) ? seat.removed() : seat)
-          .toList();
+      return result.get();
     } catch (IllegalArgumentException e) {
       throw new GroupException(group + ": " + e.getMessage());
     }
@@ -75,7 +92,7 @@ public final class Succession {
 
   /** The number of the machine that an earlier change has put at this place; 0 for none. */
   public static int arrivedAt(Group group, Location place) {
-    List<Seat> seats = seats(group);
+    List<Seat> seats = wholeSeats(group);
     Seat wanted = moved(seats.get(0), place);
     for (Group each = group;
         Successions.predecessor(each).isPresent();
@@ -92,7 +109,7 @@ public final class Succession {
 
   /** Plans a further machine under the lowest free number, and generates its keys. */
   public static Replacement addition(Group group, Location place) {
-    List<Seat> seats = seats(group);
+    List<Seat> seats = wholeSeats(group);
     int number = group.removed().stream().min().orElse(seats.size() + 1);
     if (number > ByzantineLog.PROCESSES_MAX) {
       throw new GroupException(
@@ -100,22 +117,20 @@ public final class Succession {
     } else if (GroupFile.of(group).lacksDirectory()) {
       throw new GroupException("the new machine needs 'directory' in the group file");
     }
-    return arrival(
-        group, number, moved(seats.get(0), place), new Resize(true, lyingAfter(group, 1)));
+    Seat added = new Seat(number, 0, 0, false, moved(seats.get(0), place).addresses());
+    return arrival(group, added, new Resize(true, lyingAfter(group, 1)));
   }
 
-  /** Plans an empty machine under a number, and generates its keys; empty if that is there. */
-  public static Optional<Replacement> replacement(Group group, int number, Location place) {
-    Seat old = present(group, number);
+  /** Plans an empty machine under a name, and generates its keys; empty if that is there. */
+  public static Optional<Replacement> replacement(Group group, String name, Location place) {
+    Seat old = seat(group, name);
     Seat next = moved(old, place);
-    return old.at().equals(next.at())
-        ? Optional.empty()
-        : Optional.of(arrival(group, number, next, null));
+    return old.at().equals(next.at()) ? Optional.empty() : Optional.of(arrival(group, next, null));
   }
 
   /** Plans the removal of a machine. Nobody keeps the private halves of its new keys. */
   public static Replacement removal(Group group, int number) {
-    present(group, number);
+    var unused = List.of(wholeSeats(group), seat(group, Integer.toString(number)));
     int fewest = group.lyingMemories() > 0 ? 4 : 3;
     if (machines(group) <= fewest) {
       throw new GroupException(
@@ -125,11 +140,13 @@ public final class Succession {
               + number
               + ", or add another first");
     }
-    return of(
-        group,
+    Function<String, PublicKey> keys = name -> PrivateKey.generate().publicKey();
+    return new Replacement(
         number,
-        name -> PrivateKey.generate().publicKey(),
+        keys.apply("process"),
         Map.of(),
+        memory(group, number, keys, null),
+        Set.of(),
         new Resize(false, lyingAfter(group, -1)));
   }
 
@@ -144,43 +161,32 @@ public final class Succession {
     return now > 0 && now == (machines(group) - 1) / 3 ? most : Math.min(now, most);
   }
 
-  private static Seat present(Group group, int number) {
-    List<Seat> seats = seats(group);
-    if (number < 1 || number > seats.size() || seats.get(number - 1).isRemoved()) {
-      throw new GroupException("the group has no machine " + number);
-    }
-    return seats.get(number - 1);
-  }
-
   private static Seat moved(Seat like, Location to) {
     return new Seat(
         like.number(), 0, 0, false, like.addressesOn(to.host(), to.card(), to.firstPort()));
   }
 
-  private static Replacement arrival(Group group, int number, Seat place, @Nullable Resize resize) {
+  private static Replacement arrival(Group group, Seat place, @Nullable Resize resize) {
     for (Seat other : seats(group)) {
-      if (!other.isRemoved() && other.number() != number && other.collidesWith(place)) {
-        throw new GroupException("machine " + other.number() + " has that address");
+      if (!other.isRemoved() && !other.name().equals(place.name()) && other.collidesWith(place)) {
+        throw new GroupException("machine " + other.name() + " has that address");
       }
     }
-    return of(
-        group, number, name -> newKey(ByzantineGroup.of(group), name), place.addresses(), resize);
+    int number = place.number();
+    Function<String, PublicKey> keys = name -> newKey(ByzantineGroup.of(group), name);
+    Map<String, String> ofReplica = new TreeMap<>(place.addresses());
+    Replacement.Memory memory =
+        place.hasMemory() ? memory(group, number, keys, ofReplica.remove("memory")) : null;
+    return place.hasReplica()
+        ? new Replacement(
+            number, keys.apply("process-" + number), ofReplica, memory, Set.of(), resize)
+        : new Replacement(0, null, Map.of(), memory, Set.of());
   }
 
-  private static Replacement of(
-      Group group,
-      int number,
-      Function<String, PublicKey> keys,
-      Map<String, String> addresses,
-      @Nullable Resize resize) {
-    Map<String, String> ofReplica = new TreeMap<>(addresses);
-    Replacement.Memory memory =
-        new Replacement.Memory(
-            number,
-            ByzantineGroup.of(group).hasMemoryKeys() ? keys.apply("memory-" + number) : null,
-            ofReplica.remove("memory"));
-    return new Replacement(
-        number, keys.apply("process-" + number), ofReplica, memory, Set.of(), resize);
+  private static Replacement.Memory memory(
+      Group group, int number, Function<String, PublicKey> keys, @Nullable String address) {
+    boolean hasKey = ByzantineGroup.of(group).hasMemoryKeys();
+    return new Replacement.Memory(number, hasKey ? keys.apply("memory-" + number) : null, address);
   }
 
   /**
