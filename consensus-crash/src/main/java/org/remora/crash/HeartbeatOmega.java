@@ -117,7 +117,7 @@ public final class HeartbeatOmega implements Omega {
   private final HeartbeatExchange exchange;
   private final Election election;
   private final HeartbeatPace pace;
-  private final Unrest unrest;
+  private final LeaderChurnWarning unrest;
   private final Links links;
   private final List<Runnable> listeners = new ArrayList<>();
 
@@ -196,7 +196,8 @@ public final class HeartbeatOmega implements Omega {
     restarted = new boolean[processes + 1];
     broken = new int[processes + 1];
     timeouts = new HeartbeatTimeouts(processes, settings.fall(), isCalm(), settings.calmPeriods());
-    unrest = new Unrest(process.self(), settings.periodNanos, settings.fall(), timeouts);
+    unrest =
+        new LeaderChurnWarning(process.self(), settings.periodNanos, settings.fall(), timeouts);
     // All processes count as alive at first, so that process 1 leads from the start.
     for (int p = 1; p <= processes; p++) {
       scores[p] = settings.scoreMax;

@@ -13,7 +13,7 @@ import org.remora.group.DecisionTable.Forget;
 import org.remora.group.DecisionTable.Propose;
 import org.remora.group.DecisionTable.Read;
 import org.remora.group.decisions.CallQueue;
-import org.remora.group.decisions.Farewell;
+import org.remora.group.decisions.ExitBarrier;
 import org.remora.log.Origin;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.ProcessSet;
@@ -170,7 +170,7 @@ public final class Decisions implements AutoCloseable {
       ProcessSet missing =
           isLearner()
               ? ProcessSet.none()
-              : Farewell.say(member, Math.max(0, Math.min(nanos, WAIT_MAX.toNanos()))).get();
+              : ExitBarrier.say(member, Math.max(0, Math.min(nanos, WAIT_MAX.toNanos()))).get();
       if (!missing.isEmpty()) {
         LoggerFactory.getLogger(Member.class)
             .warn(

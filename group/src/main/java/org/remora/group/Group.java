@@ -11,7 +11,7 @@ import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogSettings;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
-import org.remora.group.config.Roster;
+import org.remora.group.config.MachineList;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Successions;
 import org.remora.group.config.Transport;
@@ -67,7 +67,7 @@ public interface Group {
   default Group withMachines(String text) {
     try {
       GroupFile file = GroupFile.of(this);
-      return toleratesLies() ? Successions.with(file, text) : file.with(Roster.parse(text));
+      return toleratesLies() ? Successions.with(file, text) : file.with(MachineList.parse(text));
     } catch (IllegalArgumentException e) {
       throw new GroupException(String.valueOf(e.getMessage()));
     }
@@ -76,7 +76,7 @@ public interface Group {
   /** The numbers of the machines that were removed. The lists keep their last addresses. */
   default ProcessSet removed() {
     GroupFile file = GroupFile.of(this);
-    return toleratesLies() ? Successions.removed(file) : file.roster().removed();
+    return toleratesLies() ? Successions.removed(file) : file.machineList().removed();
   }
 
   /** Prepares the start of the member that has this replica. */

@@ -13,7 +13,7 @@ import org.remora.crash.log.Backups;
 import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.ReplicaMetrics;
-import org.remora.group.service.ServiceKeeper;
+import org.remora.group.service.ServiceDriver;
 import org.remora.log.Log;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
@@ -186,7 +186,7 @@ public class Member implements AutoCloseable {
    */
   public final void restore(Path file) throws IOException, InterruptedException {
     LoopFuture.checkMayWait(node());
-    ServiceKeeper keeper = parts().keeper;
+    ServiceDriver keeper = parts().keeper;
     if (keeper == null) {
       throw new UnsupportedOperationException(
           "this member's state machine cannot restore a backup");

@@ -16,7 +16,7 @@ import org.remora.group.member.LeaderThread;
 import org.remora.group.member.Resources;
 import org.remora.group.service.ServiceBackup;
 import org.remora.group.service.ServiceCore;
-import org.remora.group.service.ServiceKeeper;
+import org.remora.group.service.ServiceDriver;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.memory.Node;
@@ -45,7 +45,7 @@ final class MemberParts implements Lifetime {
   final Resources resources;
 
   /** Null unless the state machine is that of a {@link Service}. */
-  final @Nullable ServiceKeeper keeper;
+  final @Nullable ServiceDriver keeper;
 
   /** The machines of a Byzantine group; null unless a host runs this member. */
   volatile @Nullable Machines administered;
@@ -72,7 +72,7 @@ final class MemberParts implements Lifetime {
     resources.add(this::handOver);
     keeper =
         ServiceCore.of(machine)
-            .map(core -> new ServiceKeeper(core, node, log, resources::failure))
+            .map(core -> new ServiceDriver(core, node, log, resources::failure))
             .orElse(null);
     if (keeper != null) {
       resources.watch(keeper::failure);
@@ -89,7 +89,7 @@ final class MemberParts implements Lifetime {
     if (keeper != null) {
       keeper.start(backup);
     }
-    LimitKeeper.start(this, heapBytes);
+    LimitVoter.start(this, heapBytes);
   }
 
   @Override

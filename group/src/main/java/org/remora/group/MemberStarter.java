@@ -26,16 +26,16 @@ import org.remora.group.client.Reception;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.FoundingSigns;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.MachineList;
+import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Ownership;
-import org.remora.group.config.Roster;
-import org.remora.group.config.RosterFiles;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Trust;
 import org.remora.group.database.DatabaseMachine;
 import org.remora.group.member.FaultLogger;
 import org.remora.group.member.MachineChanges;
+import org.remora.group.member.MachineListFollower;
 import org.remora.group.member.Resources;
-import org.remora.group.member.RosterKeeper;
 import org.remora.group.member.Wrappers;
 import org.remora.group.service.ServiceBackup;
 import org.remora.group.service.ServiceCore;
@@ -86,7 +86,8 @@ public final class MemberStarter {
               .formatted(number, group, number));
     }
     self =
-        RosterFiles.ownNumber(group, "the number of the member", number, group.replicas().size());
+        MachineListFiles.ownNumber(
+            group, "the number of the member", number, group.replicas().size());
     withMemory = group.hasMemoryBeside(self);
     heartbeatNanos = group.heartbeats().periodNanos();
   }
@@ -373,7 +374,7 @@ public final class MemberStarter {
   }
 
   private MemberParts startCrash(StateMachine machine, Resources held) throws IOException {
-    loadRoster();
+    loadMachineList();
     LogIdentity identity = Ownership.ofReplica(group, self, held::offload);
     String signs =
         restores || LogIdentity.isLog(identity.value())
@@ -405,31 +406,31 @@ public final class MemberStarter {
     if (forTests && archive instanceof FileArchive) {
       settings = settings.withTransfer(0, settings.chunkBytes());
     }
-    RosterKeeper roster = new RosterKeeper(group, node, held::offload);
+    MachineListFollower machineList = new MachineListFollower(group, node, held::offload);
     ReplicaStarter starter =
         ReplicatedLog.starter(node, machine, settings)
             .heartbeats(group.heartbeats(heartbeatNanos))
             .members(group.members())
-            .addresses(roster)
+            .addresses(machineList)
             .archive(archive)
             .identity(identity, signs)
             .listener(listener == null ? listeners : listeners.and(listener));
     Replica replica =
         (forTests || held.platform.isSimulated() ? starter : starter.rehearseTakeovers()).start();
-    MachineChanges changes = new MachineChanges(roster, replica);
+    MachineChanges changes = new MachineChanges(machineList, replica);
     held.machines = changes;
-    changes.shareRoster();
+    changes.shareMachineList();
     if (metrics != null) {
       metrics.observe(replica, ReplicaMetrics.PERIOD_NANOS);
     }
     return serve(new MemberParts(group, node, replica, metrics, held, machine), null);
   }
 
-  private void loadRoster() {
-    GroupFile stored = RosterFiles.follow(group, RosterFiles.inStore(group, self));
+  private void loadMachineList() {
+    GroupFile stored = MachineListFiles.follow(group, MachineListFiles.inStore(group, self));
     // A store from before a restore must not bring back the old log's id. It is refused below.
-    if (group.roster().restored() == null
-        || group.roster().restored().equals(stored.roster().restored())) {
+    if (group.machineList().restored() == null
+        || group.machineList().restored().equals(stored.machineList().restored())) {
       group = stored;
     }
     Starts.requirePresent(group, self);
@@ -488,11 +489,12 @@ public final class MemberStarter {
       MemberParts member, @Nullable Function<Value, CompletableFuture<Value>> signed)
       throws IOException {
     MachineChanges changes = member.resources.machines;
-    Supplier<Roster> roster = changes == null ? group::roster : changes::roster;
+    Supplier<MachineList> machineList = changes == null ? group::machineList : changes::machineList;
     Function<Value, CompletableFuture<Value>> answers =
         member.keeper == null
             ? signed
-            : new Reception(group, member.node, member.log, member.keeper, signed).following(roster)
+            : new Reception(group, member.node, member.log, member.keeper, signed)
+                    .following(machineList)
                 ::answer;
     SocketGuest.Port port =
         answers == null

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.group.client.Feed;
 import org.remora.group.config.GroupFile;
 import org.remora.group.service.Events;
-import org.remora.group.service.ServiceKeeper;
+import org.remora.group.service.ServiceDriver;
 import org.remora.log.internal.Arguments;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -167,8 +167,8 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
     return decisions;
   }
 
-  private static ServiceKeeper keeper(MemberParts parts) {
-    ServiceKeeper keeper = parts.keeper;
+  private static ServiceDriver keeper(MemberParts parts) {
+    ServiceDriver keeper = parts.keeper;
     if (keeper == null) {
       throw new IllegalStateException(
           "a service has no versions or events if a wrapper of its state machine does not forward feature(Class)");

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.ClosedReplicaException;
-import org.remora.group.decisions.Farewell;
+import org.remora.group.decisions.ExitBarrier;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
@@ -117,8 +117,8 @@ class DecisionsTest {
     try (var group = start(byzantine)) {
       group.kill(3);
       Decision made = Decisions.of(group.member(1)).propose("x", "early").get();
-      var one = Farewell.say(group.member(1), MINUTE);
-      var two = Farewell.say(group.member(2), MINUTE);
+      var one = ExitBarrier.say(group.member(1), MINUTE);
+      var two = ExitBarrier.say(group.member(2), MINUTE);
       group.simulation().runFor(Duration.ofSeconds(3));
       assertThat(List.of(one, two)).noneMatch(CompletableFuture::isDone);
 
@@ -151,13 +151,14 @@ class DecisionsTest {
   @Test
   void theFarewellOfAnEarlierRunDoesNotCount() throws Exception {
     try (var group = start(false)) {
-      assertThat(Farewell.say(group.member(3), MINUTE / 60).get()).isEqualTo(ProcessSet.of(1, 2));
+      assertThat(ExitBarrier.say(group.member(3), MINUTE / 60).get())
+          .isEqualTo(ProcessSet.of(1, 2));
       group.kill(3);
       Decisions again = Decisions.of(group.restart(3));
       again.read("x").get();
 
-      var one = Farewell.say(group.member(1), MINUTE);
-      var two = Farewell.say(group.member(2), MINUTE / 20);
+      var one = ExitBarrier.say(group.member(1), MINUTE);
+      var two = ExitBarrier.say(group.member(2), MINUTE / 20);
       group.simulation().runFor(Duration.ofSeconds(4));
       assertThat(one).isNotDone();
       assertThat(two).isCompletedWithValue(ProcessSet.of(3));
@@ -166,7 +167,7 @@ class DecisionsTest {
       // Member 3 now holds the acknowledgements for its earlier run.
       group.kill(2);
       group.restart(2).awaitReady(Duration.ofMinutes(1));
-      assertThat(Farewell.say(group.member(3), MINUTE / 20).get()).isEqualTo(ProcessSet.of(2));
+      assertThat(ExitBarrier.say(group.member(3), MINUTE / 20).get()).isEqualTo(ProcessSet.of(2));
       assertThat(one).isCompletedWithValue(ProcessSet.none());
     }
   }
@@ -174,10 +175,10 @@ class DecisionsTest {
   @Test
   void aMemberThatWasDoneAndHasLeftNeedNotAcknowledge() throws Exception {
     try (var group = start(false)) {
-      Farewell.say(group.member(3), MINUTE / 60).get();
-      var one = Farewell.say(group.member(1), MINUTE);
+      ExitBarrier.say(group.member(3), MINUTE / 60).get();
+      var one = ExitBarrier.say(group.member(1), MINUTE);
       group.kill(3);
-      var two = Farewell.say(group.member(2), MINUTE);
+      var two = ExitBarrier.say(group.member(2), MINUTE);
       group.simulation().runFor(Duration.ofSeconds(3));
       assertThat(List.of(one, two)).allMatch(each -> ProcessSet.none().equals(each.getNow(null)));
     }

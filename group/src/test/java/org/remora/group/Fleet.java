@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.ReplicaListener;
 import org.remora.crash.log.ReplicaStatus;
-import org.remora.group.config.Roster;
+import org.remora.group.config.MachineList;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.files.DurableFiles;
 import org.remora.sim.cluster.SimMachine;
@@ -28,7 +28,7 @@ final class Fleet {
 
   final Site site;
   final GroupBuilder written;
-  final Roster.Rules rules;
+  final MachineList.Rules rules;
   final SortedMap<Integer, Member> members = new TreeMap<>();
 
   /** By member: its machine. */
@@ -49,10 +49,10 @@ final class Fleet {
   private CompletableFuture<Long> pending;
 
   Fleet(long seed, int size) throws Exception {
-    this(seed, size, Roster.Rules.KEPT);
+    this(seed, size, MachineList.Rules.KEPT);
   }
 
-  Fleet(long seed, int size, Roster.Rules rules) throws Exception {
+  Fleet(long seed, int size, MachineList.Rules rules) throws Exception {
     this.rules = rules;
     site = new Site(seed);
     snapshots = seed % 2 == 0;
@@ -135,7 +135,7 @@ final class Fleet {
   /** Checks that a member still calls each memory that it counts. */
   void checkCalled(int number) {
     Member member = members.get(number);
-    ProcessSet removed = member.parts().resources.machines.roster().removed();
+    ProcessSet removed = member.parts().resources.machines.machineList().removed();
     assertThat(configurations.get(number).memories().stream().filter(removed::contains))
         .as("removed memories that count")
         .isEmpty();

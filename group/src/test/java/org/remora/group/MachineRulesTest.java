@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.MachineList.Rules;
 import org.remora.group.config.Ownership;
-import org.remora.group.config.Roster.Rules;
 import org.remora.group.config.Starts;
 import org.remora.group.member.LongestStore;
 import org.remora.memory.Archive;
@@ -299,7 +299,7 @@ class MachineRulesTest {
         fleet -> {
           GroupFile last = GroupFile.of(fleet.at(1).group());
           fleet.lists.put(
-              1, last.roster().foundedOn(last, ProcessSet.of(1, 2), 0xb, fleet.rules).text());
+              1, last.machineList().foundedOn(last, ProcessSet.of(1, 2), 0xb, fleet.rules).text());
           List.of(1, 2, 3, Fleet.CLIENT).forEach(host -> fleet.site.cluster.machine(host).kill());
           fleet.refound(1);
           Member unaware = fleet.refound(2);

@@ -176,7 +176,7 @@ final class MachineRun {
 
   private Stage stage(int number) {
     Configuration members = fleet.configurations.get(number);
-    int version = fleet.members.get(number).parts().resources.machines.roster().version();
+    int version = fleet.members.get(number).parts().resources.machines.machineList().version();
     return new Stage(members.replicas(), members.memories(), version);
   }
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.crash.log.Configuration;
 import org.remora.group.config.GroupFile;
-import org.remora.group.config.Roster;
+import org.remora.group.config.MachineList;
 import org.remora.memory.ProcessSet;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
@@ -241,7 +241,7 @@ class MachinesTest {
         """;
     Group group = new Site(Seeds.SEED).group(3).set("id", "0000000a").build().withMachines(text);
     assertThat(group.replicas().get(1).host()).isEqualTo("192.0.2.4");
-    assertThat(Roster.of(group).text()).isEqualTo(text);
+    assertThat(MachineList.of(group).text()).isEqualTo(text);
   }
 
   @Search
@@ -292,7 +292,7 @@ class MachinesTest {
     fleet.remove(1, 2);
     fleet.members.get(2).backup(fleet.site.path(50, "backup"));
     GroupFile last = GroupFile.of(fleet.at(2).group());
-    Roster founders = last.roster().foundedOn(last, ProcessSet.of(2, 4), 0xb);
+    MachineList founders = last.machineList().foundedOn(last, ProcessSet.of(2, 4), 0xb);
     fleet.site.cluster.machine(100).kill();
     List<Replicated<Counter>> restored = new ArrayList<>();
     for (int number : List.of(2, 4)) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.crash.log.CapturedState;
-import org.remora.group.config.Roster;
+import org.remora.group.config.MachineList;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.tests.support.Seeds;
@@ -52,7 +52,7 @@ class SurvivorBackupTest {
     assertThat(backup.notes()).last().asString().startsWith("Later entries may have existed");
 
     Group refounded =
-        third.withMachines(Roster.of(third).foundedOn(third, ProcessSet.of(3), 0xc).text());
+        third.withMachines(MachineList.of(third).foundedOn(third, ProcessSet.of(3), 0xc).text());
     assertThat(
             OfflineBackup.write(refounded, new Sum(), List.of(site.path(3, "data")), out).entry())
         .isEqualTo(own.index());

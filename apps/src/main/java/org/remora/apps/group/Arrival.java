@@ -16,7 +16,7 @@ import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.Terminal;
 import org.remora.group.Group;
 import org.remora.group.Location;
-import org.remora.group.config.RosterFiles;
+import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Seat;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -93,14 +93,14 @@ final class Arrival {
       MachineFiles.saveOrWarn(group, parent.err());
     }
     for (String name : seat.members()) {
-      Path file = RosterFiles.certificate(group, name).orElse(null);
+      Path file = MachineListFiles.certificate(group, name).orElse(null);
       if (file != null && !certificates.issueFor(group, name, host, kind == Kind.MOVED)) {
         notes.println(
             "The authority is not here: issue " + file + " yourself, or give --authority.");
       }
     }
     OrderingLimits.Steps ordering = OrderingLimits.stepsFor(group, seat, keepsSigner);
-    List<String> files = new ArrayList<>(RosterFiles.neededBy(group, seat));
+    List<String> files = new ArrayList<>(MachineListFiles.neededBy(group, seat));
     files.addAll(ordering.files());
     String command = MachineFiles.command(group, seat) + ordering.options();
     notes.println(

@@ -22,7 +22,7 @@ import org.remora.apps.common.ExitCode;
 import org.remora.crash.log.LossReport;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
-import org.remora.group.config.RosterFiles;
+import org.remora.group.config.MachineListFiles;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
@@ -154,7 +154,7 @@ public final class ClientCommand implements Runnable {
     Group read = Group.readAsWritten(file, null);
     if (!hasReadGroup) {
       hasReadGroup = true;
-      RosterFiles.ignoredEdits(read).forEach(line -> err().println("warning: " + line));
+      MachineListFiles.ignoredEdits(read).forEach(line -> err().println("warning: " + line));
     }
     return read;
   }

@@ -21,7 +21,7 @@ import org.remora.crash.log.ClosedReplicaException;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
-import org.remora.group.config.RosterFiles;
+import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Transport;
 import org.remora.memory.Names;
 import org.slf4j.LoggerFactory;
@@ -101,7 +101,7 @@ public final class Hosting {
 
   /** Prepares the member that {@code --number} names. */
   public MemberStarter member(Group group, int number) {
-    RosterFiles.ownNumber(group, "--number", number, group.replicas().size());
+    MachineListFiles.ownNumber(group, "--number", number, group.replicas().size());
     if (withMemory) {
       group.number(
           "with --with-memory, --number also selects the memory to host; that number",

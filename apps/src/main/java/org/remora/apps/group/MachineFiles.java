@@ -9,8 +9,8 @@ import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.OutputFile;
 import org.remora.group.Group;
-import org.remora.group.config.Roster;
-import org.remora.group.config.RosterFiles;
+import org.remora.group.config.MachineList;
+import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Seat;
 
 /** The files and the command that one machine of a group needs. */
@@ -23,9 +23,9 @@ final class MachineFiles {
 
   /** Writes the list of a crash group's machines beside the group file. */
   static Path save(Group group) {
-    Path file = RosterFiles.beside(group).orElseThrow();
+    Path file = MachineListFiles.beside(group).orElseThrow();
     try {
-      RosterFiles.save(Roster.of(group), file);
+      MachineListFiles.save(MachineList.of(group), file);
       return file;
     } catch (IOException e) {
       throw OutputFile.notWritable("the list of machines", file, OutputFile.reason(e));

@@ -15,8 +15,8 @@ import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.coordination.CoordinationState;
 import org.remora.group.Group;
-import org.remora.group.config.Roster;
-import org.remora.group.config.RosterFiles;
+import org.remora.group.config.MachineList;
+import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Seat;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.disk.StateFile;
@@ -45,7 +45,7 @@ final class Refounding {
             "--on: machine "
                 + number
                 + " was removed"
-                + (Roster.of(group).restored() == null
+                + (MachineList.of(group).restored() == null
                     ? ""
                     : ". If an earlier --on has left it out, put back the former list of machines"));
       }
@@ -56,13 +56,13 @@ final class Refounding {
       throw new BadInputException("members of " + group + " still run: stop all of them first");
     }
     ProcessSet founders = ProcessSet.of(numbers.stream().mapToInt(Integer::intValue).toArray());
-    Roster next =
-        Roster.of(group)
+    MachineList next =
+        MachineList.of(group)
             .foundedOn(group, founders, new SecureRandom().nextInt(1, Integer.MAX_VALUE));
     Path file = MachineFiles.save(group);
-    Path kept = Path.of(file + "." + Roster.of(group).version());
+    Path kept = Path.of(file + "." + MachineList.of(group).version());
     try {
-      RosterFiles.save(Roster.of(group), kept);
+      MachineListFiles.save(MachineList.of(group), kept);
     } catch (IOException e) {
       throw OutputFile.notWritable("the former list", kept, OutputFile.reason(e));
     }

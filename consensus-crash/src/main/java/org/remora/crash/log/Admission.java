@@ -144,7 +144,7 @@ final class Admission {
     @Override
     public void admitted() {
       if (!core.isClosed()) {
-        leadership.stand();
+        leadership.updateCandidacy();
         leadership.advance();
       }
     }

@@ -177,7 +177,7 @@ final class LogCore
     leadership.start(catchUp::wake);
     catchUp.follow();
     catchUp.fetchNeededState();
-    leadership.stand();
+    leadership.updateCandidacy();
     recovery.begin(state.keeper().isWhole());
     leadership.advance();
   }
@@ -205,7 +205,7 @@ final class LogCore
     admission = waiting;
     process.execute(
         () -> {
-          leadership.stand();
+          leadership.updateCandidacy();
           after(Admission.WAIT_NANOS, waiting::expired);
         });
   }
@@ -215,7 +215,7 @@ final class LogCore
     state.share(identity);
     // In a task of its own, because the change may come in the middle of an entry.
     identity.onChange(() -> process.execute(comparison::checkIdentity));
-    identity.onChange(() -> process.execute(leadership::stand));
+    identity.onChange(() -> process.execute(leadership::updateCandidacy));
     comparison.checkIdentity();
   }
 
@@ -361,7 +361,7 @@ final class LogCore
   public void reconfigured(Configuration next) {
     membersChanged();
     leadership.progress().judge();
-    leadership.stand();
+    leadership.updateCandidacy();
     // Ω may have named this process before it was a member, and does not repeat that.
     process.execute(leadership::advance);
     listener.configurationChanged(next);
@@ -403,7 +403,7 @@ final class LogCore
 
   @Override
   public void installed(long index) {
-    leadership.stand();
+    leadership.updateCandidacy();
     requests.appends().restored(state.sessions());
     listener.restored(index);
     requests.advanced();
@@ -413,7 +413,7 @@ final class LogCore
 
   @Override
   public void diskChanged() {
-    leadership.stand();
+    leadership.updateCandidacy();
   }
 
   @Override
@@ -432,7 +432,7 @@ final class LogCore
     after(
         0,
         () -> {
-          leadership.stand();
+          leadership.updateCandidacy();
           leadership.advance();
           requests.resume();
         });

@@ -47,7 +47,7 @@
  *       it goes on. A new machine under an old number is then a member that has restarted without
  *       its data. Its runs have epochs of a later generation, which the old machine cannot outbid
  *       ({@code Run}). The old machine gets no entries, so members send it the list ({@code
- *       RosterKeeper}). {@code Roster.Rules} has the rules.
+ *       MachineListFollower}). {@code Roster.Rules} has the rules.
  *   <li><b>A process that cannot lead yields</b>, so Ω names another: while it fetches missing
  *       entries, is not a member, or has not heard from a majority of the memories for a while.
  *   <li><b>A change of membership ends the term.</b> The entries after it are decided by a

@@ -41,7 +41,7 @@ public class LearningReplica extends FakeReplica {
 
   public void seen(long proposal) {}
 
-  public void stand() {}
+  public void updateCandidacy() {}
 
   public void continueChanges() {}
 }

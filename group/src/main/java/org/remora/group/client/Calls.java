@@ -48,8 +48,8 @@ final class Calls {
 
   /**
    * The log of the call has a successor. The body is the signed note. On the crash log a call has
-   * the complement of its roster's version in place of the log's number, and the body is a newer
-   * roster.
+   * the complement of its machine list's version in place of the log's number, and the body is a
+   * newer machine list.
    */
   static final int MOVED = 0x31;
 

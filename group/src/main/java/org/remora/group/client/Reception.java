@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.ByzantineClient;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
-import org.remora.group.config.Roster;
+import org.remora.group.config.MachineList;
 import org.remora.group.config.Successions;
 import org.remora.group.service.EventWaits;
-import org.remora.group.service.ServiceKeeper;
+import org.remora.group.service.ServiceDriver;
 import org.remora.log.Log;
 import org.remora.memory.Clock;
 import org.remora.memory.Node;
@@ -32,7 +32,7 @@ public final class Reception {
   private static final int WAITS_MAX = 16_384;
 
   private final Node node;
-  private final ServiceKeeper keeper;
+  private final ServiceDriver keeper;
 
   /** One of these is null, depending on the log. */
   private final @Nullable CrashReception crash;
@@ -40,7 +40,7 @@ public final class Reception {
   private final @Nullable Function<Value, CompletableFuture<Value>> signed;
 
   private final int log;
-  private Supplier<Roster> roster;
+  private Supplier<MachineList> machineList;
 
   /** By the number of an earlier log, the proof that a replacement has ended it. */
   private final Map<Integer, Value> notes = new HashMap<>();
@@ -54,10 +54,10 @@ public final class Reception {
       GroupFile group,
       Node node,
       Log replica,
-      ServiceKeeper keeper,
+      ServiceDriver keeper,
       @Nullable Function<Value, CompletableFuture<Value>> signed) {
     this.node = node;
-    roster = group::roster;
+    machineList = group::machineList;
     this.keeper = keeper;
     this.signed = signed;
     crash = signed == null ? new CrashReception(replica, keeper.requests) : null;
@@ -70,8 +70,8 @@ public final class Reception {
   }
 
   /** Tells clients of the changes of the machines. Call it before the first answer. */
-  public Reception following(Supplier<Roster> newest) {
-    roster = newest;
+  public Reception following(Supplier<MachineList> newest) {
+    machineList = newest;
     return this;
   }
 
@@ -95,9 +95,9 @@ public final class Reception {
     Value note = notes.get(number);
     if (note != null) {
       return CompletableFuture.completedFuture(Calls.answer(Calls.MOVED, note));
-    } else if (number < 0 && ~number < roster.get().version()) {
+    } else if (number < 0 && ~number < machineList.get().version()) {
       return CompletableFuture.completedFuture(
-          Calls.answer(Calls.MOVED, Value.of(roster.get().text())));
+          Calls.answer(Calls.MOVED, Value.of(machineList.get().text())));
     } else if (number > log) {
       return noAnswer();
     }

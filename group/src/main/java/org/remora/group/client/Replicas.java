@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.config.GroupFile;
-import org.remora.group.config.Roster;
+import org.remora.group.config.MachineList;
 import org.remora.group.config.Seat;
 import org.remora.group.config.Starts;
 import org.remora.memory.Node;
@@ -30,7 +30,7 @@ final class Replicas implements AutoCloseable {
   private final int log;
 
   /** Null on the Byzantine log. */
-  private @Nullable Roster roster;
+  private @Nullable MachineList machineList;
 
   private volatile List<String> troubles = List.of();
   private volatile boolean isClosed;
@@ -45,7 +45,7 @@ final class Replicas implements AutoCloseable {
     count = group.replicas().size();
     needed = liars + 1;
     guest = Starts.guest(group, signer, false);
-    roster = group.toleratesLies() ? null : group.roster();
+    machineList = group.toleratesLies() ? null : group.machineList();
     guest.execute(this::noteTroubles);
     guest.onEnd(why -> loop.execute(() -> ended(why)));
   }
@@ -68,7 +68,7 @@ final class Replicas implements AutoCloseable {
 
   /** Calls a replica. {@code answer} gets the body later, or never. */
   void ask(int replica, int kind, Value body, Consumer<Value> answer) {
-    Value call = Calls.call(kind, roster == null ? log : ~roster.version(), body);
+    Value call = Calls.call(kind, machineList == null ? log : ~machineList.version(), body);
     Runnable again = () -> ask(replica, kind, body, answer);
     guest.execute(
         () ->
@@ -80,19 +80,19 @@ final class Replicas implements AutoCloseable {
     Value note = Calls.body(Calls.MOVED, bytes);
     if (body != null && !isClosed) {
       answer.accept(body);
-    } else if (note != null && !isClosed && roster != null) {
-      follow(roster, Roster.parse(new String(note.toBytes(), UTF_8)));
+    } else if (note != null && !isClosed && machineList != null) {
+      follow(machineList, MachineList.parse(new String(note.toBytes(), UTF_8)));
       again.run();
     } else if (note != null && !isClosed) {
       moved.accept(note);
     }
   }
 
-  private void follow(Roster known, Roster next) {
+  private void follow(MachineList known, MachineList next) {
     if (next.version() <= known.version()) {
       return;
     }
-    roster = next;
+    machineList = next;
     for (Seat seat : next.changed()) {
       // A client's file may lack some members. It can do without those after the gap.
       if (seat.hasReplica() && !known.changed().contains(seat) && seat.number() <= count + 1) {

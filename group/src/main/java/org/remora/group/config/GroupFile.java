@@ -56,7 +56,7 @@ public final class GroupFile implements Group {
   private final Stores stores;
   private final Bindings bindings;
   private Successions.@Nullable Step step;
-  private Roster roster;
+  private MachineList machineList;
 
   /** Read once, because checking the public keys is slow. */
   private volatile @Nullable ByzantineGroup byzantine;
@@ -73,7 +73,7 @@ public final class GroupFile implements Group {
             : top.has("transport") ? top.value("transport", Transport::parse) : Transport.SOCKETS;
     service = top.has("service") ? top.value("service", GroupFile::service) : null;
     id = top.has("id") ? top.value("id", Ownership::parseId) : 0;
-    roster = new Roster(id, 0, null, List.of());
+    machineList = new MachineList(id, 0, null, List.of());
     List<Integer> firstMemories = new ArrayList<>();
     memoryEntries = top.list("memories", FileSection.MEMORIES);
     for (YamlMap memory : memoryEntries) {
@@ -198,7 +198,7 @@ public final class GroupFile implements Group {
     YamlMap top = YamlMap.read(file, FileSection.TOP.keys());
     GroupFile written =
         new GroupFile(top, option, new Credentials(top, null, false), Stores.directory(top));
-    return Successions.follow(RosterFiles.follow(written, RosterFiles.beside(written)));
+    return Successions.follow(MachineListFiles.follow(written, MachineListFiles.beside(written)));
   }
 
   /**
@@ -222,29 +222,29 @@ public final class GroupFile implements Group {
   private GroupFile copy(YamlMap text, @Nullable Path data, Successions.@Nullable Step from) {
     GroupFile copy = new GroupFile(text, transport, credentials, data);
     copy.step = from;
-    copy.roster = roster;
+    copy.machineList = machineList;
     return copy;
   }
 
   /** The machines that differ from the file. */
-  public Roster roster() {
-    return roster;
+  public MachineList machineList() {
+    return machineList;
   }
 
   /**
-   * This group under a roster, if that is newer than its own.
+   * This group under a machine list, if that is newer than its own.
    *
-   * @throws IllegalArgumentException if the roster does not fit this group
+   * @throws IllegalArgumentException if the machine list does not fit this group
    */
-  public GroupFile with(Roster next) {
-    if (next.group() != roster.group() || toleratesLies()) {
+  public GroupFile with(MachineList next) {
+    if (next.group() != machineList.group() || toleratesLies()) {
       throw new IllegalArgumentException("the list of machines belongs to another group");
-    } else if (next.version() <= roster.version()) {
+    } else if (next.version() <= machineList.version()) {
       return this;
     }
     var unused = next.seats(this); // checks that it fits
     GroupFile changed = copy(next.applyTo(top, memoryEntries, replicaEntries), directory, step);
-    changed.roster = next;
+    changed.machineList = next;
     return changed;
   }
 

@@ -54,7 +54,7 @@ public final class Ownership {
    */
   public static LogIdentity ofReplica(GroupFile file, int self, Executor background)
       throws IOException {
-    refuseTwin(file, self, Roster.Rules.KEPT);
+    refuseTwin(file, self, MachineList.Rules.KEPT);
     long group = LogIdentity.ofGroup(file.id());
     Path store = file.storeOf(self);
     Optional<String> recorded = store == null ? Optional.empty() : IdentityFile.read(store);
@@ -89,8 +89,9 @@ public final class Ownership {
    *
    * @throws GroupException if the number evidently belongs to another host
    */
-  public static void refuseTwin(GroupFile file, int self, Roster.Rules rules) throws IOException {
-    Seat seat = file.roster().seat(self).orElse(null);
+  public static void refuseTwin(GroupFile file, int self, MachineList.Rules rules)
+      throws IOException {
+    Seat seat = file.machineList().seat(self).orElse(null);
     InetAddress announced = seat == null ? null : resolve(seat.at().getHostString());
     if (seat == null || announced == null || isOwn(announced)) {
       return;

@@ -44,14 +44,19 @@ public record Seat(
   /** Checks the numbers and the form of the addresses. */
   public Seat {
     addresses = Collections.unmodifiableMap(new TreeMap<>(addresses));
-    if (number < 1
-        || since < 0
-        || generation < since
-        || generation > GENERATION_MAX
-        || !KEYS.containsAll(addresses.keySet())
+    if (generation > GENERATION_MAX) {
+      throw new IllegalArgumentException(
+          "machine "
+              + number
+              + " has had "
+              + GENERATION_MAX
+              + " addresses: restore into a new group");
+    } else if (number < 1 || since < 0 || generation < since) {
+      throw new IllegalArgumentException("machine " + number + " has invalid numbers");
+    } else if (!KEYS.containsAll(addresses.keySet())
         || !(addresses.containsKey("listen") || addresses.keySet().equals(Set.of("memory")))) {
       throw new IllegalArgumentException(
-          "machine " + number + " is incomplete, or has moved too often");
+          "machine " + number + " cannot have just the addresses " + addresses.keySet());
     }
     addresses.values().forEach(Seat::parse);
     former = List.copyOf(former);

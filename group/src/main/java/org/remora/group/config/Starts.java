@@ -203,8 +203,8 @@ public final class Starts {
       @Nullable LogIdentity identity,
       Archive store)
       throws IOException {
-    int generation = file.roster().seat(self).map(Seat::generation).orElse(0);
-    int since = file.roster().seat(self).map(Seat::since).orElse(0);
+    int generation = file.machineList().seat(self).map(Seat::generation).orElse(0);
+    int since = file.machineList().seat(self).map(Seat::since).orElse(0);
     long byClock = Run.firstEpochOf(generation) + Platform.current().currentTimeMillis();
     long epoch =
         store instanceof FileArchive files

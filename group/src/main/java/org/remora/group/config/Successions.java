@@ -346,7 +346,7 @@ public final class Successions {
   public static Set<String> certificatesOf(Group group, Seat machine) {
     Set<String> hashes = new TreeSet<>();
     for (String name : machine.members()) {
-      Path file = RosterFiles.certificate(group, name).orElse(null);
+      Path file = MachineListFiles.certificate(group, name).orElse(null);
       if (file == null
           || (name.startsWith("memory") && group.isOverRdma() && Files.notExists(file))) {
         continue;

@@ -17,8 +17,8 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.group.OfflineBackup;
+import org.remora.group.config.MachineList;
 import org.remora.group.config.Ownership;
-import org.remora.group.config.Roster;
 import org.remora.group.service.ServiceCore;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.disk.StoreCheck;
@@ -33,12 +33,16 @@ public final class LongestStore {
    */
   public static OfflineBackup write(
       Group group, StateMachine machine, List<Path> stores, OutputStream out) throws IOException {
-    return write(group, machine, stores, out, Roster.Rules.KEPT);
+    return write(group, machine, stores, out, MachineList.Rules.KEPT);
   }
 
   /** As above, under given rules. */
   public static OfflineBackup write(
-      Group group, StateMachine machine, List<Path> stores, OutputStream out, Roster.Rules rules)
+      Group group,
+      StateMachine machine,
+      List<Path> stores,
+      OutputStream out,
+      MachineList.Rules rules)
       throws IOException {
     List<String> notes = new ArrayList<>();
     Map<Path, StoreCheck> usable = new LinkedHashMap<>();
@@ -97,7 +101,7 @@ public final class LongestStore {
     // After 'restore --on', the stores from before it have the id of the group file.
     if (!check.log().isEmpty()
         && !check.log().startsWith(Ownership.nameOf(group) + "-")
-        && !check.log().startsWith("%08x-".formatted(Roster.of(group).group()))) {
+        && !check.log().startsWith("%08x-".formatted(MachineList.of(group).group()))) {
       throw new IOException("it belongs to log " + check.log() + " of another group");
     } else if (check.barred().isPresent()) {
       throw new IOException("it is barred: " + check.barred().get());

@@ -17,7 +17,7 @@ import org.remora.group.Group;
 import org.remora.group.Location;
 import org.remora.group.Machines;
 import org.remora.group.Member;
-import org.remora.group.config.Roster;
+import org.remora.group.config.MachineList;
 import org.remora.group.config.Seat;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
@@ -37,22 +37,22 @@ public final class MachineChanges implements Machines {
   /** A change that is older than this gives way to all others. */
   private static final long FRESH_NANOS = 5_000_000_000L;
 
-  private final RosterKeeper keeper;
+  private final MachineListFollower keeper;
   private final Replica replica;
   private final Platform platform = Platform.current();
 
   /** Changes the machines through this replica. */
-  public MachineChanges(RosterKeeper keeper, Replica replica) {
+  public MachineChanges(MachineListFollower keeper, Replica replica) {
     this.keeper = keeper;
     this.replica = replica;
   }
 
   /**
-   * Gives the log this member's roster, if that is newer. A restored log begins without one, and a
-   * member with an older copy would otherwise make a second version of the same number.
+   * Gives the log this member's machine list, if that is newer. A restored log begins without one,
+   * and a member with an older copy would otherwise make a second version of the same number.
    */
-  public void shareRoster() {
-    if (roster().version() == 0) {
+  public void shareMachineList() {
+    if (machineList().version() == 0) {
       return;
     }
     var unused =
@@ -62,7 +62,7 @@ public final class MachineChanges implements Machines {
                 entry ->
                     keeper.isInLog()
                         ? completedFuture(false)
-                        : replica.publish(roster().version(), Value.of(text()), 0))
+                        : replica.publish(machineList().version(), Value.of(text()), 0))
             .whenComplete(
                 (done, why) -> {
                   if (why != null && !(why.getCause() instanceof ClosedReplicaException)) {
@@ -74,23 +74,23 @@ public final class MachineChanges implements Machines {
   }
 
   /** Breaks rules from now on, for a mutation test. */
-  public void mutate(Roster.Rules rules) {
+  public void mutate(MachineList.Rules rules) {
     keeper.rules = rules;
   }
 
-  /** The newest roster. */
-  public Roster roster() {
-    return keeper.roster();
+  /** The newest machine list. */
+  public MachineList machineList() {
+    return keeper.machineList();
   }
 
   @Override
   public String text() {
-    return roster().text();
+    return machineList().text();
   }
 
   @Override
   public Group group() {
-    return keeper.group.with(roster());
+    return keeper.group.with(machineList());
   }
 
   @Override
@@ -101,8 +101,8 @@ public final class MachineChanges implements Machines {
   @Override
   public CompletableFuture<Integer> add(Location location) {
     AtomicInteger number = new AtomicInteger();
-    return run((roster, members) -> {
-          List<Seat> seats = roster.wholeSeats(keeper.group);
+    return run((machineList, members) -> {
+          List<Seat> seats = machineList.wholeSeats(keeper.group);
           // Its store and its services have started as the only ones.
           require(
               seats.size() > 1,
@@ -128,7 +128,7 @@ public final class MachineChanges implements Machines {
           require(
               added.number() <= MACHINES_MAX,
               "a group grows to at most " + MACHINES_MAX + " machines");
-          return publish(roster, added, 0);
+          return publish(machineList, added, 0);
         })
         .thenApply(changed -> number.get());
   }
@@ -136,13 +136,14 @@ public final class MachineChanges implements Machines {
   @Override
   public CompletableFuture<Boolean> admit(int number) {
     return run(
-        (roster, members) -> {
+        (machineList, members) -> {
           // A removal may have overtaken the last step, which is then taken back.
-          Step undo = roster.removed().contains(number) ? removal(number, roster, members) : null;
+          Step undo =
+              machineList.removed().contains(number) ? removal(number, machineList, members) : null;
           if (undo != null) {
             return undo;
           }
-          present(roster, number);
+          present(machineList, number);
           if (!members.replicas().contains(number)) {
             return change(Change.Kind.ADD_REPLICA, number, members);
           }
@@ -169,8 +170,8 @@ public final class MachineChanges implements Machines {
 
   private CompletableFuture<Boolean> relocate(String name, Location location, boolean keepsStores) {
     return run(
-        (roster, members) -> {
-          Seat old = Seat.named(name, roster.seats(keeper.group));
+        (machineList, members) -> {
+          Seat old = Seat.named(name, machineList.seats(keeper.group));
           int number = old.number();
           require(
               (!old.hasReplica() || members.replicas().contains(number))
@@ -185,24 +186,24 @@ public final class MachineChanges implements Machines {
               : without(
                   old.hasReplica() ? number : 0,
                   members,
-                  publish(roster, next, old.hasMemory() ? number : 0));
+                  publish(machineList, next, old.hasMemory() ? number : 0));
         });
   }
 
   @Override
   public CompletableFuture<Boolean> remove(int number) {
     return run(
-        (roster, members) -> {
-          var unused = roster.wholeSeats(keeper.group);
-          return removal(number, roster, members);
+        (machineList, members) -> {
+          var unused = machineList.wholeSeats(keeper.group);
+          return removal(number, machineList, members);
         });
   }
 
   /** Also removes a member that was admitted just before its address went. */
-  private @Nullable Step removal(int number, Roster roster, Configuration members) {
-    Seat old = roster.seat(number).orElseGet(() -> present(roster, number));
+  private @Nullable Step removal(int number, MachineList machineList, Configuration members) {
+    Seat old = machineList.seat(number).orElseGet(() -> present(machineList, number));
     if (!old.isRemoved() && !keeper.rules.removesAddressLast()) {
-      return without(number, members, publish(roster, old.removed(), 0));
+      return without(number, members, publish(machineList, old.removed(), 0));
     } else if (members.memories().contains(number)) {
       require(members.memories().size() > 1, "machine " + number + " has the last memory");
       return without(number, members, change(Change.Kind.REMOVE_MEMORY, number, members));
@@ -210,7 +211,9 @@ public final class MachineChanges implements Machines {
       return without(number, members, change(Change.Kind.REMOVE_REPLICA, number, members));
     }
     // The address goes last: nobody may stop calling a memory that still counts.
-    return old.isRemoved() ? null : without(number, members, publish(roster, old.removed(), 0));
+    return old.isRemoved()
+        ? null
+        : without(number, members, publish(machineList, old.removed(), 0));
   }
 
   /** Appends one entry. That has no effect if the state for which it was planned has changed. */
@@ -220,11 +223,11 @@ public final class MachineChanges implements Machines {
 
   private interface Plan {
     /** Null if the change is complete. */
-    @Nullable Step next(Roster roster, Configuration members);
+    @Nullable Step next(MachineList machineList, Configuration members);
   }
 
   private CompletableFuture<Boolean> run(Plan plan) {
-    return run(plan, roster().version(), platform.nanoTime(), false);
+    return run(plan, machineList().version(), platform.nanoTime(), false);
   }
 
   private CompletableFuture<Boolean> run(Plan plan, int version, long since, boolean changed) {
@@ -233,12 +236,12 @@ public final class MachineChanges implements Machines {
         .thenCompose(entry -> replica.members())
         .thenCompose(
             members -> {
-              Step step = plan.next(roster(), members);
+              Step step = plan.next(machineList(), members);
               if (step == null) {
                 return completedFuture(changed);
               }
               require(
-                  roster().version() == version
+                  machineList().version() == version
                       || platform.nanoTime() - since < FRESH_NANOS
                       || !keeper.rules.dropsStaleRequests(),
                   "the machines have changed while this request waited; repeat it if you still want it");
@@ -246,13 +249,13 @@ public final class MachineChanges implements Machines {
             });
   }
 
-  private Step publish(Roster before, Seat seat, int leaving) {
+  private Step publish(MachineList before, Seat seat, int leaving) {
     for (Seat other : before.seats(keeper.group)) {
       require(
           other.isRemoved() || other.name().equals(seat.name()) || !other.collidesWith(seat),
           "machine " + other.name() + " has that address");
     }
-    Roster next = before.with(seat);
+    MachineList next = before.with(seat);
     require(
         next.text().length() + 2 * Long.BYTES + Integer.BYTES <= replica.commandBytes(),
         "the list of machines outgrows an entry: run 'remora client resize --entry-bytes' first");
@@ -283,8 +286,8 @@ public final class MachineChanges implements Machines {
             .thenCompose(led -> step.take());
   }
 
-  private Seat present(Roster roster, int number) {
-    return Seat.named(Integer.toString(number), roster.wholeSeats(keeper.group));
+  private Seat present(MachineList machineList, int number) {
+    return Seat.named(Integer.toString(number), machineList.wholeSeats(keeper.group));
   }
 
   private static Map<String, String> addresses(Seat like, Location location) {

@@ -196,7 +196,7 @@ final class CommandRunner {
     if (core.frame.blank) {
       // A founding state that is still on its way would undo this command.
       core.frame.blank = false;
-      core.frame.ballot.clear();
+      core.frame.proposals.clear();
       core.listener.run();
     }
   }

@@ -25,7 +25,7 @@ final class Control {
    */
   static final int BEGIN = 1;
 
-  /** Has a {@link Ballot.Vote}, or nothing to withdraw one. */
+  /** Has a {@link ProposalVotes.Vote}, or nothing to withdraw one. */
   static final int VOTE = 2;
 
   /** Has the next part of the chosen {@link Proposal}. */

@@ -13,8 +13,9 @@ import org.remora.memory.disk.StateFile;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data of a database's backup, as the first {@linkplain Ballot.Part parts} of a proposal. The
- * heap holds only their hashes. The parts are needed in order, so the file is read forwards.
+ * The data of a database's backup, as the first {@linkplain ProposalVotes.Part parts} of a
+ * proposal. The heap holds only their hashes. The parts are needed in order, so the file is read
+ * forwards.
  */
 final class DataParts implements AutoCloseable {
   /** The most parts that one call reads, because it blocks the event loop. */
@@ -36,7 +37,8 @@ final class DataParts implements AutoCloseable {
   private Value rest = Value.BOTTOM;
 
   /** The last part that was read, without its successor's id; and its number. */
-  private Ballot.Part last = new Ballot.Part(Ballot.Part.CLEAR, Value.EMPTY, Value.EMPTY);
+  private ProposalVotes.Part last =
+      new ProposalVotes.Part(ProposalVotes.Part.CLEAR, Value.EMPTY, Value.EMPTY);
 
   private int number;
 
@@ -61,7 +63,7 @@ final class DataParts implements AutoCloseable {
     close();
     source = data.open();
     rest = Value.BOTTOM;
-    last = new Ballot.Part(Ballot.Part.CLEAR, Value.EMPTY, Value.EMPTY);
+    last = new ProposalVotes.Part(ProposalVotes.Part.CLEAR, Value.EMPTY, Value.EMPTY);
     number = 0;
   }
 
@@ -75,8 +77,10 @@ final class DataParts implements AutoCloseable {
     int length = Math.min(pieceBytes, rest.length());
     boolean ends = length == rest.length();
     last =
-        new Ballot.Part(
-            ends ? Ballot.Part.LOAD : Ballot.Part.MORE, rest.slice(0, length), Value.EMPTY);
+        new ProposalVotes.Part(
+            ends ? ProposalVotes.Part.LOAD : ProposalVotes.Part.MORE,
+            rest.slice(0, length),
+            Value.EMPTY);
     rest = ends ? Value.BOTTOM : rest.slice(length, rest.length() - length);
     number++;
     return true;
@@ -88,7 +92,7 @@ final class DataParts implements AutoCloseable {
     ids[contentHashes.size()] = tail;
     byId.clear();
     for (int i = contentHashes.size() - 1; i >= 0; i--) {
-      ids[i] = Ballot.Part.id(contentHashes.get(i), ids[i + 1]);
+      ids[i] = ProposalVotes.Part.id(contentHashes.get(i), ids[i + 1]);
       byId.put(ids[i], i);
     }
     return ids[0];
@@ -117,7 +121,7 @@ final class DataParts implements AutoCloseable {
     if (number != wanted || !last.contentHash().equals(contentHashes.get(wanted))) {
       throw new IOException("the file has changed");
     }
-    return new Ballot.Part(last.kind(), last.content(), ids[wanted + 1]).encode();
+    return new ProposalVotes.Part(last.kind(), last.content(), ids[wanted + 1]).encode();
   }
 
   @Override

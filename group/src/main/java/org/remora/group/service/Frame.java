@@ -63,7 +63,7 @@ public final class Frame {
   Timers timers = new Timers();
   Events events = new Events();
   final AgreedTime time = new AgreedTime();
-  final Ballot ballot = new Ballot();
+  final ProposalVotes proposals = new ProposalVotes();
 
   Frame() {}
 
@@ -89,7 +89,7 @@ public final class Frame {
   }
 
   /** Whether the group can take a proposal of this kind. A state may only replace an unused one. */
-  boolean admits(Ballot.Kind kind) {
+  boolean admits(ProposalVotes.Kind kind) {
     return switch (kind) {
       case RESTORE -> blank && backup.length() == 0;
       case FOUND -> blank && !founded && !partial;
@@ -124,7 +124,7 @@ public final class Frame {
             .putLong(position)
             .putValue(timers.encode());
     time.put(out);
-    ballot.put(out);
+    proposals.put(out);
     Control.put(out.putLong(compared), comparing);
     if (hasLimits) {
       size.put(out.putValue(limitVotes).putByte(partial ? 1 : 0));
@@ -158,7 +158,7 @@ public final class Frame {
       frame.position = in.takeLong();
       frame.timers = Timers.decode(in.takeValue());
       frame.time.take(in);
-      frame.ballot.take(in);
+      frame.proposals.take(in);
       frame.compared = in.takeLong();
       frame.comparing = Control.takeReplicas(in);
       frame.hasLimits = snapshot.byteAt(1) == FORMAT_WITH_LIMITS;

@@ -41,7 +41,9 @@ record Proposal(int version, Value shape, Value snapshot, Value backup) {
     for (int end = bytes.length(); end > 0; end -= bytesMax) {
       int length = Math.min(end, bytesMax);
       Value part =
-          new Ballot.Part(Ballot.Part.PROPOSAL, bytes.slice(end - length, length), next).encode();
+          new ProposalVotes.Part(
+                  ProposalVotes.Part.PROPOSAL, bytes.slice(end - length, length), next)
+              .encode();
       next = Control.hash(part);
       byHash.put(next, part);
     }

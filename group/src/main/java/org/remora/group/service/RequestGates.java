@@ -12,7 +12,7 @@ import org.remora.memory.Value;
 
 /**
  * Passes a member's typed requests to the log, and holds them until the group can take them. {@link
- * ServiceKeeper} opens the gates. Thread-safe.
+ * ServiceDriver} opens the gates. Thread-safe.
  */
 public final class RequestGates {
   /** The limits of both logs for commands, and for reads and commands that wait for room. */

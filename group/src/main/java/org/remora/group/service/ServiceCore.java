@@ -125,7 +125,7 @@ public final class ServiceCore {
 
   /** The numbers now belong to other replicas, and the liars of two logs must not add up. */
   void beginSuccessor() {
-    frame.ballot.clear();
+    frame.proposals.clear();
     frame.time.clocks.clear();
     clearVotes();
     state.changedSinceRestore();
@@ -148,8 +148,8 @@ public final class ServiceCore {
   }
 
   boolean isRestoring() {
-    Ballot.Vote chosen = frame.blank ? frame.ballot.chosen(voters) : null;
-    return frame.partial || (chosen != null && chosen.kind() == Ballot.Kind.RESTORE);
+    ProposalVotes.Vote chosen = frame.blank ? frame.proposals.chosen(voters) : null;
+    return frame.partial || (chosen != null && chosen.kind() == ProposalVotes.Kind.RESTORE);
   }
 
   boolean isFull() {
@@ -224,7 +224,7 @@ public final class ServiceCore {
           frame.blank |= (in.takeByte() == 1 || voters.mayLie()) && !frame.begun;
           frame.begun = true;
         }
-        case Control.VOTE -> vote(from, in.isAtEnd() ? null : Ballot.Vote.take(in));
+        case Control.VOTE -> vote(from, in.isAtEnd() ? null : ProposalVotes.Vote.take(in));
         case Control.COMPARE -> compare(from, index);
         case Control.PART -> result = upgrades.add(in.takeValue(), index);
         default -> {
@@ -239,11 +239,11 @@ public final class ServiceCore {
     return result;
   }
 
-  private void vote(int from, Ballot.@Nullable Vote vote) {
+  private void vote(int from, ProposalVotes.@Nullable Vote vote) {
     if (vote != null && frame.admits(vote.kind())) {
-      frame.ballot.votes.put(from, vote);
+      frame.proposals.votes.put(from, vote);
     } else {
-      frame.ballot.votes.remove(from);
+      frame.proposals.votes.remove(from);
     }
   }
 

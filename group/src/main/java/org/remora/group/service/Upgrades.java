@@ -33,19 +33,19 @@ final class Upgrades {
 
   /** Takes a part of a proposal, and returns the result of its command. */
   Value add(Value encoded, long index) {
-    Ballot.Part whole = core.frame.ballot.add(encoded, core.voters);
+    ProposalVotes.Part whole = core.frame.proposals.add(encoded, core.voters);
     if (whole == null) {
       return Value.EMPTY;
     }
-    if (whole.kind() == Ballot.Part.CLEAR) {
+    if (whole.kind() == ProposalVotes.Part.CLEAR) {
       core.frame.partial = true;
       core.state.clear();
       return Value.EMPTY;
     }
-    if (whole.kind() == Ballot.Part.LOAD) {
+    if (whole.kind() == ProposalVotes.Part.LOAD) {
       boolean isLoaded = attemptLoad(() -> core.state.load(whole.content()));
       if (!isLoaded) {
-        core.frame.ballot.clear(); // The group must not begin without this part.
+        core.frame.proposals.clear(); // The group must not begin without this part.
       }
       return isLoaded ? Value.EMPTY : CommandRunner.FAILED;
     }

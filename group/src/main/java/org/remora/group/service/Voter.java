@@ -41,7 +41,7 @@ final class Voter {
   /** This replica's proposal, once it has one. */
   private @Nullable Offer offer;
 
-  private record Offer(Ballot.Kind kind, int partBytes, Value first, Proposal.Parts parts) {}
+  private record Offer(ProposalVotes.Kind kind, int partBytes, Value first, Proposal.Parts parts) {}
 
   /** Whether no command came before {@link Control#BEGIN}; null before that was checked. */
   private @Nullable Boolean isAsAtStart;
@@ -136,14 +136,15 @@ final class Voter {
 
   /** Whether this replica wants to give the group its first state. */
   boolean founds() {
-    Ballot.Kind kind = core.frame.begun ? wanted() : null;
-    return core.frame.begun ? kind != null && kind != Ballot.Kind.SWITCH : !core.isUsed;
+    ProposalVotes.Kind kind = core.frame.begun ? wanted() : null;
+    return core.frame.begun ? kind != null && kind != ProposalVotes.Kind.SWITCH : !core.isUsed;
   }
 
   /** What this replica would vote for; null if the group has it. */
-  Ballot.@Nullable Kind wanted() {
+  ProposalVotes.@Nullable Kind wanted() {
     Frame frame = core.frame;
-    Ballot.Kind founding = founding().hash().length() > 0 ? Ballot.Kind.RESTORE : Ballot.Kind.FOUND;
+    ProposalVotes.Kind founding =
+        founding().hash().length() > 0 ? ProposalVotes.Kind.RESTORE : ProposalVotes.Kind.FOUND;
     if (frame.admits(founding)) {
       // A command can overtake BEGIN, and a liar can send one. A founding state would undo that.
       isAsAtStart =
@@ -154,7 +155,9 @@ final class Voter {
     } else if (frame.begun && (frame.founded || !frame.blank)) {
       core.start = Value.EMPTY;
     }
-    return (frame.founded && core.agreed.isOwn()) || frame.partial ? null : Ballot.Kind.SWITCH;
+    return (frame.founded && core.agreed.isOwn()) || frame.partial
+        ? null
+        : ProposalVotes.Kind.SWITCH;
   }
 
   private ServiceBackup founding() {
@@ -172,9 +175,9 @@ final class Voter {
 
   /** The members that this replica's program waits for. */
   ProcessSet missing(ProcessSet members) {
-    Ballot.Vote own = core.frame.ballot.votes.get(log.process());
+    ProposalVotes.Vote own = core.frame.proposals.votes.get(log.process());
     if (core.frame.begun) {
-      return own == null ? ProcessSet.none() : core.frame.ballot.missing(own);
+      return own == null ? ProcessSet.none() : core.frame.proposals.missing(own);
     }
     return core.frame.hasLimits || !core.takesControl()
         ? ProcessSet.none()
@@ -192,33 +195,33 @@ final class Voter {
     if (!frame.begun) {
       return core.takesControl() ? begin(members) : null;
     }
-    for (int voter : frame.ballot.votes.keySet()) {
+    for (int voter : frame.proposals.votes.keySet()) {
       if (!members.contains(voter)) { // It was removed, perhaps during its restore.
         return Control.of(Control.VOTE, voter).toValue();
       }
     }
-    Ballot.Kind kind = mayOffer ? wanted() : null;
+    ProposalVotes.Kind kind = mayOffer ? wanted() : null;
     offer = kind == null ? null : offer(kind);
-    Ballot.Vote cast = frame.ballot.votes.get(log.process());
+    ProposalVotes.Vote cast = frame.proposals.votes.get(log.process());
     if (offer == null) {
       return cast == null ? null : Control.of(Control.VOTE, log.process()).toValue();
     }
     // A new group waits for nobody: it has no member with an earlier program to protect.
-    Ballot.Vote vote =
-        new Ballot.Vote(
+    ProposalVotes.Vote vote =
+        new ProposalVotes.Vote(
             offer.kind,
             offer.first,
-            kind == Ballot.Kind.SWITCH && (frame.founded || !wasNew)
+            kind == ProposalVotes.Kind.SWITCH && (frame.founded || !wasNew)
                 ? members.without(without)
                 : ProcessSet.none());
     if (!vote.equals(cast)) {
       return vote.put(Control.of(Control.VOTE, log.process())).toValue();
     }
-    Ballot.Vote chosen = frame.ballot.chosen(core.voters);
+    ProposalVotes.Vote chosen = frame.proposals.chosen(core.voters);
     Value part =
         chosen == null || !chosen.hash().equals(vote.hash())
             ? null
-            : part(offer, frame.ballot.needed(chosen));
+            : part(offer, frame.proposals.needed(chosen));
     return part == null ? null : Control.of(Control.PART, log.process()).putValue(part).toValue();
   }
 
@@ -248,14 +251,14 @@ final class Voter {
   }
 
   /** Null if the migration fails. */
-  private @Nullable Offer offer(Ballot.Kind kind) {
+  private @Nullable Offer offer(ProposalVotes.Kind kind) {
     if (offer != null && offer.kind == kind && offer.partBytes == partBytes()) {
       return offer;
     }
     Restore own = restore;
-    DataParts data = kind == Ballot.Kind.RESTORE && own != null ? own.data : null;
+    DataParts data = kind == ProposalVotes.Kind.RESTORE && own != null ? own.data : null;
     Proposal proposal =
-        kind == Ballot.Kind.SWITCH
+        kind == ProposalVotes.Kind.SWITCH
             ? Proposal.of(core.program, Value.EMPTY, Value.EMPTY)
             : Proposal.of(core.program, founding().snapshot(), founding().hash());
     // A database does not have the backup's data yet, so its migration cannot be tried.

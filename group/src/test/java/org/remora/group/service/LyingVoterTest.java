@@ -35,7 +35,7 @@ class LyingVoterTest {
   private final ServiceMachine machine = (ServiceMachine) service.machine();
   private final Value shape = machine.core.program.schema().shape().encode();
   private Proposal.Parts parts = new Proposal(2, shape, Value.EMPTY, Value.EMPTY).split(64);
-  private Ballot.Kind kind = Ballot.Kind.SWITCH;
+  private ProposalVotes.Kind kind = ProposalVotes.Kind.SWITCH;
 
   LyingVoterTest() {
     machine.amongLiars(3);
@@ -47,7 +47,8 @@ class LyingVoterTest {
   }
 
   private ValueWriter voteOf(int replica, ProcessSet awaited) {
-    return new Ballot.Vote(kind, parts.first(), awaited).put(Control.of(Control.VOTE, replica));
+    return new ProposalVotes.Vote(kind, parts.first(), awaited)
+        .put(Control.of(Control.VOTE, replica));
   }
 
   private void vote(int replica, ProcessSet awaited) {
@@ -88,14 +89,14 @@ class LyingVoterTest {
     vote(2, ProcessSet.of(1, 2));
     send(
         LIAR,
-        new Ballot.Vote(Ballot.Kind.RESTORE, Control.hash(shape), ProcessSet.none())
+        new ProposalVotes.Vote(ProposalVotes.Kind.RESTORE, Control.hash(shape), ProcessSet.none())
             .put(Control.of(Control.VOTE, 3)));
     assertThat(push(parts)).isEqualTo(2);
   }
 
   @Test
   void aLateFoundingUndoesNoCommand() {
-    kind = Ballot.Kind.FOUND;
+    kind = ProposalVotes.Kind.FOUND;
     parts = new Proposal(2, shape, machine.core.start, Value.EMPTY).split(64);
     for (int count = 1; count <= 3; count++) {
       vote(1, ProcessSet.none());

@@ -1,44 +1,33 @@
 package org.remora.admin;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandler;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.AdminCalls.Asked;
 import org.remora.admin.http.BoundedBody;
 import org.remora.admin.http.FailureText;
-import org.remora.admin.http.Upload;
 import org.remora.admin.machines.Ports;
 import org.remora.group.Group;
 import org.remora.group.config.GroupFile;
@@ -56,35 +45,11 @@ import org.remora.memory.ProcessSet;
  */
 public final class AdminClient {
   static final long PAUSE_MILLIS = 50;
-  private static final int REPORT_BYTES_MAX = 1 << 20;
   private static final byte[] NO_BODY = {};
 
-  /**
-   * The time-out for one replica. A working replica answers within about 2 seconds, so after this
-   * time another one is asked. It doubles for a request whenever all replicas have failed, and one
-   * has timed out.
-   */
-  private static final Duration ANSWER_MAX = Duration.ofSeconds(4);
-
-  private static final int SLOW_FACTOR = 3;
-
-  private volatile Ports ports;
   final Duration patience;
-  private final Access access;
+  final AdminCalls calls;
   private final boolean mayLie;
-  private volatile List<HttpClient> http;
-
-  /** Connections without a short time-out; null until a request has needed them. */
-  private @Nullable List<HttpClient> distant;
-
-  /** The replica that is asked first: the last one that answered. */
-  private volatile int at;
-
-  /** The replicas whose next status or report gets {@link #SLOW_FACTOR} times as long. */
-  private final Set<Integer> slow = ConcurrentHashMap.newKeySet();
-
-  /** By replica, why it last gave no status or report. */
-  private final Map<Integer, String> silences = new ConcurrentHashMap<>();
 
   /**
    * Creates a client.
@@ -110,44 +75,19 @@ public final class AdminClient {
    */
   public static AdminClient of(
       Group group, List<InetSocketAddress> replicas, int first, Duration patience) {
-    Ports ports = new Ports(GroupFile.of(group).roster().version(), replicas, group.removed());
+    Ports ports = new Ports(GroupFile.of(group).machineList().version(), replicas, group.removed());
     return new AdminClient(
         ports, ports.after(first - 1), patience, Access.ofClient(group), group.toleratesLies());
   }
 
   private AdminClient(Ports ports, int first, Duration patience, Access access, boolean mayLie) {
-    this.ports = ports;
     this.patience = patience;
-    this.access = access;
     this.mayLie = mayLie;
-    at = first;
-    http = access.connections(count());
+    calls = new AdminCalls(ports, first, patience, access, mayLie);
   }
 
   Ports ports() {
-    return ports;
-  }
-
-  private int count() {
-    return ports.addresses().size();
-  }
-
-  private Answer received(int replica, HttpResponse<byte[]> answer) {
-    if (!mayLie) {
-      answer.headers().firstValue(Ports.HEADER).ifPresent(header -> follow(replica, header));
-    }
-    return new Answer(
-        replica, answer.statusCode(), new String(answer.body(), StandardCharsets.UTF_8));
-  }
-
-  private synchronized void follow(int replica, String header) {
-    Ports next = ports.following(replica, header);
-    if (next.addresses().size() > count()) {
-      // The open connections stay, because a new handshake would delay the next request.
-      http = access.extended(http, next.addresses().size());
-      distant = null;
-    }
-    ports = next;
+    return calls.ports();
   }
 
   /**
@@ -196,7 +136,7 @@ public final class AdminClient {
    * @throws AdminException if it refuses the request, unless replicas may lie
    */
   public Optional<String> status(int replica) throws AdminException, InterruptedException {
-    return status(replica, ask(replica, "GET", "/status"));
+    return status(replica, calls.ask(replica, "GET", "/status"));
   }
 
   private Optional<String> status(int replica, Asked asked)
@@ -207,7 +147,7 @@ public final class AdminClient {
     }
     Optional<String> checked = ByzantineStatus.checked(replica, status.get());
     if (checked.isEmpty()) {
-      silences.put(replica, "its answer is not a status of this replica");
+      calls.silences.put(replica, "its answer is not a status of this replica");
     }
     return checked;
   }
@@ -219,10 +159,10 @@ public final class AdminClient {
    * @throws AdminException if no replica gives a status, and one refuses the request
    */
   public List<Optional<String>> statuses() throws AdminException, InterruptedException {
-    int version = ports.version();
+    int version = ports().version();
     List<Asked> asked = new ArrayList<>();
-    for (int replica = 1; replica <= count(); replica++) {
-      asked.add(ask(replica, "GET", "/status"));
+    for (int replica = 1; replica <= calls.count(); replica++) {
+      asked.add(calls.ask(replica, "GET", "/status"));
     }
     List<Optional<String>> statuses = new ArrayList<>();
     AdminException refusal = null;
@@ -237,12 +177,12 @@ public final class AdminClient {
     if (refusal != null && statuses.stream().allMatch(Optional::isEmpty)) {
       throw refusal;
     }
-    return ports.version() == version ? statuses : statuses();
+    return ports().version() == version ? statuses : statuses();
   }
 
   /** Why the last request for a status or a report got none from this replica; else empty. */
   public Optional<String> silence(int replica) {
-    return Optional.ofNullable(silences.get(replica));
+    return Optional.ofNullable(calls.silences.get(replica));
   }
 
   /**
@@ -259,7 +199,7 @@ public final class AdminClient {
     long end = System.nanoTime() + patience.toNanos();
     Function<List<Optional<String>>, @Nullable String> check =
         mayLie
-            ? new ByzantineStatus(ports.removed())::missing
+            ? new ByzantineStatus(ports().removed())::missing
             : new Readiness(post("/sessions").replica - 1)::missing;
     while (true) {
       String missing = check.apply(statuses());
@@ -291,13 +231,14 @@ public final class AdminClient {
    * @throws AdminException if it does not answer, or cannot lead
    */
   public boolean lead(int replica) throws AdminException, InterruptedException {
-    requireTrust();
-    return ask(replica, "POST", "/lead", patience.plus(ANSWER_MAX))
+    calls.requireTrust();
+    return calls
+        .ask(replica, "POST", "/lead", patience.plus(AdminCalls.ANSWER_MAX))
         .await()
         .orElseThrow(
             () ->
                 new AdminException(
-                    "replica " + replica + " does not answer: " + silences.get(replica)))
+                    "replica " + replica + " does not answer: " + calls.silences.get(replica)))
         .equals("changed");
   }
 
@@ -324,8 +265,8 @@ public final class AdminClient {
    * @throws AdminException if it refuses the request
    */
   public Optional<String> loss(int replica) throws AdminException, InterruptedException {
-    requireTrust();
-    return ask(replica, "GET", "/accept-loss").await();
+    calls.requireTrust();
+    return calls.ask(replica, "GET", "/accept-loss").await();
   }
 
   /**
@@ -337,12 +278,12 @@ public final class AdminClient {
    * @return the numbers of the replicas that did not answer, or refused: see {@link #silence}
    */
   public List<Integer> acceptLoss(long entry) throws InterruptedException {
-    requireTrust();
+    calls.requireTrust();
     List<Integer> silent = new ArrayList<>();
-    for (int replica = 1; replica <= count(); replica++) {
+    for (int replica = 1; replica <= calls.count(); replica++) {
       try {
-        if (!ports.removed().contains(replica)
-            && ask(replica, "POST", "/accept-loss?entry=" + entry).await().isEmpty()) {
+        if (!ports().removed().contains(replica)
+            && calls.ask(replica, "POST", "/accept-loss?entry=" + entry).await().isEmpty()) {
           silent.add(replica);
         }
       } catch (AdminException refused) {
@@ -377,8 +318,8 @@ public final class AdminClient {
    */
   public void backupOfSurvivor(Path file, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
-    requireTrust();
-    at = Readiness.furthest(statuses());
+    calls.requireTrust();
+    calls.at = Readiness.furthest(statuses());
     download("/backup?stale", file, progress);
   }
 
@@ -394,37 +335,8 @@ public final class AdminClient {
         AgreedDownload.backup(this, patience, out, progress);
         return;
       }
-      Attempts attempts = new Attempts(code -> code == 200);
-      for (long most = 0; ; attempts.next()) {
-        out.truncate(0);
-        Download download = new Download(out, progress);
-        int replica = attempts.replica;
-        try {
-          HttpRequest request = request(replica, "GET", path, NO_BODY).build();
-          if (attempts.accepts(
-              received(replica, download.run(attempts.connection(), request, patience)))) {
-            return;
-          }
-        } catch (IOException e) {
-          IOException ofFile = download.failure();
-          if (ofFile != null) {
-            throw ofFile;
-          }
-          attempts.failed(e);
-        }
-        if (download.bytes() > most) {
-          // This attempt got further than all before, so another one may succeed.
-          most = download.bytes();
-          attempts.end = System.nanoTime() + patience.toNanos();
-        }
-      }
+      calls.download(path, out, progress);
     }
-  }
-
-  CompletableFuture<HttpResponse<InputStream>> stream(int replica, String path)
-      throws UnknownHostException {
-    return http.get(replica - 1)
-        .sendAsync(request(replica, "GET", path, NO_BODY).build(), BodyHandlers.ofInputStream());
   }
 
   Answer post(String path) throws AdminException, InterruptedException {
@@ -442,156 +354,7 @@ public final class AdminClient {
   public Answer send(
       String method, String path, byte[] body, Map<String, String> headers, IntPredicate expected)
       throws AdminException, InterruptedException {
-    for (Attempts attempts = new Attempts(expected); ; attempts.next()) {
-      int replica = attempts.replica;
-      try {
-        HttpRequest.Builder request = request(replica, method, path, body);
-        headers.forEach(request::header);
-        Answer answer = received(replica, attempts.send(request, body.length));
-        if (attempts.accepts(answer)) {
-          return answer;
-        }
-      } catch (IOException e) {
-        attempts.failed(e);
-      }
-    }
-  }
-
-  /** Sends a request to one replica, and repeats it until that answers with anything but 503. */
-  Answer sendTo(int replica, String method, String path, byte[] body, Map<String, String> headers)
-      throws AdminException, InterruptedException {
-    for (long end = System.nanoTime() + patience.toNanos(); ; ) {
-      String why;
-      try {
-        HttpRequest.Builder request = request(replica, method, path, body);
-        headers.forEach(request::header);
-        Duration timeout = patience.plusMillis(body.length / 8); // for links of 64 kbit/s
-        Answer answer =
-            received(
-                replica,
-                exchange(distant().get(replica - 1), request.build(), REPORT_BYTES_MAX, timeout)
-                    .get());
-        if (answer.code != 503) {
-          return answer;
-        }
-        why = FailureText.line(answer.text);
-      } catch (UnknownHostException | ExecutionException e) {
-        why = reason(e);
-      }
-      if (System.nanoTime() - end > 0) {
-        throw new AdminException("replica " + replica + " does not serve: " + why);
-      }
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-    }
-  }
-
-  private synchronized List<HttpClient> distant() {
-    if (distant == null) {
-      distant = access.connections(count(), patience);
-    }
-    return distant;
-  }
-
-  private void requireTrust() {
-    if (mayLie) {
-      throw new UnsupportedOperationException(
-          "this request would believe a single replica of a Byzantine group");
-    }
-  }
-
-  /** The attempts of one request, at one replica after another. */
-  private final class Attempts {
-    private final IntPredicate expected;
-    private final BitSet unauthorized = new BitSet();
-    private int replica = ports.removed().contains(at) ? ports.after(at) : at;
-    private long end = System.nanoTime() + patience.toNanos();
-    private String why = "";
-    private Duration limit = ANSWER_MAX;
-    private int tried;
-    private int failures;
-    private boolean hasTimedOut;
-
-    /** Whether {@link #why} is about credentials. A replica that is down must not hide that. */
-    private boolean isAboutCredentials;
-
-    Attempts(IntPredicate expected) {
-      requireTrust();
-      this.expected = expected;
-    }
-
-    HttpClient connection() {
-      return (limit.equals(ANSWER_MAX) ? http : distant()).get(replica - 1);
-    }
-
-    HttpResponse<byte[]> send(HttpRequest.Builder request, int bytes)
-        throws IOException, InterruptedException {
-      Duration left = Duration.ofNanos(Math.max(1, end - System.nanoTime()));
-      BodyHandler<byte[]> body = head -> new BoundedBody(Integer.MAX_VALUE, limit);
-      HttpClient client = connection();
-      if (bytes < Upload.BYTES_MIN) {
-        return client.send(request.timeout(left.compareTo(limit) < 0 ? left : limit).build(), body);
-      }
-      HttpRequest probe = request(replica, "GET", "/", NO_BODY).build();
-      return Upload.await(
-          client.sendAsync(request.timeout(left).build(), body), client, probe, limit);
-    }
-
-    boolean accepts(Answer answer) throws AdminException {
-      if (expected.test(answer.code)) {
-        at = replica;
-        return true;
-      }
-      failures = 0; // The link is fast enough.
-      isAboutCredentials = answer.code == 401;
-      unauthorized.set(replica, isAboutCredentials);
-      if (isAboutCredentials ? unauthorized.cardinality() >= ports.present() : answer.code != 503) {
-        throw new AdminException(refusal(answer));
-      }
-      why = isAboutCredentials ? refusal(answer) : FailureText.line(answer.text);
-      return false;
-    }
-
-    void failed(IOException failure) {
-      hasTimedOut |= failure instanceof HttpTimeoutException;
-      if (++failures >= ports.present() && hasTimedOut) {
-        limit = limit.multipliedBy(limit.compareTo(patience) < 0 ? 2 : 1);
-        failures = 0;
-        hasTimedOut = false;
-      }
-      boolean tls = FailureText.cause(failure, SSLException.class) != null;
-      if (tls || !isAboutCredentials) {
-        isAboutCredentials = tls;
-        why = noAnswer(replica, failure);
-      }
-    }
-
-    void next() throws AdminException, InterruptedException {
-      replica = ports.after(replica);
-      // One stopped replica says nothing of the others, so the first round has no pauses.
-      TimeUnit.MILLISECONDS.sleep(++tried < ports.present() ? 0 : PAUSE_MILLIS);
-      if (end - System.nanoTime() <= 0) {
-        throw new AdminException("no answer in " + patience.toSeconds() + " s; last error: " + why);
-      }
-    }
-  }
-
-  private Asked ask(int replica, String method, String path) {
-    return ask(replica, method, path, ANSWER_MAX);
-  }
-
-  private Asked ask(int replica, String method, String path, Duration timeout) {
-    if (ports.removed().contains(replica)) {
-      return new Asked(replica, CompletableFuture.failedFuture(new IOException("it was removed")));
-    }
-    try {
-      HttpRequest request = request(replica, method, path, NO_BODY).build();
-      // A busy host or a slow link may need longer for a handshake each time.
-      HttpClient client = (slow.contains(replica) ? distant() : http).get(replica - 1);
-      Duration limit = slow.contains(replica) ? timeout.multipliedBy(SLOW_FACTOR) : timeout;
-      return new Asked(replica, exchange(client, request, REPORT_BYTES_MAX, limit));
-    } catch (UnknownHostException e) {
-      return new Asked(replica, CompletableFuture.failedFuture(e));
-    }
+    return calls.send(method, path, body, headers, expected);
   }
 
   /**
@@ -631,75 +394,9 @@ public final class AdminClient {
     return answer;
   }
 
-  /** One attempt at one replica. */
-  private final class Asked {
-    private final int replica;
-    private final CompletableFuture<HttpResponse<byte[]>> future;
-
-    Asked(int replica, CompletableFuture<HttpResponse<byte[]>> future) {
-      this.replica = replica;
-      this.future = future;
-    }
-
-    Optional<String> await() throws AdminException, InterruptedException {
-      try {
-        Answer answer = received(replica, future.get());
-        if (answer.code == 200) {
-          silences.remove(replica);
-          return Optional.of(answer.text);
-        }
-        silences.put(replica, FailureText.line(answer.text));
-        if (answer.code != 503 && !mayLie) {
-          throw new AdminException(refusal(answer));
-        }
-      } catch (ExecutionException e) {
-        silences.put(replica, reason(e));
-        // Only every other attempt is patient, so that a dead machine does not delay all of them.
-        if (!slow.remove(replica) && FailureText.cause(e, HttpTimeoutException.class) != null) {
-          slow.add(replica);
-        }
-      } finally {
-        future.cancel(true);
-      }
-      return Optional.empty();
-    }
-  }
-
-  private static String refusal(Answer answer) {
-    return "replica "
-        + answer.replica
-        + " refuses: "
-        + FailureText.line(answer.text)
-        + (answer.code == 401 ? "; client and replica must use the same key-file" : "");
-  }
-
-  private String noAnswer(int replica, IOException why) {
-    boolean reached =
-        why instanceof HttpTimeoutException && !(why instanceof HttpConnectTimeoutException);
-    return "replica "
-        + replica
-        + " at "
-        + authority(ports.addresses().get(replica - 1))
-        + ": "
-        + (reached ? HttpPort.NO_ANSWER_YET : reason(why));
-  }
-
   /** Why a connection failed, in one line. With TLS that is the problem of the certificate. */
   public static String reason(Throwable failure) {
     return FailureText.reason(failure);
-  }
-
-  private HttpRequest.Builder request(int replica, String method, String path, byte[] body)
-      throws UnknownHostException {
-    URI uri =
-        URI.create(access.scheme() + "://" + forUri(ports.addresses().get(replica - 1)) + path);
-    return access.authorize(
-        HttpRequest.newBuilder(uri)
-            .method(
-                method,
-                body.length == 0 && !method.equals("PUT")
-                    ? BodyPublishers.noBody()
-                    : BodyPublishers.ofByteArray(body)));
   }
 
   /**

@@ -211,7 +211,7 @@ final class AgreedDownload {
         before = applied;
         Map<Integer, CompletableFuture<HttpResponse<InputStream>>> answers = new TreeMap<>();
         for (int replica : replicas) {
-          answers.put(replica, client.stream(replica, "/backup?entry=" + (applied + ahead)));
+          answers.put(replica, client.calls.stream(replica, "/backup?entry=" + (applied + ahead)));
         }
         AgreedDownload download = new AgreedDownload(answers);
         refusedNanos = Math.min(refusedNanos, patience.toNanos());

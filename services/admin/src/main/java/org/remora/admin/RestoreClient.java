@@ -139,7 +139,7 @@ final class RestoreClient {
   private Answer call(int replica, String method, String query, byte[] body)
       throws IOException, AdminException, InterruptedException {
     Answer answer =
-        admin.sendTo(
+        admin.calls.sendTo(
             replica,
             method,
             "/restore/" + name + query,

@@ -21,7 +21,7 @@ import org.remora.memory.Value;
 /**
  * The process as one copy of the algorithm sees it. A copy belongs to one side, and runs under the
  * liar's own number or under that of a correct process. It stops when it throws, and when the
- * network ends unless its {@link Spoiler} goes on; the liar's other copies go on.
+ * network ends unless its {@link RepeatingLiar} goes on; the liar's other copies go on.
  */
 final class Copy extends ForwardingProcess {
   /** Limit on the steps in the role of another process. There may be dozens of such copies. */

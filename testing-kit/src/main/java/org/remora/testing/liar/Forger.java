@@ -21,7 +21,7 @@ final class Forger {
   private final Map<Integer, Outlet> outlets = new HashMap<>();
   final Usurper usurper;
   private final @Nullable Editor editor;
-  private final @Nullable Spoiler spoiler;
+  private final @Nullable RepeatingLiar spoiler;
 
   /** Beside a spoiler it learns no themes, but still counts the turns. */
   final @Nullable Heckler heckler;
@@ -33,7 +33,8 @@ final class Forger {
     inputs.forEach(forgery::addInput);
     usurper = new Usurper(liar, forgery, regions);
     editor = endless ? null : new Editor(liar, forgery, inputs);
-    spoiler = endless && forgery.random(3).nextBoolean() ? new Spoiler(liar.self(), forgery) : null;
+    spoiler =
+        endless && forgery.random(3).nextBoolean() ? new RepeatingLiar(liar.self(), forgery) : null;
     heckler = endless ? new Heckler(liar, forgery, usurper) : null;
   }
 

@@ -20,9 +20,9 @@ import org.remora.crash.Neighbourhoods;
 import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.MachineList;
+import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.MemorySettings;
-import org.remora.group.config.Roster;
-import org.remora.group.config.RosterFiles;
 import org.remora.group.config.SettingSource;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.memory.Value;
@@ -109,8 +109,12 @@ final class SmallFileScenarios {
   }
 
   static void machines(Trial trial) throws Exception {
-    Roster roster = new Roster(1, 1, null, List.of());
-    writes(trial, "/list", roster.text(), disk -> RosterFiles.save(roster, disk.path("/list")));
+    MachineList machineList = new MachineList(1, 1, null, List.of());
+    writes(
+        trial,
+        "/list",
+        machineList.text(),
+        disk -> MachineListFiles.save(machineList, disk.path("/list")));
   }
 
   static void backup(Trial trial) throws Exception {

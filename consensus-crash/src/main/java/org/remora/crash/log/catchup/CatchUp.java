@@ -177,7 +177,7 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
   @Override
   public void transferred() {
     // If no replica had the missing entries, leading may help: a takeover may find them.
-    stand();
+    updateCandidacy();
     leadership.advance();
     follower.hurry();
   }
@@ -301,8 +301,8 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
   }
 
   @Override
-  public void stand() {
-    leadership.stand();
+  public void updateCandidacy() {
+    leadership.updateCandidacy();
   }
 
   @Override

@@ -73,7 +73,7 @@ final class Transfer {
     boolean install(int from, long index, Value snapshot, @Nullable Iterator<Value> parts);
 
     /** Notifies Ω again whether this replica is fit to lead. */
-    void stand();
+    void updateCandidacy();
 
     /** A transfer has ended. */
     void transferred();
@@ -200,7 +200,7 @@ final class Transfer {
     if (!isActive()) {
       phase = Phase.INQUIRING;
       helpless = 0;
-      owner.stand();
+      owner.updateCandidacy();
     }
   }
 

@@ -13,7 +13,7 @@ import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.leader.QuorumMonitor;
 import org.remora.crash.log.state.ReplicatedState;
-import org.remora.crash.log.state.StateKeeper;
+import org.remora.crash.log.state.StatePersister;
 import org.remora.crash.log.state.UserMachine;
 import org.remora.log.LogStatus;
 import org.remora.log.LogStatus.Health;
@@ -39,7 +39,7 @@ public final class HealthCheck {
   private final LogContext core;
   private final Requests requests;
   private final Leadership leadership;
-  private final StateKeeper keeper;
+  private final StatePersister keeper;
   private final UserMachine machine;
   private final Supplier<LogStatus> known;
   private final List<CompletableFuture<LogStatus>> waiting = new ArrayList<>();

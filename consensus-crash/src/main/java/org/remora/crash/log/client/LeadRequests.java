@@ -43,12 +43,13 @@ public final class LeadRequests {
     if (isCurrent && leadership.isLeading()) {
       result.complete(changes);
     } else if (core.process().clock().now() >= until) {
-      String why =
-          !leadership.mayLead()
-              ? "it is no member"
-              : !isCurrent
-                  ? "it is behind, or the log does not answer it"
-                  : "its disk fails, the others cannot connect to it, or one runs an earlier release";
+      String why = leadership.unfitness();
+      if (why.isEmpty()) {
+        why =
+            isCurrent
+                ? "the others do not choose it. Check that they can connect to it, and run release 0.4 or later"
+                : "it is behind, or the log does not answer it";
+      }
       result.completeExceptionally(
           new IllegalArgumentException(
               "replica " + core.process().self() + " cannot take the lead: " + why));

@@ -167,7 +167,8 @@ public sealed interface LogMessage {
   record Results(long position, Value hashes) implements LogMessage {}
 
   /**
-   * The sender's hash at one position of the log; see {@code Ballots}. Earlier releases ignore it.
+   * The sender's hash at one position of the log; see {@code HashVotes}. Earlier releases ignore
+   * it.
    *
    * @param voters the replicas that are known to have this hash; none if the sender has passed the
    *     position and has no hash. A list without the sender relays the votes of others

@@ -2,7 +2,7 @@ package org.remora.crash.log.leader;
 
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
-import org.remora.crash.log.state.StateKeeper;
+import org.remora.crash.log.state.StatePersister;
 
 /**
  * Makes a leader with a hanging disk yield, but only if another replica's disk is much faster. If
@@ -17,7 +17,7 @@ public final class DiskComparison {
 
   private final LogContext core;
   private final Leadership leadership;
-  private final StateKeeper keeper;
+  private final StatePersister keeper;
 
   /** The last stored entry and the last decided one, when this comparison began. */
   private long kept;
@@ -31,7 +31,7 @@ public final class DiskComparison {
   private long looksOfOther;
 
   /** A comparison that has not begun. */
-  public DiskComparison(LogContext core, Leadership leadership, StateKeeper keeper) {
+  public DiskComparison(LogContext core, Leadership leadership, StatePersister keeper) {
     this.core = core;
     this.leadership = leadership;
     this.keeper = keeper;

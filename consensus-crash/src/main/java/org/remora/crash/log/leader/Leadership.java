@@ -254,7 +254,7 @@ public final class Leadership
       Value change = Command.decodeAll(batch).get(0).payload();
       invited = state.after(core.decided() + 1, change).replicas().contains(self);
       if (invited) {
-        stand();
+        updateCandidacy();
         core.process().execute(this::advance);
       }
     }
@@ -274,21 +274,28 @@ public final class Leadership
    * log's first memories, and those may be gone.
    */
   @Override
-  public void stand() {
+  public void updateCandidacy() {
     stands = true;
-    omega.standBack(
-        owner.isFetching()
-            || monitor.isCutOff()
-            || state.keeper().isStuck()
-            || owner.waitsToBegin()
-            || (core.decided() == 0 && LogIdentity.isLog(state.identity().value()))
-            || !mayLead());
+    omega.standBack(!unfitness().isEmpty());
     stands = false;
   }
 
+  /** Why this replica should not lead; empty if it may. */
+  public String unfitness() {
+    if (!mayLead()) {
+      return "it is no member";
+    } else if (state.keeper().isStuck()) {
+      return "it cannot write to its disk";
+    } else if (monitor.isCutOff()) {
+      return "it reaches no majority of the memories";
+    }
+    boolean lacksLog = core.decided() == 0 && LogIdentity.isLog(state.identity().value());
+    return owner.isFetching() || owner.waitsToBegin() || lacksLog ? "it is behind" : "";
+  }
+
   /**
-   * Ω names another leader. It may do so while {@link #stand} asks it, in the middle of a group of
-   * entries that this replica learns. A term must not begin before the last of them.
+   * Ω names another leader. It may do so while {@link #updateCandidacy} asks it, in the middle of a
+   * group of entries that this replica learns. A term must not begin before the last of them.
    */
   private void leaderNamed() {
     if (stands) {

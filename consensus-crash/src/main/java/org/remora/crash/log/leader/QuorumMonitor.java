@@ -34,7 +34,7 @@ public final class QuorumMonitor {
     }
 
     /** Notifies Ω again whether this replica is fit to lead. */
-    void stand();
+    void updateCandidacy();
 
     /** A check has ended, and {@link #isCutOff} is up to date. */
     void checked();
@@ -125,7 +125,7 @@ public final class QuorumMonitor {
     cutOff = silentNanos >= timeout.nanos();
     tellWhatIsMissing(emptied);
     if (isCutOff() != wasCutOff) {
-      owner.stand();
+      owner.updateCandidacy();
     }
     owner.checked();
     owner.continueChanges();

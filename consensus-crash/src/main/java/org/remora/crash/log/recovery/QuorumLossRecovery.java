@@ -15,7 +15,7 @@ import org.remora.crash.log.format.Membership;
 import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.leader.StatusProbe;
-import org.remora.crash.log.state.StateKeeper;
+import org.remora.crash.log.state.StatePersister;
 import org.remora.memory.Clock;
 import org.remora.memory.Forgettable;
 import org.remora.memory.ProcessSet;
@@ -91,7 +91,7 @@ public final class QuorumLossRecovery {
 
   private final LogContext core;
   private final Founding founding;
-  private final StateKeeper keeper;
+  private final StatePersister keeper;
   private final Leadership leadership;
   private final CatchUp catchUp;
   private final Memories memories;
@@ -145,7 +145,7 @@ public final class QuorumLossRecovery {
   public QuorumLossRecovery(
       LogContext core,
       Founding founding,
-      StateKeeper keeper,
+      StatePersister keeper,
       Leadership leadership,
       CatchUp catchUp,
       Memories memories,
@@ -207,7 +207,7 @@ public final class QuorumLossRecovery {
     acceptsBeginning = entry == 0 && !Membership.isNamed(core.configuration());
     told = false; // if the log still has to wait, the reason may be another one now
     if (leavesSince != 0) {
-      leadership.stand();
+      leadership.updateCandidacy();
     }
     judge();
   }
@@ -244,7 +244,7 @@ public final class QuorumLossRecovery {
     long now = core.process().clock().now();
     if (leavesSince == 0) {
       leavesSince = now;
-      core.process().execute(leadership::stand);
+      core.process().execute(leadership::updateCandidacy);
     } else if (!told && now - leavesSince >= WHOLE_NANOS) {
       told = true;
       LOG.warn("replica {} {}", core.process().self(), refusal());

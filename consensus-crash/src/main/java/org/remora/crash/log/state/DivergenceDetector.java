@@ -16,11 +16,11 @@ import org.remora.memory.Value;
  * Finds out whether this replica's state machine behaves as those of the others, and as in its own
  * previous run. {@link FailureDigest} compares which commands fail, for every state machine. For a
  * {@link CheckedMachine}, {@link Outcomes} compares the results too, and {@link StateChecks} the
- * states. {@link Ballots} decides about each difference.
+ * states. {@link HashVotes} decides about each difference.
  *
  * <p>A replica does not take back the answers that it gave before it learned of a difference.
  */
-public final class DivergenceDetector implements Ballots.Owner {
+public final class DivergenceDetector implements HashVotes.Owner {
   /** An entry has fewer commands than 2 to the power of this. */
   private static final int PLACE_BITS = 24;
 
@@ -32,7 +32,7 @@ public final class DivergenceDetector implements Ballots.Owner {
   private final LogContext core;
   private final ReplicatedState state;
   private final ReplicatedState.Owner owner;
-  private final Ballots ballots;
+  private final HashVotes ballots;
   final FailureDigest failures;
   private final EarlierReleases earlier;
   private final @Nullable Checks checks;
@@ -61,7 +61,7 @@ public final class DivergenceDetector implements Ballots.Owner {
     this.core = core;
     this.state = state;
     this.owner = owner;
-    ballots = new Ballots(core, this);
+    ballots = new HashVotes(core, this);
     failures = new FailureDigest(core, ballots);
     earlier = new EarlierReleases(core, failures);
     checks =
@@ -238,7 +238,7 @@ public final class DivergenceDetector implements Ballots.Owner {
   // ---- The rest of the replica, for the ballots.
 
   @Override
-  public @Nullable Long hashAt(Ballots.Topic topic) {
+  public @Nullable Long hashAt(HashVotes.Topic topic) {
     return switch (topic.subject()) {
       case FAILURES -> failures.totalAt(topic.position());
       case OUTCOME -> checks == null ? null : checks.outcomes.hashAt(topic.position());

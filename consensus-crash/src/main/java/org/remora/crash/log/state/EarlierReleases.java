@@ -7,7 +7,7 @@ import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.LogMessage.Failed.Change;
 
-/** Includes the replicas of releases without {@link Ballots} in a vote on failed commands. */
+/** Includes the replicas of releases without {@link HashVotes} in a vote on failed commands. */
 final class EarlierReleases {
   /** No digest is higher, so an earlier release answers this one with its own, and never stops. */
   static final long PROBE = Long.MAX_VALUE;

@@ -26,7 +26,7 @@ import org.remora.memory.ValueWriter;
  * #CHANGES_MAX} changes.
  *
  * <p>Suppose two replicas had equal digests before a command, and have different digests after it.
- * Then the command failed at only one of them. {@link Ballots} then decides which one is right.
+ * Then the command failed at only one of them. {@link HashVotes} then decides which one is right.
  * Only the first difference counts, because a wrong state makes other commands fail later. It goes
  * undetected if the digest has changed more than {@value #CHANGES_MAX} times since.
  */
@@ -36,7 +36,7 @@ final class FailureDigest {
 
   private final LogContext core;
 
-  private final Ballots ballots;
+  private final HashVotes ballots;
 
   /**
    * The total after each change, by the position of the command that changed it: part of the
@@ -54,7 +54,7 @@ final class FailureDigest {
 
   private boolean tellsLater;
 
-  FailureDigest(LogContext core, Ballots ballots) {
+  FailureDigest(LogContext core, HashVotes ballots) {
     this.ballots = ballots;
     this.core = core;
   }
@@ -152,7 +152,7 @@ final class FailureDigest {
       ballots.sharesFailures(from, theirs.position());
     } else {
       ballots.differs(
-          from, new Ballots.Topic(Vote.Subject.FAILURES, theirs.position()), theirs.after());
+          from, new HashVotes.Topic(Vote.Subject.FAILURES, theirs.position()), theirs.after());
     }
   }
 

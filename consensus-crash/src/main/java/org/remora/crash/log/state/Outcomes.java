@@ -29,7 +29,7 @@ final class Outcomes {
   private static final int REPORTED_MAX = 2048;
 
   private final LogContext core;
-  private final Ballots ballots;
+  private final HashVotes ballots;
 
   /** The commands from {@link #first} to before {@link #next}, by number modulo the length. */
   private final long[] positions = new long[KEPT];
@@ -57,7 +57,7 @@ final class Outcomes {
     }
   }
 
-  Outcomes(LogContext core, Ballots ballots) {
+  Outcomes(LogContext core, HashVotes ballots) {
     this.core = core;
     this.ballots = ballots;
   }
@@ -150,7 +150,7 @@ final class Outcomes {
       int theirs = reader.takeInt();
       if (theirs != hashes[at(number)]) {
         ballots.differs(
-            from, new Ballots.Topic(Vote.Subject.OUTCOME, positions[at(number)]), theirs);
+            from, new HashVotes.Topic(Vote.Subject.OUTCOME, positions[at(number)]), theirs);
         return;
       }
     }

@@ -26,7 +26,7 @@ import org.remora.memory.Value;
  * entry is applied, or a snapshot replaces everything. The state machine and the sessions may lag
  * by a {@link Backlog}; the members and the region never do.
  */
-public final class ReplicatedState implements StateKeeper.Owner {
+public final class ReplicatedState implements StatePersister.Owner {
   /** The replica, which is notified of each change. */
   public interface Owner {
     /** All entries up to this index are known now, one by one or from a snapshot. */
@@ -83,7 +83,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
   private final UserMachine machine;
   private final LogRegion region;
   private final EntryCache cache;
-  private final StateKeeper keeper;
+  private final StatePersister keeper;
   private final DivergenceDetector divergence;
   private final History history;
   private final Backlog backlog;
@@ -125,7 +125,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
     region = new LogRegion(core, settings, owner::moved);
     cache = new EntryCache(settings.tailBytes(), archive::stage);
     sessions = new Sessions(settings, failure);
-    keeper = new StateKeeper(core, this, archive);
+    keeper = new StatePersister(core, this, archive);
     divergence = new DivergenceDetector(core, this, owner, this.machine.applier.checked);
     history = new History(settings.ring());
     backlog = new Backlog(core, this.machine, archive, this::applyDeferred, this::backlogShrank);
@@ -237,12 +237,12 @@ public final class ReplicatedState implements StateKeeper.Owner {
   }
 
   /** The copy of this state on disk. */
-  public StateKeeper keeper() {
+  public StatePersister keeper() {
     return keeper;
   }
 
   @Override
-  public void stand() {
+  public void diskChanged() {
     owner.diskChanged();
   }
 
@@ -533,12 +533,12 @@ public final class ReplicatedState implements StateKeeper.Owner {
 
   /** The frame, and then the state machine's parts. Throws what the user's code throws. */
   public Iterator<Value> parts() {
-    return new StateKeeper.Parts(frame(), capture());
+    return new StatePersister.Parts(frame(), capture());
   }
 
   /** As {@link #parts}, for a replica that has the entries up to {@code index}. */
   public Iterator<Value> partsFor(long index) {
-    return new StateKeeper.Parts(frame(history.encodeFor(index)), capture());
+    return new StatePersister.Parts(frame(history.encodeFor(index)), capture());
   }
 
   /**

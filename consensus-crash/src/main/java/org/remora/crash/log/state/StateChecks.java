@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hashes the state of a {@link CheckedMachine} at agreed entries, for {@link Ballots}. Such an
+ * Hashes the state of a {@link CheckedMachine} at agreed entries, for {@link HashVotes}. Such an
  * entry holds {@link Command#COMPARE}, or the machine has requested a snapshot after it.
  *
  * <p>A replica appends that command if its state has changed since its last hash, and a pause has
@@ -51,7 +51,7 @@ final class StateChecks {
   private final LogContext core;
   private final ReplicatedState state;
   private final CheckedMachine machine;
-  private final Ballots ballots;
+  private final HashVotes ballots;
   private final Runnable appendCompare;
 
   /** The size of the state when it was last hashed or restored. */
@@ -77,7 +77,7 @@ final class StateChecks {
       LogContext core,
       ReplicatedState state,
       CheckedMachine machine,
-      Ballots ballots,
+      HashVotes ballots,
       Runnable appendCompare) {
     this.core = core;
     this.state = state;
@@ -199,7 +199,7 @@ final class StateChecks {
         coverLater(index);
         if (!isAlone()) {
           ballots.cast(
-              new Ballots.Topic(Vote.Subject.STATE, DivergenceDetector.after(index)),
+              new HashVotes.Topic(Vote.Subject.STATE, DivergenceDetector.after(index)),
               parts.hash(),
               fields);
         }

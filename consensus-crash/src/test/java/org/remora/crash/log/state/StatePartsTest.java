@@ -23,7 +23,10 @@ import org.remora.sim.SlowArchive;
  */
 class StatePartsTest {
   @Nested
-  class OfStateKeeper extends LearningReplica implements StateKeeper.Owner {
+  class OfStatePersister extends LearningReplica implements StatePersister.Owner {
+    @Override
+    public void diskChanged() {}
+
     private final List<Integer> limits = new ArrayList<>();
     private LogSettings sizes = LogWorld.quiet(64, 2);
     private final Archive archive =
@@ -37,7 +40,7 @@ class StatePartsTest {
     /** The leader would wait for a follower whose archive gathers as many entries as the ring. */
     @Test
     void theArchiveGathersAQuarterOfTheRingEvenAfterAResize() {
-      StateKeeper keeper = new StateKeeper(this, this, archive);
+      StatePersister keeper = new StatePersister(this, this, archive);
       run(1, () -> keeper.decided(1, batch("red")));
       run(1, () -> keeper.decided(2, batch("green")));
       sizes = LogWorld.quiet(8, 2);

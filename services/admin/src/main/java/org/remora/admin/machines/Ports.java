@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.remora.group.Group;
 import org.remora.group.config.GroupFile;
-import org.remora.group.config.Roster;
+import org.remora.group.config.MachineList;
 import org.remora.group.config.Seat;
 import org.remora.memory.ProcessSet;
 
@@ -37,12 +37,12 @@ public record Ports(int version, List<InetSocketAddress> addresses, ProcessSet r
 
   /** The header for a group; empty if its machines have never changed. */
   public static String header(Group group) {
-    Roster roster = GroupFile.of(group).roster();
-    if (roster.version() == 0) {
+    MachineList machineList = GroupFile.of(group).machineList();
+    if (machineList.version() == 0) {
       return "";
     }
-    StringBuilder text = new StringBuilder().append(roster.version());
-    for (Seat seat : roster.seats(group).stream().filter(Seat::hasReplica).toList()) {
+    StringBuilder text = new StringBuilder().append(machineList.version());
+    for (Seat seat : machineList.seats(group).stream().filter(Seat::hasReplica).toList()) {
       text.append(seat.isRemoved() ? " -" : seat.generation() > 0 ? " +" : " =");
       text.append(text(group.clients(seat.number()).orElse(seat.at("admin"))))
           .append(',')

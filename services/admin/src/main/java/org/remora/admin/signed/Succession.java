@@ -23,10 +23,10 @@ import org.remora.group.GroupException;
 import org.remora.group.Location;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.MachineList;
 import org.remora.group.config.NoteSignatures;
 import org.remora.group.config.Replacement;
 import org.remora.group.config.Replacement.Resize;
-import org.remora.group.config.Roster;
 import org.remora.group.config.Seat;
 import org.remora.group.config.Successions;
 import org.remora.memory.Value;
@@ -65,14 +65,14 @@ public final class Succession {
 
   /** The machines of a group, on either log. The removed ones keep their last addresses. */
   public static List<Seat> seats(Group group) {
-    return checked(group, () -> Roster.of(group).seats(group)).stream()
+    return checked(group, () -> MachineList.of(group).seats(group)).stream()
         .map(seat -> group.removed().contains(seat.number()) ? seat.removed() : seat)
         .toList();
   }
 
   /** As {@link #seats}, but refuses a group in which a machine lacks a replica or a memory. */
   public static List<Seat> wholeSeats(Group group) {
-    var unused = checked(group, () -> Roster.of(group).wholeSeats(group));
+    var unused = checked(group, () -> MachineList.of(group).wholeSeats(group));
     return seats(group);
   }
 

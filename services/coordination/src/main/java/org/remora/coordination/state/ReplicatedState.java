@@ -59,7 +59,7 @@ public final class ReplicatedState implements StateLimit.Machine {
   private final ServiceClock clock;
   private final Owners owners;
   private final Rights rights;
-  private final Room room;
+  private final StateQuota room;
   private final StateLimit limit = new StateLimit();
 
   /** {@link Trust#log} of the log that has applied the last command. */
@@ -90,7 +90,7 @@ public final class ReplicatedState implements StateLimit.Machine {
     clock = new ServiceClock(trust);
     owners = new Owners(trust);
     rights = new Rights(trust);
-    room = new Room(trust, limit);
+    room = new StateQuota(trust, limit);
     reindex();
   }
 
@@ -145,7 +145,7 @@ public final class ReplicatedState implements StateLimit.Machine {
   }
 
   /** The limits of the servers. */
-  public Room room() {
+  public StateQuota room() {
     return room;
   }
 

@@ -18,7 +18,7 @@ import org.remora.memory.ValueReader;
  * @param administrator the number of the client that sets the {@link Rights}; 0 for none
  * @param log the number of the Byzantine log, which differs from that of its predecessor
  * @param broken the rule that a test disables; null for none
- * @param limitsServers whether each server has only a share of the {@link Room}
+ * @param limitsServers whether each server has only a share of the {@link StateQuota}
  */
 public record Trust(
     int replicas, int administrator, int log, @Nullable Rule broken, boolean limitsServers) {

@@ -292,7 +292,7 @@ public final class Chains implements AutoCloseable {
     List<Object> inputs = List.of(config, replicas, absent, machine.introductions());
     Staffing known = staffings.get(channel);
     if (known == null || !known.inputs().equals(inputs)) {
-      Crew crew = machine.crew(config, replicas, absent);
+      ChannelSigners crew = machine.crew(config, replicas, absent);
       known = new Staffing(inputs, crew.needed(), crew.lackOfSigners());
       staffings.put(channel, known);
     }
@@ -317,7 +317,8 @@ public final class Chains implements AutoCloseable {
         || (replicas.size() == 1 && next.bft() && next.consenters().size() == 1)) {
       return;
     }
-    Crew crew = machine.crew(next, replicas, publisher.parties(channel.serial()).absent());
+    ChannelSigners crew =
+        machine.crew(next, replicas, publisher.parties(channel.serial()).absent());
     if (machine.isUpgraded()) {
       crew.require();
     } else {
@@ -460,7 +461,9 @@ public final class Chains implements AutoCloseable {
     clock.close();
   }
 
-  /** The results of a {@link Crew} for these inputs, kept because it verifies signatures. */
+  /**
+   * The results of a {@link ChannelSigners} for these inputs, kept because it verifies signatures.
+   */
   private record Staffing(List<Object> inputs, List<Integer> needed, Optional<String> lack) {}
 
   /** A join or a leave on its way into the log. */

@@ -27,7 +27,7 @@ public final class FirstBlocks {
     ChannelConfig config = Directory.configOfFirst(block, group, Chains.RULES);
     PeerRules.checkJoin(config);
     List<Integer> members = IntStream.rangeClosed(1, replicas).boxed().toList();
-    new Crew(config, members, Map.of(), group, Chains.RULES).requirePossible();
+    new ChannelSigners(config, members, Map.of(), group, Chains.RULES).requirePossible();
   }
 
   /** Checks that the group of a running orderer may begin a channel with a block. */

@@ -158,9 +158,9 @@ final class Machine implements StateMachine {
   }
 
   /** The members that keep a channel's blocks, as a configuration sees them. For any thread. */
-  Crew crew(ChannelConfig config, Set<Integer> members, Set<Integer> absent) {
+  ChannelSigners crew(ChannelConfig config, Set<Integer> members, Set<Integer> absent) {
     List<Integer> keepers = members.stream().filter(each -> !absent.contains(each)).toList();
-    return new Crew(config, keepers, introductions, settings, rules);
+    return new ChannelSigners(config, keepers, introductions, settings, rules);
   }
 
   @Override

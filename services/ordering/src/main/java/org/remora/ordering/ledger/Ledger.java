@@ -204,7 +204,7 @@ public final class Ledger {
 
   /** A writer that waits for the disk cannot report that itself. */
   private synchronized boolean isWriterStuck() {
-    return isWorking && ledgers.clock.now() - stepBegan > ledgers.timeoutNanos;
+    return isWorking && ledgers.clock.advance(System.nanoTime()) - stepBegan > ledgers.timeoutNanos;
   }
 
   /** Whether a block that it was given is not shown yet. */
@@ -308,7 +308,7 @@ public final class Ledger {
     hasNews = true;
     if (!isWorking && !closed.isDone()) {
       isWorking = true;
-      stepBegan = ledgers.clock.now();
+      stepBegan = ledgers.clock.advance(System.nanoTime());
       ledgers.threads.execute(this::work);
     }
   }
@@ -335,7 +335,7 @@ public final class Ledger {
   private synchronized boolean takeNews() {
     isWorking = hasNews && !closed.isDone();
     hasNews = false;
-    stepBegan = ledgers.clock.now();
+    stepBegan = ledgers.clock.advance(System.nanoTime());
     return isWorking;
   }
 
@@ -576,10 +576,11 @@ public final class Ledger {
       cause = String.join("; ", causes);
     }
     if (!wasBehind || shown.height > status.height()) {
-      behindSince = ledgers.clock.now();
+      behindSince = ledgers.clock.advance(System.nanoTime());
     }
     wasBehind = shown.height < decided;
-    boolean isLate = wasBehind && ledgers.clock.now() - behindSince > ledgers.timeoutNanos;
+    boolean isLate =
+        wasBehind && ledgers.clock.advance(System.nanoTime()) - behindSince > ledgers.timeoutNanos;
     delay = isLate || !diskProblem.isEmpty() ? cause : "";
     LedgerStatus now = new LedgerStatus(state, shown.height, cause);
     long heights = signed.height + stored.height;

@@ -32,6 +32,7 @@ import org.remora.memory.files.KeptNotes;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.LockFile;
 import org.remora.memory.platform.Threads;
+import org.remora.memory.remote.AwakeClock;
 import org.remora.ordering.config.ChannelConfig;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,7 +90,7 @@ public final class Ledgers implements Closeable {
   private volatile long usableBytes;
   private volatile boolean isHanging;
 
-  final AwakeClock clock = new AwakeClock(System::nanoTime, TimeUnit.SECONDS.toNanos(1));
+  final AwakeClock clock = new AwakeClock(System.nanoTime(), TimeUnit.SECONDS.toNanos(1));
 
   // Guarded by this.
   private CompletableFuture<?> deletions = CompletableFuture.completedFuture(null);
@@ -279,13 +280,13 @@ public final class Ledgers implements Closeable {
    * same block.
    */
   boolean awaitMemory() {
-    long began = clock.now();
+    long began = clock.advance(System.nanoTime());
     while (backlog.get() >= backlogBytesMax) {
       if (isHanging || isFull() || diskProblem().isPresent()) {
         return false;
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
-      isHanging = clock.now() - began > timeoutNanos;
+      isHanging = clock.advance(System.nanoTime()) - began > timeoutNanos;
     }
     isHanging = false;
     return true;
@@ -324,7 +325,7 @@ public final class Ledgers implements Closeable {
           LOG.info("the disk of {} has room again", directory);
         }
         wasNearlyFull = isNearlyFull();
-        clock.now(); // keeps it going
+        clock.advance(System.nanoTime()); // keeps it going
         channels.values().forEach(Ledger::tick);
       }
     } catch (InterruptedException closed) {

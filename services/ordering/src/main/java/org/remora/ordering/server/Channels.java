@@ -16,6 +16,7 @@ import org.hyperledger.fabric.protos.common.Envelope;
 import org.hyperledger.fabric.protos.common.HeaderType;
 import org.hyperledger.fabric.protos.common.Status;
 import org.remora.log.Log;
+import org.remora.memory.remote.AwakeClock;
 import org.remora.memory.remote.LogThrottle;
 import org.remora.ordering.OrdererSettings;
 import org.remora.ordering.chain.Answer;
@@ -26,7 +27,6 @@ import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.OrdererRights;
 import org.remora.ordering.config.ParsedEnvelope;
 import org.remora.ordering.config.Refusal;
-import org.remora.ordering.ledger.AwakeClock;
 import org.remora.ordering.ledger.Ledger;
 import org.remora.ordering.ledger.LedgerStatus;
 import org.remora.ordering.ledger.Ledgers;
@@ -77,7 +77,7 @@ public final class Channels {
 
   final Chains chains;
   final LogMonitor log;
-  private final AwakeClock clock = new AwakeClock(System::nanoTime, LogMonitor.HALT_NANOS / 3);
+  private final AwakeClock clock = new AwakeClock(System.nanoTime(), LogMonitor.HALT_NANOS / 3);
 
   private final Certificates certificates;
   private final Joins joins;
@@ -105,13 +105,13 @@ public final class Channels {
       OrdererSettings settings) {
     joins = new Joins(chains, log, ledgers, settings.assumesStopped());
     this.chains = chains;
-    this.log = new LogMonitor(log::summary, clock.now());
+    this.log = new LogMonitor(log::summary, clock.advance(System.nanoTime()));
     this.certificates = certificates;
   }
 
   /** Looks at the log and the configurations. One thread calls it regularly. */
   public void tick() {
-    log.tick(clock.now());
+    log.tick(clock.advance(System.nanoTime()));
     relate();
   }
 

@@ -58,10 +58,10 @@ class RuleTest {
       case CURRENT_CONFIG -> RuleTest::updateOvertakesEnvelope;
       case VERDICTS_EXPIRE -> RuleTest::certificateExpiresAfterTheDoor;
       case NEEDS_CORRECT_SIGNER -> RuleTest::oneSignatureWouldSuffice;
-      case MEMBERS_CAN_SIGN -> CrewTest::liarOrdersUpdateThatNobodyCanSign;
-      case PROVEN_IDENTITY -> CrewTest::liarPosesAsConsenter;
-      case ALL_UPGRADED -> CrewTest::oneReplicaRunsEarlierRelease;
-      case FORGET_REPLACED -> CrewTest::replacedLiarHasVoted;
+      case MEMBERS_CAN_SIGN -> ChannelSignersTest::liarOrdersUpdateThatNobodyCanSign;
+      case PROVEN_IDENTITY -> ChannelSignersTest::liarPosesAsConsenter;
+      case ALL_UPGRADED -> ChannelSignersTest::oneReplicaRunsEarlierRelease;
+      case FORGET_REPLACED -> ChannelSignersTest::replacedLiarHasVoted;
       case ORDER_ONCE -> RuleTest::gatewaySendsToAll;
       case TIME_BY_QUORUM -> RuleTest::liarMovesTime;
       case CUT_BY_QUORUM -> RuleTest::liarCuts;

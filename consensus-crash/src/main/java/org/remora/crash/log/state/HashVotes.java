@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * It then has the states compared, and counts for the side whose state it has. If the sides have
  * equal states, it counts for none.
  */
-final class Ballots {
+final class HashVotes {
   /** The part that owns this one. */
   interface Owner {
     /** This replica's hash at a position that it has passed; null if it has none. */
@@ -58,7 +58,7 @@ final class Ballots {
     /** Reports a lost vote on failures in the way of earlier releases. */
     void dismiss(int replica, long position);
 
-    /** {@link Ballots#dispute} has changed. */
+    /** {@link HashVotes#dispute} has changed. */
     void disputeChanged();
 
     /** Saves the state, and bars the store until the dispute ends. A restart would forget it. */
@@ -210,7 +210,7 @@ final class Ballots {
     }
   }
 
-  Ballots(LogContext core, Owner owner) {
+  HashVotes(LogContext core, Owner owner) {
     this.core = core;
     this.owner = owner;
     self = core.process().self();

@@ -15,8 +15,8 @@ import org.remora.group.Group;
 import org.remora.group.Location;
 import org.remora.group.Member;
 import org.remora.group.config.GroupFile;
-import org.remora.group.config.Roster;
-import org.remora.group.config.RosterFiles;
+import org.remora.group.config.MachineList;
+import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Seat;
 import org.remora.log.AddressBook;
 import org.remora.memory.Links;
@@ -28,17 +28,17 @@ import org.remora.socket.Endpoint;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Applies each {@link Roster} that the log decides to a member's connections and files. */
-public final class RosterKeeper implements AddressBook.Follower {
+/** Applies each {@link MachineList} that the log decides to a member's connections and files. */
+public final class MachineListFollower implements AddressBook.Follower {
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
 
   /** A removed machine can still fetch entries for this time, and so learns that it is to stop. */
   private static final long FAREWELL_NANOS = 10_000_000_000L;
 
-  /** A message is a question with the sender's version, or a roster. */
+  /** A message is a question with the sender's version, or a machine list. */
   private static final int CHANNEL = Integer.MAX_VALUE - 15;
 
-  volatile Roster.Rules rules = Roster.Rules.KEPT;
+  volatile MachineList.Rules rules = MachineList.Rules.KEPT;
 
   /** The group at the member's start. */
   final GroupFile group;
@@ -53,23 +53,23 @@ public final class RosterKeeper implements AddressBook.Follower {
 
   private volatile Consumer<String> stop = why -> {};
 
-  private volatile Roster roster;
+  private volatile MachineList machineList;
   private volatile int versionInLog;
 
-  /** Begins with the roster of the group. {@code background} writes the files. */
-  public RosterKeeper(GroupFile group, Node node, Executor background) {
+  /** Begins with the machine list of the group. {@code background} writes the files. */
+  public MachineListFollower(GroupFile group, Node node, Executor background) {
     this.group = group;
     this.node = node;
     this.background = background;
-    roster = group.roster();
+    machineList = group.machineList();
     links = node.links(CHANNEL, Value::asText);
-    if (roster.version() > 0) {
+    if (machineList.version() > 0) {
       node.execute(() -> group.removed().stream().forEach(node::disconnect));
       background.execute(this::save);
-      RosterFiles.ignoredEdits(group).forEach(LOG::warn);
+      MachineListFiles.ignoredEdits(group).forEach(LOG::warn);
     }
     if (!Platform.current().isSimulated()) {
-      background.execute(RosterKeeper::rehearse);
+      background.execute(MachineListFollower::rehearse);
     }
   }
 
@@ -82,11 +82,11 @@ public final class RosterKeeper implements AddressBook.Follower {
             .key(new byte[32])
             .member(Endpoint.tcp("127.0.0.1", 1), Endpoint.tcp("127.0.0.1", 2))
             .build();
-    Roster first = Roster.of(sample);
+    MachineList first = MachineList.of(sample);
     Seat old = first.seats(sample).get(0);
     Location to = Location.of("127.0.0.2");
     Seat seat = old.next(old.addressesOn(to.host(), to.card(), 0), false);
-    Roster next = Roster.parse(first.with(seat).text());
+    MachineList next = MachineList.parse(first.with(seat).text());
     var unused =
         List.of(
             next.equals(first),
@@ -96,42 +96,42 @@ public final class RosterKeeper implements AddressBook.Follower {
             GroupFile.of(sample).with(next));
   }
 
-  /** The newest roster. Any thread may ask. */
-  public Roster roster() {
-    return roster;
+  /** The newest machine list. Any thread may ask. */
+  public MachineList machineList() {
+    return machineList;
   }
 
   boolean isInLog() {
-    return versionInLog >= roster.version();
+    return versionInLog >= machineList.version();
   }
 
   @Override
   public ProcessSet removed() {
-    return roster.removed();
+    return machineList.removed();
   }
 
   @Override
   public String follow(Value addresses) {
-    Roster next;
+    MachineList next;
     try {
-      next = Roster.parse(new String(addresses.toBytes(), UTF_8));
+      next = MachineList.parse(new String(addresses.toBytes(), UTF_8));
       var unused = next.seats(group); // checks that it fits
     } catch (IllegalArgumentException e) {
       return "it cannot follow a change of the machines: " + e.getMessage();
     }
     versionInLog = next.version();
     // A new machine replays the versions from before its time, and must not go back to them.
-    if (next.version() < roster.version() || next.equals(roster)) {
+    if (next.version() < machineList.version() || next.equals(machineList)) {
       return "";
     }
-    if (next.version() == roster.version()) {
+    if (next.version() == machineList.version()) {
       return "its list of machines differs from the log's; copy that of another machine";
     } else if (!dismissalIn(next).isEmpty()) {
       // This version is not saved here. With it, the next start could pass for the new machine.
       return dismissalIn(next);
     }
     for (Seat seat : next.changed()) {
-      if (!roster.changed().contains(seat)) {
+      if (!machineList.changed().contains(seat)) {
         // The old machine may never see this entry decided, because nobody calls it from now on.
         if (seat.hasReplica()
             && seat.number() <= node.processes()
@@ -141,15 +141,15 @@ public final class RosterKeeper implements AddressBook.Follower {
         apply(seat);
       }
     }
-    roster = next;
+    machineList = next;
     background.execute(this::save);
     return "";
   }
 
   /** Why a later version stops this machine; empty if it does not. */
-  private String dismissalIn(Roster next) {
+  private String dismissalIn(MachineList next) {
     Seat own = next.seat(node.self()).orElse(null);
-    if (own == null || roster.changed().contains(own)) {
+    if (own == null || machineList.changed().contains(own)) {
       return "";
     }
     return "machine "
@@ -169,27 +169,27 @@ public final class RosterKeeper implements AddressBook.Follower {
     for (int other = 1; other <= node.processes(); other++) {
       // Questions to a dead machine would pile up.
       if (other != node.self() && links.unreachableNanos(other) == 0) {
-        links.send(other, Value.ofWord(roster.version()));
+        links.send(other, Value.ofWord(machineList.version()));
       }
     }
   }
 
   private void received(int from, Value message) {
     if (message.length() == Long.BYTES) {
-      Seat seat = roster.seat(from).filter(Seat::isRemoved).orElse(null);
-      if (seat != null && message.word() < roster.version() && rules.dismissesOldMachines()) {
+      Seat seat = machineList.seat(from).filter(Seat::isRemoved).orElse(null);
+      if (seat != null && message.word() < machineList.version() && rules.dismissesOldMachines()) {
         if (!leaving.contains(seat)) {
           node.relocate(from, seat.at(), seat.at("memory"));
           disconnectLater(seat);
         }
-        links.send(from, Value.of(roster.text()));
+        links.send(from, Value.of(machineList.text()));
       }
       return;
     }
     try {
-      Roster told = Roster.parse(new String(message.toBytes(), UTF_8));
+      MachineList told = MachineList.parse(new String(message.toBytes(), UTF_8));
       // Safety: a late answer to a predecessor must not stop a later machine with this number.
-      if (told.version() > roster.version() && !dismissalIn(told).isEmpty()) {
+      if (told.version() > machineList.version() && !dismissalIn(told).isEmpty()) {
         stop.accept(dismissalIn(told));
       }
     } catch (IllegalArgumentException e) {
@@ -204,7 +204,7 @@ public final class RosterKeeper implements AddressBook.Follower {
             FAREWELL_NANOS,
             () -> {
               leaving.remove(seat);
-              if (roster.changed().contains(seat)) {
+              if (machineList.changed().contains(seat)) {
                 node.disconnect(seat.number());
               }
             });
@@ -229,19 +229,19 @@ public final class RosterKeeper implements AddressBook.Follower {
 
   synchronized void watch(Consumer<Group> listener) {
     listeners.add(listener);
-    listener.accept(group.with(roster));
+    listener.accept(group.with(machineList));
   }
 
-  /** The log has the roster too, so a failure here only makes the next start slower. */
+  /** The log has the machine list too, so a failure here only makes the next start slower. */
   private synchronized void save() {
-    Roster newest = roster;
+    MachineList newest = machineList;
     for (Path file :
         Stream.concat(
-                RosterFiles.inStore(group, node.self()).stream(),
-                RosterFiles.beside(group).stream())
+                MachineListFiles.inStore(group, node.self()).stream(),
+                MachineListFiles.beside(group).stream())
             .toList()) {
       try {
-        RosterFiles.save(newest, file);
+        MachineListFiles.save(newest, file);
       } catch (IOException e) {
         LOG.warn(
             "replica {} cannot note the group's machines in {}: {}",

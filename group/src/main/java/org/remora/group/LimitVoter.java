@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Keeps a replica's vote on the {@link StateLimit} up to date, and warns of a large state. It sends
  * nothing while the votes are right. Runs on the event loop.
  */
-final class LimitKeeper {
+final class LimitVoter {
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long REFUSAL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -57,7 +57,7 @@ final class LimitKeeper {
   private long refusedAt = Long.MIN_VALUE / 2;
   private OptionalLong logged = OptionalLong.empty();
 
-  private LimitKeeper(MemberParts member, StateLimit limit, LimitSetting setting, long heap) {
+  private LimitVoter(MemberParts member, StateLimit limit, LimitSetting setting, long heap) {
     this.member = member;
     this.limit = limit;
     this.heap = heap;
@@ -92,7 +92,7 @@ final class LimitKeeper {
       }
       return;
     }
-    LimitKeeper keeper = new LimitKeeper(member, member.stateLimit, setting, heap);
+    LimitVoter keeper = new LimitVoter(member, member.stateLimit, setting, heap);
     if (member.keeper == null) {
       member.node.execute(keeper::check);
       return;

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * memories together hold every entry. To survive the loss of that archive too, the leader also
  * waits for those of other replicas ({@code RingGuard}).
  */
-public final class StateKeeper {
+public final class StatePersister {
   /** The part that owns this one. */
   interface Owner {
     /** A snapshot with an empty state of the state machine. */
@@ -47,8 +47,8 @@ public final class StateKeeper {
     /** All stored entries are applied. Stops the replica if one had another outcome. */
     void endReplay();
 
-    /** Notifies Ω again whether this replica is fit to lead. */
-    void stand();
+    /** The disk has begun to fail, or works again. */
+    void diskChanged();
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -97,7 +97,7 @@ public final class StateKeeper {
   /** The last entry of the contents that a resolution replaces; 0 without one. */
   private long replacedUpTo;
 
-  StateKeeper(LogContext core, Owner owner, Archive archive) {
+  StatePersister(LogContext core, Owner owner, Archive archive) {
     this.core = core;
     this.owner = owner;
     this.archive = archive;
@@ -389,7 +389,7 @@ public final class StateKeeper {
           return parts.next();
         } catch (RuntimeException thrown) {
           warnOfNoSnapshot(thrown);
-          core.process().execute(StateKeeper.this::retryLater);
+          core.process().execute(StatePersister.this::retryLater);
           throw new CancellationException(Thrown.text(thrown));
         }
       }
@@ -567,7 +567,7 @@ public final class StateKeeper {
     hang = now;
     if (yields && now.isEmpty()) {
       yields = false;
-      owner.stand();
+      owner.diskChanged();
     }
     if (now.isEmpty()) {
       snapshotIfDue(); // An idle log brings no entry that would.
@@ -580,7 +580,7 @@ public final class StateKeeper {
   public void yieldIfHanging() {
     if (!yields && !hang.isEmpty()) {
       yields = true;
-      owner.stand();
+      owner.diskChanged();
     }
   }
 
@@ -607,7 +607,7 @@ public final class StateKeeper {
     if (now.isEmpty() != trouble.isEmpty()) {
       trouble = now;
       core.listener().diskFails(now.isEmpty() ? hang : now);
-      owner.stand();
+      owner.diskChanged();
     }
     if (!now.isEmpty() || lacksSnapshot || archive.kept() < core.decided()) {
       lookLater();

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * group runs this program, unless {@link ClockReporter} keeps the time going. The public methods
  * are thread-safe; the others run on the event loop.
  */
-public final class ServiceKeeper implements AutoCloseable {
+public final class ServiceDriver implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Service.class);
   private static final long PERIOD_MILLIS = 1000;
   private static final String NEEDS_FEATURE =
@@ -96,7 +96,7 @@ public final class ServiceKeeper implements AutoCloseable {
   private String logged = "";
 
   /** Prepares the keeper of a service that has joined its group. */
-  public ServiceKeeper(
+  public ServiceDriver(
       ServiceCore core, Node node, Log log, Supplier<Optional<String>> memberFailure) {
     this.core = core;
     this.node = node;
@@ -438,7 +438,7 @@ public final class ServiceKeeper implements AutoCloseable {
   /** What typed requests should still wait for; empty for nothing. */
   private String obstacle() {
     Frame frame = core.frame;
-    Ballot.Kind wanted = voter == null ? null : voter.wanted();
+    ProposalVotes.Kind wanted = voter == null ? null : voter.wanted();
     boolean needsFounding = !frame.founded && core.program.needsAgreement();
     if (!core.takesControl() && (needsFounding || (voter != null && voter.isRestoring()))) {
       return NEEDS_FEATURE;
@@ -447,10 +447,11 @@ public final class ServiceKeeper implements AutoCloseable {
       return "the group is restoring a backup. If the member that has it is down, start it or"
           + " remove it";
     }
-    if (wanted == Ballot.Kind.RESTORE || (!frame.begun && voter != null && voter.isRestoring())) {
+    if (wanted == ProposalVotes.Kind.RESTORE
+        || (!frame.begun && voter != null && voter.isRestoring())) {
       return "too few replicas have the same backup and program";
     }
-    if (needsFounding && (wanted == Ballot.Kind.FOUND || !core.isUsed)) {
+    if (needsFounding && (wanted == ProposalVotes.Kind.FOUND || !core.isUsed)) {
       return "too few replicas run the same program to found the group";
     }
     // Without a shape, new commands cannot be told from old ones, and would precede the migration.
@@ -461,7 +462,7 @@ public final class ServiceKeeper implements AutoCloseable {
         votes.isBusy()
             || needsFounding
             || (!frame.founded && !core.isUsed)
-            || frame.ballot.chosen(core.voters) != null
+            || frame.proposals.chosen(core.voters) != null
             || !hasTime;
     return isSoon && !isGraceOver()
         ? "it waits up to 5 s for the members' votes on their program, and for their clocks"

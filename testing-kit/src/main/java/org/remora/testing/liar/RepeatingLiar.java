@@ -11,7 +11,7 @@ import org.remora.testing.edit.Part;
  * The endless liar that takes part in every round, and spoils each in the same way. It sends every
  * message twice, or with the same kind of edit.
  */
-final class Spoiler {
+final class RepeatingLiar {
   private static final int ATTEMPTS_MAX = 4;
   private static final List<Draft.Edit> EDITS = List.of(Draft.Edit.values());
 
@@ -26,7 +26,7 @@ final class Spoiler {
   private Value last = Value.BOTTOM;
   private Value lastEdited = Value.BOTTOM;
 
-  Spoiler(int self, Forgery forgery) {
+  RepeatingLiar(int self, Forgery forgery) {
     this.self = self;
     this.forgery = forgery;
     number = forgery.number(self, 0, -3);

@@ -21,7 +21,7 @@ import org.remora.memory.ValueWriter;
  * force a proposal. Correct replicas that no longer wait for the liars are enough, so liars cannot
  * block one.
  */
-final class Ballot {
+final class ProposalVotes {
   /**
    * What a proposal does. Of two chosen ones, the earlier kind wins. The encoding has these names.
    */
@@ -134,7 +134,7 @@ final class Ballot {
   }
 
   /**
-   * Takes a part if it is the needed one. The last part ends the ballot.
+   * Takes a part if it is the needed one. The last part ends the vote.
    *
    * @return the joined pieces if this part completes the proposal or a part of the data; else null
    */

@@ -4,7 +4,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reports that a {@link HeartbeatOmega} often replaces live leaders, and recommends a period. */
-final class Unrest {
+final class LeaderChurnWarning {
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatOmega.class);
 
   /** Leader changes are counted per minute. */
@@ -26,7 +26,7 @@ final class Unrest {
   /** The longest heartbeat period that was recommended so far. */
   private long advisedNanos;
 
-  Unrest(int self, long periodNanos, int fall, HeartbeatTimeouts timeouts) {
+  LeaderChurnWarning(int self, long periodNanos, int fall, HeartbeatTimeouts timeouts) {
     this.self = self;
     this.periodNanos = periodNanos;
     this.fall = fall;

@@ -14,13 +14,13 @@ import org.remora.memory.files.DurableFiles;
 import org.remora.memory.platform.Platform;
 
 /**
- * The copies of a {@link Roster} that a start needs before it reaches the log: one beside the group
- * file, and one in each replica's store, since that folder may be read-only.
+ * The copies of a {@link MachineList} that a start needs before it reaches the log: one beside the
+ * group file, and one in each replica's store, since that folder may be read-only.
  */
-public final class RosterFiles {
+public final class MachineListFiles {
   private static final int BYTES_MAX = 1 << 20;
 
-  private RosterFiles() {}
+  private MachineListFiles() {}
 
   /** {@code group.machines} for {@code group.yaml}; empty for a group that was built in code. */
   public static Optional<Path> beside(Group described) {
@@ -52,7 +52,7 @@ public final class RosterFiles {
     return Optional.ofNullable(group.storeOf(replica)).map(store -> store.resolve(".machines"));
   }
 
-  /** A group with the roster in a file, if that exists and is newer. */
+  /** A group with the machine list in a file, if that exists and is newer. */
   public static GroupFile follow(GroupFile group, Optional<Path> file) {
     if (group.toleratesLies() || file.isEmpty() || !Files.exists(file.get())) {
       return group;
@@ -60,29 +60,31 @@ public final class RosterFiles {
     String text = InputFile.read(file.get(), BYTES_MAX);
     String cure = ". Replace it by the copy of another machine";
     try {
-      Roster roster = Roster.parse(text);
+      MachineList machineList = MachineList.parse(text);
       cure = "";
-      return group.with(roster);
+      return group.with(machineList);
     } catch (IllegalArgumentException e) {
       throw new GroupException(file.get() + ": " + e.getMessage() + cure);
     }
   }
 
   /**
-   * One line for each machine whose address was edited in the group file, although the roster
+   * One line for each machine whose address was edited in the group file, although the machine list
    * overrides it. The present and the former addresses of a machine are no edit.
    */
   public static List<String> ignoredEdits(Group group) {
     GroupFile file = GroupFile.of(group);
-    if (file.roster().changed().isEmpty() || !file.hasFile() || !Files.isRegularFile(file.file())) {
+    if (file.machineList().changed().isEmpty()
+        || !file.hasFile()
+        || !Files.isRegularFile(file.file())) {
       return List.of();
     }
     GroupFile written =
         GroupFile.parse(
             InputFile.read(file.file(), BYTES_MAX), null, false, file.file().getFileSystem());
     List<String> lines = new ArrayList<>();
-    for (Seat given : written.roster().seats(written)) {
-      Seat seat = file.roster().seat(given.name()).orElse(given);
+    for (Seat given : written.machineList().seats(written)) {
+      Seat seat = file.machineList().seat(given.name()).orElse(given);
       List<String> edited =
           given.addresses().keySet().stream()
               .filter(key -> seat.addresses().containsKey(key) && !seat.hasHad(given.at(key)))
@@ -101,11 +103,13 @@ public final class RosterFiles {
     return lines;
   }
 
-  /** Writes a roster, unless the file has a version at least as high. It keeps a damaged file. */
-  public static void save(Roster roster, Path file) throws IOException {
+  /**
+   * Writes a machine list, unless the file has a version at least as high. It keeps a damaged file.
+   */
+  public static void save(MachineList machineList, Path file) throws IOException {
     try {
       if (Files.exists(file)
-          && Roster.parse(Files.readString(file)).version() >= roster.version()) {
+          && MachineList.parse(Files.readString(file)).version() >= machineList.version()) {
         // An interrupted call may have renamed the file without forcing its name.
         DurableFiles.forceName(file.toAbsolutePath());
         return;
@@ -117,7 +121,7 @@ public final class RosterFiles {
     Path draft =
         file.resolveSibling(".machines-%x".formatted(Platform.current().random().nextLong()));
     DurableFiles.replace(
-        file.toAbsolutePath(), draft, out -> out.write(roster.text().getBytes(UTF_8)));
+        file.toAbsolutePath(), draft, out -> out.write(machineList.text().getBytes(UTF_8)));
   }
 
   /**

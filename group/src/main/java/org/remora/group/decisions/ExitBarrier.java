@@ -21,7 +21,7 @@ import org.remora.memory.Value;
  * reason an acknowledgement repeats a random number of the message. A liar can only be silent, or
  * speak too early about itself.
  */
-public final class Farewell {
+public final class ExitBarrier {
   /** Above the channels of the logs and of single decisions. */
   private static final int CHANNEL = Integer.MAX_VALUE - 16;
 
@@ -37,7 +37,7 @@ public final class Farewell {
   private ProcessSet busy;
   private ProcessSet unaware;
 
-  private Farewell(Node node, ProcessSet members, CompletableFuture<ProcessSet> missing) {
+  private ExitBarrier(Node node, ProcessSet members, CompletableFuture<ProcessSet> missing) {
     this.node = node;
     this.missing = missing;
     nonce = node.nonceBelow(Long.MAX_VALUE);
@@ -64,7 +64,8 @@ public final class Farewell {
             .whenComplete(
                 (now, thrown) -> {
                   if (thrown == null) {
-                    node.execute(() -> new Farewell(node, now.replicas(), missing).start(nanosMax));
+                    node.execute(
+                        () -> new ExitBarrier(node, now.replicas(), missing).start(nanosMax));
                   } else {
                     missing.completeExceptionally(thrown);
                   }

@@ -25,7 +25,7 @@ import org.remora.memory.ValueWriter;
 import org.remora.tests.support.Search;
 
 /** One learner takes all that it can, with the limit that a heap of 128 MiB gives. */
-class RoomTest {
+class StateQuotaTest {
   private static final long LIMIT = 12 << 20;
   private static final Origin GREEDY = Origin.client(2);
   private static final Origin MODEST = Origin.client(3);

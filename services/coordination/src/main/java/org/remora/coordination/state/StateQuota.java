@@ -18,7 +18,7 @@ import org.remora.log.Origin;
  * <p>With {@link Trust#limitsServers}, a server may hold three times as much as it leaves free, of
  * the tree and of the sessions. So the shares need no setting, and idle servers reserve nothing.
  */
-public final class Room {
+public final class StateQuota {
   /** More than a batch adds to a request: its header, and the identities of the connection. */
   private static final int HEADER_BYTES = 128 << 10;
 
@@ -37,7 +37,7 @@ public final class Room {
   /** By server, the bytes of the nodes that it has written last. Follows from the tree. */
   private final Map<Integer, Long> held = new TreeMap<>();
 
-  Room(Trust trust, StateLimit limit) {
+  StateQuota(Trust trust, StateLimit limit) {
     this.trust = trust;
     this.limit = limit;
   }

@@ -31,7 +31,7 @@ import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Updates and successors, judged by the orderers that the group really has. */
-class CrewTest {
+class ChannelSignersTest {
   private static final SigningIdentity X = Samples.newOrderer("x");
   private static final SigningIdentity Y = Samples.newOrderer("y");
   private static final Set<Integer> ALL = Set.of(1, 2, 3);
@@ -80,7 +80,7 @@ class CrewTest {
     return replica.send(3, replica.reconfigure(update));
   }
 
-  private static Crew after(TestReplica replica, Consumer<ConfigGroup.Builder> change) {
+  private static ChannelSigners after(TestReplica replica, Consumer<ConfigGroup.Builder> change) {
     ChannelConfig next =
         must(
             () ->
@@ -239,7 +239,7 @@ class CrewTest {
   void aMemberThatHasNotRunCountsForAJoinButNotForAnUpdate() throws Refusal {
     TestReplica replica = new TestReplica(keys("a", "b", "c"), Chains.RULES);
     replica.introduce(1);
-    Crew crew = replica.machine.crew(ChannelConfig.ofBlock(BFT), ALL, Set.of());
+    ChannelSigners crew = replica.machine.crew(ChannelConfig.ofBlock(BFT), ALL, Set.of());
     crew.requirePossible();
     assertThatThrownBy(crew::require)
         .hasMessageContaining("[2, 3] have not run")

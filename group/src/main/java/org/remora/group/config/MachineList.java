@@ -33,7 +33,7 @@ import org.remora.memory.ProcessSet;
  * @param restored null if the log began with the members of the group file
  * @param changed in the order of their numbers
  */
-public record Roster(int group, int version, @Nullable Restored restored, List<Seat> changed) {
+public record MachineList(int group, int version, @Nullable Restored restored, List<Seat> changed) {
   /** The first line. Version 1 lacks the former addresses. */
   private static final String FORMAT = "remora-machines ";
 
@@ -141,16 +141,16 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
   public record Restored(int id, int seats, ProcessSet founders) {}
 
   /** Sorts the seats. */
-  public Roster {
+  public MachineList {
     changed =
         changed.stream()
             .sorted(Comparator.comparingInt(Seat::number).thenComparing(Seat::name))
             .toList();
   }
 
-  /** The roster of a group. */
-  public static Roster of(Group group) {
-    return GroupFile.of(group).roster();
+  /** The machine list of a group. */
+  public static MachineList of(Group group) {
+    return GroupFile.of(group).machineList();
   }
 
   /** The seat of this replica, unless it is as in the group file. */
@@ -168,18 +168,18 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
   }
 
   /** The next version, with this seat. */
-  public Roster with(Seat seat) {
+  public MachineList with(Seat seat) {
     List<Seat> seats = new ArrayList<>(changed);
     seats.removeIf(old -> old.name().equals(seat.name()));
     seats.add(seat);
-    return new Roster(group, version + 1, restored, seats);
+    return new MachineList(group, version + 1, restored, seats);
   }
 
   /**
-   * All seats of a group under this roster: one for each replica, in their order, and then the
-   * memories that run apart. It looks up no name.
+   * All seats of a group under this machine list: one for each replica, in their order, and then
+   * the memories that run apart. It looks up no name.
    *
-   * @throws IllegalArgumentException if this roster does not fit the group
+   * @throws IllegalArgumentException if this machine list does not fit the group
    */
   public List<Seat> seats(Group described) {
     GroupFile file = GroupFile.of(described);
@@ -241,16 +241,16 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
   }
 
   /** A later version, for a new log with this id on these machines alone. */
-  public Roster foundedOn(Group file, ProcessSet founders, int id) {
+  public MachineList foundedOn(Group file, ProcessSet founders, int id) {
     return foundedOn(file, founders, id, Rules.KEPT);
   }
 
   /** As above, under given rules. */
-  public Roster foundedOn(Group file, ProcessSet founders, int id, Rules rules) {
+  public MachineList foundedOn(Group file, ProcessSet founders, int id, Rules rules) {
     List<Seat> seats = wholeSeats(file);
     // This copy may be old, and the new one must outrank those at members and clients.
-    Roster next =
-        new Roster(
+    MachineList next =
+        new MachineList(
             group,
             version + 1000,
             new Restored(rules.restoresUnderNewId() ? id : group, seats.size(), founders),
@@ -340,7 +340,7 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
    *
    * @throws IllegalArgumentException if it is damaged, or of another format
    */
-  public static Roster parse(String text) {
+  public static MachineList parse(String text) {
     List<String> lines = text.strip().lines().toList();
     int last = lines.size() - 1;
     if (last >= 0
@@ -383,7 +383,7 @@ public record Roster(int group, int version, @Nullable Restored restored, List<S
                     .toList()));
       }
     }
-    return new Roster(
+    return new MachineList(
         Integer.parseUnsignedInt(head.get(1), 16), Integer.parseInt(head.get(3)), restored, seats);
   }
 

@@ -26,7 +26,7 @@ import org.remora.ordering.msp.Identity;
  * the signers that really exist. They can only take themselves out, which matters only for a
  * channel that they could stop anyway.
  */
-final class Crew {
+final class ChannelSigners {
   /** A member that can sign blocks. */
   private record Signer(Identity identity, boolean reads, boolean takesUpdates) {}
 
@@ -37,7 +37,7 @@ final class Crew {
   private final SortedSet<Integer> unknown = new TreeSet<>();
 
   /** {@code members} are the replicas that keep the channel's blocks. */
-  Crew(
+  ChannelSigners(
       ChannelConfig config,
       Collection<Integer> members,
       Map<Integer, Introduction> introductions,

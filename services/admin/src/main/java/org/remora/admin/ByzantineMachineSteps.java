@@ -1,0 +1,205 @@
+package org.remora.admin;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.remora.admin.AdminClient.Confirmed;
+import org.remora.admin.signed.Succession;
+import org.remora.group.Group;
+import org.remora.group.Location;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.Replacement;
+import org.remora.group.config.Seat;
+import org.remora.group.config.Successions;
+import org.remora.memory.ProcessSet;
+
+/** Makes each change of a Byzantine group as its administrator, by a {@link Succession}. */
+final class ByzantineMachineSteps extends MachineSteps {
+  /** The most epochs that one call of {@link #lead} ends. */
+  private static final int LEAD_ATTEMPTS = 3;
+
+  ByzantineMachineSteps(Group group, AdminClient admin) {
+    super(group, admin);
+  }
+
+  @Override
+  Group refresh() throws InterruptedException {
+    return moveTo(Succession.newest(group));
+  }
+
+  @Override
+  int add(Location location) throws AdminException, InterruptedException {
+    if (Succession.arrivedAt(administered(), location) == 0) {
+      succeed(Succession.addition(group, location));
+    }
+    return Succession.arrivedAt(group, location);
+  }
+
+  @Override
+  void admit(int number) {}
+
+  @Override
+  void replace(String machine, Location location) throws AdminException, InterruptedException {
+    Optional<Replacement> planned = Succession.replacement(administered(), machine, location);
+    if (planned.isPresent()) {
+      succeed(planned.get());
+    }
+  }
+
+  @Override
+  void move(int number, Location location) throws AdminException, InterruptedException {
+    replace(Integer.toString(number), location); // A successor has new stores.
+  }
+
+  @Override
+  void remove(int number) throws AdminException, InterruptedException {
+    if (!administered().removed().contains(number)) {
+      succeed(Succession.removal(group, number));
+    }
+    try (SignedClient client = administrator()) {
+      client.clients(); // Every service answers this, once the successor has begun.
+    } catch (AdminException e) {
+      throw new AdminException(
+          "machine " + number + " is removed, but the others do not answer yet: " + e.getMessage());
+    }
+  }
+
+  @Override
+  boolean lead(int replica) throws AdminException, InterruptedException {
+    int faults = Succession.faults(administered());
+    long end = System.nanoTime() + admin.patience.toNanos();
+    Set<Long> tried = new HashSet<>();
+    try (SignedClient client = administrator()) {
+      while (true) {
+        List<Optional<String>> statuses = admin.statuses();
+        Confirmed now = Confirmed.by(statuses, group.removed()).orElse(new Confirmed(0, 0, 0));
+        ProcessSet serving = serving(statuses);
+        String why = "too few replicas serve";
+        if (now.leader() == replica) {
+          return !tried.isEmpty();
+        } else if (!serving.contains(replica)) {
+          why = "it does not serve" + admin.silence(replica).map(cause -> ": " + cause).orElse("");
+        } else if (now.leader() > 0 && serving.size() > faults) {
+          why = "the others do not keep it as their leader";
+          // Each attempt deposes a leader, so a liar that refuses to lead must not get many.
+          if (tried.add(now.term()) && tried.size() > LEAD_ATTEMPTS) {
+            throw new AdminException("replica " + replica + " does not lead: " + why);
+          }
+          client.requestLead(
+              ByzantineGroup.of(group).ofClient(Succession.administrator(group)),
+              now.term(),
+              replica,
+              serving);
+        }
+        pause(end, "replica " + replica + " does not lead: " + why);
+      }
+    }
+  }
+
+  private static void pause(long end, String failure) throws AdminException, InterruptedException {
+    if (System.nanoTime() - end > 0) {
+      throw new AdminException(failure);
+    }
+    TimeUnit.MILLISECONDS.sleep(AdminClient.PAUSE_MILLIS);
+  }
+
+  private static ProcessSet serving(List<Optional<String>> statuses) {
+    return ProcessSet.of(
+        IntStream.rangeClosed(1, statuses.size())
+            .filter(
+                p -> statuses.get(p - 1).map(Json::parse).filter(MachineSteps::serves).isPresent())
+            .toArray());
+  }
+
+  /** The newest Byzantine group. No key is generated without that of its administrator. */
+  private Group administered() throws InterruptedException {
+    var unused = Succession.administrator(group);
+    return refresh();
+  }
+
+  private SignedClient administrator() {
+    return SignedClient.of(group, Succession.administrator(group), admin.patience);
+  }
+
+  private Group moveTo(Group next) {
+    if (!next.equals(group)) {
+      group = next;
+      admin = AdminClient.of(next, next.admins(), 1, admin.patience);
+    }
+    return next;
+  }
+
+  /** Ends a Byzantine log, unless its successor would have to wait for the changed machine. */
+  private void succeed(Replacement planned) throws AdminException, InterruptedException {
+    int number = planned.replica();
+    int memory = planned.memory() == null ? 0 : planned.memory().number();
+    Replacement change =
+        planned.adds()
+            ? planned
+            : planned.revoking(
+                number == 0 ? revoker.keysOfMemory(group, memory) : revoker.keysOf(group, number));
+    Group next = Successions.after(group, change);
+    int memories = Succession.quorum(next);
+    boolean isWhole = isWhole();
+    // The replica of a whole machine stands for its memory.
+    int needed = isWhole ? memories : Succession.faults(next) + 1;
+    long end = System.nanoTime() + admin.patience.toNanos();
+    while (true) {
+      List<Optional<String>> statuses = admin.statuses();
+      ProcessSet others =
+          ProcessSet.of(
+              serving(statuses).stream()
+                  .filter(p -> p != number)
+                  .filter(p -> isWhole || reached(statuses.get(p - 1), memory) >= memories)
+                  .toArray());
+      if (others.size() >= needed) {
+        if (change.resize() != null) {
+          requireRelease(
+              others.stream()
+                  .mapToObj(p -> Json.parse(statuses.get(p - 1).orElseThrow()))
+                  .toList());
+        }
+        break;
+      }
+      // The members may still be starting after an earlier change, or have ended this log.
+      if (!Succession.newest(group).equals(group)) {
+        throw new AdminException("another change came first; run the command again");
+      }
+      pause(
+          end,
+          "the group would need %s besides machine %s, but only %s serve; nothing was changed"
+              .formatted(
+                  needed + (isWhole ? " machines" : " replicas with " + memories + " memories"),
+                  number == 0 ? Seat.nameOfMemory(memory) : number,
+                  others.stream().boxed().toList()));
+    }
+    moveTo(Succession.end(group, change, admin.patience));
+  }
+
+  /** How many memories count for a replica, besides one. */
+  private long reached(Optional<String> status, int besides) {
+    Map<String, Object> fields = Json.parse(status.orElseThrow());
+    return IntStream.rangeClosed(1, group.memories().size())
+        .filter(memory -> memory != besides && counts(fields, memory))
+        .count();
+  }
+
+  @Override
+  @Nullable String lack(
+      int number, boolean hasMemory, Map<String, Object> own, Map<String, Object> leader) {
+    return (!hasMemory || counts(own, number)) && Boolean.FALSE.equals(own.get("countsAsFaulty"))
+        ? null
+        : ", and does not count yet";
+  }
+
+  @Override
+  boolean hasMemory(int number) throws AdminException, InterruptedException {
+    return statuses().stream().filter(status -> serves(status) && counts(status, number)).count()
+        > Succession.faults(group);
+  }
+}

@@ -1,0 +1,102 @@
+package org.remora.admin;
+
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.remora.group.Group;
+import org.remora.group.Location;
+import org.remora.group.config.GroupFile;
+
+/** Lets a replica of a crash log make each change, through {@link MachineRoutes}. */
+final class CrashMachineSteps extends MachineSteps {
+  /** The entry that the awaited machine must reach; −1 before it has answered. */
+  private long goal = -1;
+
+  CrashMachineSteps(Group group, AdminClient admin) {
+    super(group, admin);
+  }
+
+  @Override
+  Group refresh() throws AdminException, InterruptedException {
+    AdminClient.Answer answer =
+        admin.send("GET", "/machines", new byte[0], Map.of(), code -> code == 200 || code == 404);
+    group = answer.code() == 200 ? group.withMachines(answer.text()) : group;
+    return group;
+  }
+
+  @Override
+  int add(Location location) throws AdminException, InterruptedException {
+    return change("add" + query(location));
+  }
+
+  @Override
+  void admit(int number) throws AdminException, InterruptedException {
+    change("admit/" + number);
+  }
+
+  @Override
+  void replace(String machine, Location location) throws AdminException, InterruptedException {
+    String path = machine.startsWith("memory-") ? "replace-memory/" : "replace/";
+    change(path + machine.replaceFirst("^memory-", "") + query(location));
+  }
+
+  @Override
+  void move(int number, Location location) throws AdminException, InterruptedException {
+    change("move/" + number + query(location));
+  }
+
+  @Override
+  void remove(int number) throws AdminException, InterruptedException {
+    change("remove/" + number);
+  }
+
+  @Override
+  boolean lead(int replica) throws AdminException, InterruptedException {
+    return AdminClient.of(group, group.admins(), 1, admin.patience).lead(replica);
+  }
+
+  private static String query(Location at) {
+    return "?host=" + at.host() + "&card=" + at.card() + "&port=" + at.firstPort();
+  }
+
+  private int change(String path) throws AdminException, InterruptedException {
+    if (GroupFile.of(group).machineList().version() == 0) {
+      requireRelease(statuses());
+    }
+    String[] answer = admin.post("/machines/" + path).text().split("\n", 2);
+    group = group.withMachines(answer[1]);
+    goal = -1;
+    return Integer.parseInt(answer[0]);
+  }
+
+  @Override
+  @Nullable String lack(
+      int number, boolean hasMemory, Map<String, Object> own, Map<String, Object> leader) {
+    goal = goal < 0 ? Json.number(leader, "applied") : goal;
+    if (Json.number(own, "stored") < goal) {
+      return "";
+    }
+    return !hasMemory || (counts(own, number) && isFilled(leader, number))
+        ? null
+        : ", and its memory does not count yet";
+  }
+
+  @Override
+  boolean hasMemory(int number) throws AdminException, InterruptedException {
+    if (goal < 0) {
+      var unused = admin.post("/sessions"); // The old memory may have all earlier entries.
+    }
+    List<Map<String, Object>> serving = statuses().stream().filter(MachineSteps::serves).toList();
+    if (goal < 0) {
+      goal = serving.stream().mapToLong(each -> Json.number(each, "applied")).max().orElse(-1);
+    }
+    return serving.stream().anyMatch(status -> counts(status, number) && isFilled(status, number));
+  }
+
+  private boolean isFilled(Map<String, Object> leader, int memory) {
+    List<Long> filled = Json.numbers(leader, "acknowledgedAt");
+    return Json.numbers(leader, "memories").contains((long) memory)
+        && filled.size() >= memory
+        && filled.get(memory - 1) >= goal;
+  }
+}

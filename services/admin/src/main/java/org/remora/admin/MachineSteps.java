@@ -1,0 +1,76 @@
+package org.remora.admin;
+
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.remora.admin.signed.Succession;
+import org.remora.group.Group;
+import org.remora.group.Location;
+import org.remora.group.config.Successions;
+
+/** The steps of {@link MachineClient} on one kind of log. Not thread-safe. */
+abstract class MachineSteps {
+  AdminClient admin;
+  Group group;
+  MachineClient.Revoker revoker =
+      (of, number) -> Successions.certificatesOf(of, Succession.seat(of, Integer.toString(number)));
+
+  MachineSteps(Group group, AdminClient admin) {
+    this.group = group;
+    this.admin = admin;
+  }
+
+  abstract Group refresh() throws AdminException, InterruptedException;
+
+  abstract int add(Location location) throws AdminException, InterruptedException;
+
+  abstract void admit(int number) throws AdminException, InterruptedException;
+
+  abstract void replace(String machine, Location location)
+      throws AdminException, InterruptedException;
+
+  abstract void move(int number, Location location) throws AdminException, InterruptedException;
+
+  abstract void remove(int number) throws AdminException, InterruptedException;
+
+  abstract boolean lead(int replica) throws AdminException, InterruptedException;
+
+  /**
+   * What a new replica that serves still lacks, as an addition to its progress; null for nothing.
+   */
+  abstract @Nullable String lack(
+      int number, boolean hasMemory, Map<String, Object> own, Map<String, Object> leader);
+
+  /** Whether a new memory without a replica counts. */
+  abstract boolean hasMemory(int number) throws AdminException, InterruptedException;
+
+  final List<Map<String, Object>> statuses() throws AdminException, InterruptedException {
+    return admin.statuses().stream()
+        .map(status -> status.map(Json::parse).orElse(Map.of()))
+        .toList();
+  }
+
+  final boolean isWhole() {
+    return Succession.seats(group).stream().allMatch(seat -> seat.hasReplica() && seat.hasMemory());
+  }
+
+  final void requireRelease(List<Map<String, Object>> statuses) throws AdminException {
+    for (Map<String, Object> status : statuses) {
+      if (!status.isEmpty() && EarlierReleases.stopsAtMachineChange(status, isWhole())) {
+        throw new AdminException(
+            "replica "
+                + status.get("replica")
+                + " runs an earlier release, and would stop: upgrade it first; nothing was changed");
+      }
+    }
+  }
+
+  static boolean serves(Map<String, Object> status) {
+    return List.of("UP", "DEGRADED").contains(String.valueOf(status.get("health")));
+  }
+
+  static boolean counts(Map<String, Object> status, long memory) {
+    return !Json.numbers(status, "emptiedMemories").contains(memory)
+        && !Json.numbers(status, "silentMemories").contains(memory);
+  }
+}
