@@ -351,14 +351,7 @@ public final class Successions {
           || (name.startsWith("memory") && group.isOverRdma() && Files.notExists(file))) {
         continue;
       }
-      String hash;
-      try (var in = Files.newInputStream(file)) {
-        hash =
-            TlsSecurity.keyHash(
-                (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in));
-      } catch (IOException | CertificateException e) {
-        throw new GroupException("cannot read " + file + ", which is to be revoked: " + e);
-      }
+      String hash = keyHash(file);
       if (revoked(group).contains(hash)) {
         throw new GroupException(
             file
@@ -369,6 +362,24 @@ public final class Successions {
       hashes.add(hash);
     }
     return hashes;
+  }
+
+  /** Whether this machine has a member's certificate that a replacement has revoked. */
+  public static boolean hasRevokedCertificate(Group group, String member) {
+    Set<String> hashes = revoked(group);
+    return !hashes.isEmpty()
+        && MachineListFiles.certificate(group, member)
+            .filter(file -> Files.exists(file) && hashes.contains(keyHash(file)))
+            .isPresent();
+  }
+
+  private static String keyHash(Path certificate) {
+    try (var in = Files.newInputStream(certificate)) {
+      return TlsSecurity.keyHash(
+          (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in));
+    } catch (IOException | CertificateException e) {
+      throw new GroupException("cannot read the certificate " + certificate + ": " + e);
+    }
   }
 
   /** Keeps the note of a group that has ended, durably, for a member. */

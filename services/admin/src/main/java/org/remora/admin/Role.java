@@ -105,6 +105,11 @@ abstract class Role {
     return follower != null && follower.poll();
   }
 
+  /** Whether the newest group is the successor of a Byzantine log. */
+  final boolean succeeds() {
+    return group().toleratesLies() && Successions.predecessor(group()).isPresent();
+  }
+
   /** Whether another machine has this member's place in the newest group. */
   boolean isReplaced() {
     return false;
@@ -167,10 +172,6 @@ abstract class Role {
       super("replica " + starter.number(), starter.group(), Objects.requireNonNull(service));
       this.starter = starter.byzantineMachines(SignedMachines::of);
       self = starter.number();
-    }
-
-    private boolean succeeds() {
-      return group().toleratesLies() && Successions.predecessor(group()).isPresent();
     }
 
     @Override

@@ -20,6 +20,7 @@ import org.remora.group.LearnerStarter;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.Service;
+import org.remora.group.config.Successions;
 import org.remora.memory.Host;
 
 /**
@@ -100,11 +101,16 @@ public final class ServiceHost implements AutoCloseable {
 
           @Override
           boolean isReplaced() {
-            boolean isRemoved = group().toleratesLies() && group().removed().contains(number);
-            if (isRemoved) {
+            if (!succeeds()) {
+              return false;
+            } else if (group().removed().contains(number)) {
               say("was removed; it stops");
+            } else if (Successions.hasRevokedCertificate(group(), "memory-" + number)) {
+              say("was replaced, and this machine has the revoked certificate; it stops");
+            } else {
+              return false;
             }
-            return isRemoved;
+            return true;
           }
         }.withMetricsAt(metrics));
   }

@@ -86,6 +86,27 @@ class SlowExchangesTest {
     }
   }
 
+  @Integration
+  @Test
+  void aStatusThatIsAlwaysLateArrivesAtTheSecondAttempt() throws Exception {
+    Route late =
+        Route.of(
+                "GET",
+                "/status",
+                request ->
+                    new CompletableFuture<Response>()
+                        .completeOnTimeout(Response.text(200, "{}"), 4_500, TimeUnit.MILLISECONDS))
+            .timeout(Duration.ofMinutes(1));
+    Access key = Access.ofKey(new byte[32]);
+    try (HttpPort port =
+        HttpPort.start("a replica", List.of(new InetSocketAddress(HERE, 0)), key, List.of(late))) {
+      var client = new AdminClient(List.of(port.address()), 1, Duration.ofMinutes(1), key, false);
+
+      assertThat(client.status(1)).isEmpty();
+      assertThat(client.status(1)).hasValue("{}");
+    }
+  }
+
   @Test
   void aLongRequestToASilentReplicaEnds() throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 4, HERE)) {

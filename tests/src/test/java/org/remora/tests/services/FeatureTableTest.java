@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.remora.admin.Access;
+import org.remora.admin.AdminClient;
 import org.remora.admin.Backup;
 import org.remora.admin.ServiceHost;
 import org.remora.apps.Main;
@@ -30,9 +33,11 @@ import org.remora.coordination.Migration;
 import org.remora.group.Client;
 import org.remora.group.DecisionTable;
 import org.remora.group.Decisions;
+import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.Replicated;
 import org.remora.group.StateLimit;
+import org.remora.group.config.NoteSignatures;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
 
@@ -184,12 +189,36 @@ class FeatureTableTest {
       assertThat(client(2, "restore " + backup)).contains("--learner NAME --restore");
       restoreAtALearner(backup);
     } else {
+      if (service.group.toleratesLies()) {
+        aRestoreNeedsTheAdministrator();
+      }
       client(0, "restore " + backup);
       client(0, "restore " + backup);
       assertThat(client(2, "restore " + later)).containsPattern("other data|already has data");
     }
     assertThat(service.has("box9") && service.has("forgotten")).isTrue();
     assertThat(service.has("later")).isFalse();
+  }
+
+  private void aRestoreNeedsTheAdministrator() throws Exception {
+    Group group = service.group;
+    String file = "0".repeat(64) + "-1";
+    // The last argument lets the client take one replica's answer.
+    var admin = new AdminClient(group.admins(), 1, ServiceKind.WAIT, Access.ofClient(group), false);
+    for (int replica = 0; replica <= 2; replica++) {
+      String signature =
+          replica == 0 ? "" : NoteSignatures.signRestore(group, file + " at replica " + replica);
+      var answer =
+          admin.send(
+              "PUT",
+              "/restore/" + file + "?offset=0",
+              new byte[2],
+              Map.of("Remora-Signature", signature),
+              code -> code != 503);
+      assertThat(answer.code())
+          .as("a piece that is too long, signed for replica %d", replica)
+          .isEqualTo(answer.replica() == replica ? 400 : 403);
+    }
   }
 
   private void restoreAtALearner(Path backup) throws Exception {
