@@ -29,6 +29,7 @@ import org.remora.group.service.RequestGates;
 import org.remora.group.spi.HostProvider;
 import org.remora.log.internal.LogEnd;
 import org.remora.memory.LoopFuture;
+import org.remora.memory.platform.Platform;
 
 /**
  * A member that a host runs, with its admin port. Each change of a Byzantine group's machines ends
@@ -43,6 +44,7 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
 
   private final Supplier<StateMachine> machines;
   private final boolean hasSuccessors;
+  private final Platform platform = Platform.current();
   private final AtomicInteger waiting = new AtomicInteger();
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
@@ -106,7 +108,7 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
     member.host = host;
     var unused = host.ended().whenComplete((none, why) -> member.end(host, shared));
     try {
-      member.first.get();
+      member.platform.get(member.first);
       return member;
     } catch (ExecutionException e) {
       throw new IOException(member.failure().orElse("the member has stopped before it began"), e);
@@ -254,7 +256,7 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
 
   @Override
   public void awaitReady(Duration timeout) throws InterruptedException, TimeoutException {
-    long start = System.nanoTime();
+    long start = platform.nanoTime();
     Run run = newest();
     for (Duration left = timeout; ; left = left(timeout, start)) {
       try {
@@ -278,8 +280,8 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
     }
   }
 
-  private static Duration left(Duration timeout, long start) {
-    return timeout.minusNanos(System.nanoTime() - start);
+  private Duration left(Duration timeout, long start) {
+    return timeout.minusNanos(platform.nanoTime() - start);
   }
 
   @Override
@@ -302,6 +304,6 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
   }
 
   private void awaitEnd() {
-    ended.handle((none, why) -> true).join();
+    platform.join(ended.handle((none, why) -> true));
   }
 }

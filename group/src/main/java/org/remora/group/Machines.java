@@ -55,7 +55,9 @@ public interface Machines {
    * As {@link #replace}, for a machine that holds only this memory. The old one runs until you stop
    * it, and the new one must start empty.
    */
-  CompletableFuture<Boolean> replaceMemory(int number, Location location);
+  default CompletableFuture<Boolean> replaceMemory(int number, Location location) {
+    throw new UnsupportedOperationException("these machines have no memories apart");
+  }
 
   /**
    * As {@link #replace}, but the new machine may have the stores that the old one leaves at that

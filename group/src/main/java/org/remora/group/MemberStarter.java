@@ -51,7 +51,6 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.memory.files.JournalNote;
-import org.remora.memory.platform.Platform;
 import org.remora.memory.release.Release;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
@@ -317,14 +316,11 @@ public final class MemberStarter {
         ServiceLoader.load(HostProvider.class, HostProvider.class.getClassLoader())
             .findFirst()
             .orElse(null);
-    if (provider == null || Platform.current().isSimulated()) {
+    if (provider == null) {
       LOG.warn(
-          "replica {} has no admin port, so 'remora client' cannot reach it: {}",
+          "replica {} has no admin port, so 'remora client' cannot reach it: add the artifact remora-admin to this program, or remove 'open-admin' from {}",
           self,
-          provider == null
-              ? "add the artifact remora-admin to this program, or remove 'open-admin' from "
-                  + group
-              : "it runs in a simulation");
+          group);
       return startParts(next.get(), shared);
     }
     MemberStarter copy = in(group); // The host marks its starter, and this one may be used again.

@@ -57,7 +57,8 @@ class LeadTransferTest {
     List<Member> members = start(site);
     site.cluster.machine(3).isolate(true);
     assertThatThrownBy(() -> Site.replica(members.get(2)).takeLead().get())
-        .hasMessageContaining("replica 3 cannot take the lead: it is behind");
+        .hasMessageContaining(
+            "replica 3 cannot take the lead: it reaches no majority of the memories");
     long term = Site.status(members.get(0)).proposal();
     site.cluster.machine(3).isolate(false);
     site.awaitWhole(members);

@@ -171,9 +171,7 @@ public final class ByzantineGroup {
     DurableFiles.createDirectories(directory);
     List<PublicKey> keys = new ArrayList<>();
     for (int member = 1; member <= replicas + clients; member++) {
-      byte[] seed = new byte[Ed25519.KEY_BYTES];
-      random.nextBytes(seed);
-      PrivateKey key = PrivateKey.ofSeed(seed);
+      PrivateKey key = newKey(random);
       String name = member <= replicas ? "process-" + member : "client-" + (member - replicas);
       keys.add(keyAt(directory.resolve(name + ".pem"), key));
     }
@@ -282,7 +280,13 @@ public final class ByzantineGroup {
 
   /** The public key of the private key in a file. A missing file is generated first, durably. */
   public static PublicKey keyAt(Path file) throws IOException {
-    return keyAt(file, PrivateKey.generate());
+    return keyAt(file, newKey(Platform.current().random()));
+  }
+
+  private static PrivateKey newKey(Random random) {
+    byte[] seed = new byte[Ed25519.KEY_BYTES];
+    random.nextBytes(seed);
+    return PrivateKey.ofSeed(seed);
   }
 
   private static PublicKey keyAt(Path file, PrivateKey ifMissing) throws IOException {

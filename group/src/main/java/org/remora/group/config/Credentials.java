@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.GroupException;
+import org.remora.memory.platform.Platform;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.Security;
 import org.remora.socket.TlsSecurity;
@@ -39,7 +40,8 @@ public final class Credentials {
   final boolean isTrial;
 
   Credentials(YamlMap top, byte @Nullable [] key, boolean isTrial) {
-    this.isTrial = isTrial;
+    // Simulated machines have no real network on which a member could be impersonated.
+    this.isTrial = isTrial || Platform.current().isSimulated();
     if (top.has("key-file") ? key != null : key == null && !top.has("tls")) {
       throw top.mistake("either " + (top.isFile() ? "key-file" : "a key") + " or tls is needed");
     }

@@ -28,6 +28,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DurableFiles;
+import org.remora.memory.platform.Platform;
 import org.remora.socket.TlsSecurity;
 import org.slf4j.LoggerFactory;
 
@@ -437,12 +438,16 @@ public final class Successions {
     try (Node probe = Starts.process(group, replica, keys.verifier(), false)) {
       int lying = keys.log().lyingMemories();
       probe.distrustMemories(lying);
-      probe.defineAtQuorum(keys.region(), lying, group.removed()).get(seconds, TimeUnit.SECONDS);
+      Platform platform = Platform.current();
+      platform.get(
+          probe.defineAtQuorum(keys.region(), lying, group.removed()),
+          TimeUnit.SECONDS.toNanos(seconds));
       for (int memory : awaited.stream().toArray()) {
-        probe
-            .defineAt(memory, keys.region())
-            .completeOnTimeout(null, PROBE_SECONDS, TimeUnit.SECONDS)
-            .get();
+        platform.get(
+            platform.completeOnTimeout(
+                probe.defineAt(memory, keys.region()),
+                null,
+                TimeUnit.SECONDS.toNanos(PROBE_SECONDS)));
       }
       return true;
     } catch (ExecutionException | TimeoutException notYet) {

@@ -7,9 +7,14 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -97,6 +102,51 @@ public class Platform {
    */
   public Worker start(String name, boolean isDaemon, Worker.Steps steps) {
     return new ThreadWorker(name, isDaemon, steps, Thread::new);
+  }
+
+  /**
+   * Runs code that may wait, on a thread of its own. Only this platform's methods may wait there.
+   * If a simulated machine crashes, they throw an {@link Error}.
+   */
+  public Thread startThread(String name, boolean isDaemon, Runnable work) {
+    Thread thread = new Thread(work, name);
+    thread.setDaemon(isDaemon);
+    thread.start();
+    return thread;
+  }
+
+  /** As {@link Future#get(long, TimeUnit)}, in nanoseconds. */
+  public <T extends @Nullable Object> T get(Future<T> future, long nanosMax)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    return future.get(nanosMax, TimeUnit.NANOSECONDS);
+  }
+
+  /** As {@link Future#get()}. */
+  public <T extends @Nullable Object> T get(Future<T> future)
+      throws InterruptedException, ExecutionException {
+    return future.get();
+  }
+
+  /** As {@link CompletableFuture#join}. */
+  public <T extends @Nullable Object> T join(CompletableFuture<T> future) {
+    return future.join();
+  }
+
+  /** As {@link CompletableFuture#orTimeout}, in nanoseconds. */
+  public <T extends @Nullable Object> CompletableFuture<T> orTimeout(
+      CompletableFuture<T> future, long nanos) {
+    return future.orTimeout(nanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** As {@link CompletableFuture#completeOnTimeout}, in nanoseconds. */
+  public <T extends @Nullable Object> CompletableFuture<T> completeOnTimeout(
+      CompletableFuture<T> future, T value, long nanos) {
+    return future.completeOnTimeout(value, nanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** Stands in for HTTP, whose libraries open their own sockets. Empty outside the simulator. */
+  public Optional<Calls> calls() {
+    return Optional.empty();
   }
 
   /** Waits for so many nanoseconds. */

@@ -13,6 +13,8 @@ import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Group;
+import org.remora.memory.platform.Calls;
+import org.remora.memory.platform.Platform;
 import org.remora.memory.remote.Authentication;
 
 /**
@@ -151,6 +153,10 @@ public final class Access {
   }
 
   private List<HttpClient> extended(List<HttpClient> first, int replicas, Duration connectTimeout) {
+    Optional<Calls> simulated = Platform.current().calls();
+    if (simulated.isPresent()) {
+      return Collections.nCopies(replicas, new SimulatedHttp(simulated.get()));
+    }
     HttpClient.Builder builder =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
     if (contexts == null) {

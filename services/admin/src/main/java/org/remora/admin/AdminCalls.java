@@ -33,6 +33,7 @@ import org.remora.admin.http.BoundedBody;
 import org.remora.admin.http.FailureText;
 import org.remora.admin.http.Upload;
 import org.remora.admin.machines.Ports;
+import org.remora.memory.platform.Platform;
 
 /**
  * The requests of an {@link AdminClient}: its connections, time-outs and repeats, and the ports
@@ -128,7 +129,7 @@ final class AdminCalls {
       if (download.bytes() > most) {
         // This attempt got further than all before, so another one may succeed.
         most = download.bytes();
-        attempts.end = System.nanoTime() + patience.toNanos();
+        attempts.end = Platform.current().nanoTime() + patience.toNanos();
       }
     }
   }
@@ -161,7 +162,7 @@ final class AdminCalls {
   /** Sends a request to one replica, and repeats it until that answers with anything but 503. */
   Answer sendTo(int replica, String method, String path, byte[] body, Map<String, String> headers)
       throws AdminException, InterruptedException {
-    for (long end = System.nanoTime() + patience.toNanos(); ; ) {
+    for (long end = Platform.current().nanoTime() + patience.toNanos(); ; ) {
       String why;
       try {
         HttpRequest.Builder request = request(replica, method, path, body);
@@ -180,10 +181,10 @@ final class AdminCalls {
       } catch (UnknownHostException | ExecutionException e) {
         why = FailureText.reason(e);
       }
-      if (System.nanoTime() - end > 0) {
+      if (Platform.current().nanoTime() - end > 0) {
         throw new AdminException("replica " + replica + " does not serve: " + why);
       }
-      TimeUnit.MILLISECONDS.sleep(AdminClient.PAUSE_MILLIS);
+      Platform.current().sleep(TimeUnit.MILLISECONDS.toNanos(AdminClient.PAUSE_MILLIS));
     }
   }
 
@@ -206,7 +207,7 @@ final class AdminCalls {
     private final IntPredicate expected;
     private final BitSet unauthorized = new BitSet();
     private int replica = ports.removed().contains(at) ? ports.after(at) : at;
-    private long end = System.nanoTime() + patience.toNanos();
+    private long end = Platform.current().nanoTime() + patience.toNanos();
     private String why = "";
     private Duration limit = ANSWER_MAX;
     private int tried;
@@ -227,7 +228,7 @@ final class AdminCalls {
 
     HttpResponse<byte[]> send(HttpRequest.Builder request, int bytes)
         throws IOException, InterruptedException {
-      Duration left = Duration.ofNanos(Math.max(1, end - System.nanoTime()));
+      Duration left = Duration.ofNanos(Math.max(1, end - Platform.current().nanoTime()));
       BodyHandler<byte[]> body = head -> new BoundedBody(Integer.MAX_VALUE, limit);
       HttpClient client = connection();
       if (bytes < Upload.BYTES_MIN) {
@@ -272,8 +273,11 @@ final class AdminCalls {
     void next() throws AdminException, InterruptedException {
       replica = ports.after(replica);
       // One stopped replica says nothing of the others, so the first round has no pauses.
-      TimeUnit.MILLISECONDS.sleep(++tried < ports.present() ? 0 : AdminClient.PAUSE_MILLIS);
-      if (end - System.nanoTime() <= 0) {
+      Platform.current()
+          .sleep(
+              TimeUnit.MILLISECONDS.toNanos(
+                  ++tried < ports.present() ? 0 : AdminClient.PAUSE_MILLIS));
+      if (end - Platform.current().nanoTime() <= 0) {
         throw new AdminException("no answer in " + patience.toSeconds() + " s; last error: " + why);
       }
     }
@@ -310,7 +314,7 @@ final class AdminCalls {
 
     Optional<String> await() throws AdminException, InterruptedException {
       try {
-        Answer answer = received(replica, future.get());
+        Answer answer = received(replica, Platform.current().get(future));
         if (answer.code() == 200) {
           silences.remove(replica);
           return Optional.of(answer.text());

@@ -32,6 +32,7 @@ import org.remora.admin.machines.Ports;
 import org.remora.group.Group;
 import org.remora.group.config.GroupFile;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.platform.Platform;
 
 /**
  * A client of the admin ports of a group, for any service. It sends a request to one replica, and
@@ -196,7 +197,7 @@ public final class AdminClient {
    * @throws AdminException if this takes too long; the message says what is missing
    */
   public void awaitReady() throws AdminException, InterruptedException {
-    long end = System.nanoTime() + patience.toNanos();
+    long end = Platform.current().nanoTime() + patience.toNanos();
     Function<List<Optional<String>>, @Nullable String> check =
         mayLie
             ? new ByzantineStatus(ports().removed())::missing
@@ -206,10 +207,10 @@ public final class AdminClient {
       if (missing == null) {
         return;
       }
-      if (System.nanoTime() - end > 0) {
+      if (Platform.current().nanoTime() - end > 0) {
         throw new AdminException("not ready in " + patience.toSeconds() + " s: " + missing);
       }
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      Platform.current().sleep(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
     }
   }
 
@@ -373,8 +374,8 @@ public final class AdminClient {
     CompletableFuture<HttpResponse<byte[]>> answer = new CompletableFuture<>();
     // The time-out of a request would cover only the head of the answer.
     var unused =
-        sent.copy()
-            .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+        Platform.current()
+            .orTimeout(sent.copy(), timeout.toNanos())
             .handle(
                 (whole, why) ->
                     why == null

@@ -17,6 +17,7 @@ import org.remora.group.config.Replacement;
 import org.remora.group.config.Seat;
 import org.remora.group.config.Successions;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.platform.Platform;
 
 /** Makes each change of a Byzantine group as its administrator, by a {@link Succession}. */
 final class ByzantineMachineSteps extends MachineSteps {
@@ -72,7 +73,7 @@ final class ByzantineMachineSteps extends MachineSteps {
   @Override
   boolean lead(int replica) throws AdminException, InterruptedException {
     int faults = Succession.faults(administered());
-    long end = System.nanoTime() + admin.patience.toNanos();
+    long end = Platform.current().nanoTime() + admin.patience.toNanos();
     Set<Long> tried = new HashSet<>();
     try (SignedClient client = administrator()) {
       while (true) {
@@ -102,10 +103,10 @@ final class ByzantineMachineSteps extends MachineSteps {
   }
 
   private static void pause(long end, String failure) throws AdminException, InterruptedException {
-    if (System.nanoTime() - end > 0) {
+    if (Platform.current().nanoTime() - end > 0) {
       throw new AdminException(failure);
     }
-    TimeUnit.MILLISECONDS.sleep(AdminClient.PAUSE_MILLIS);
+    Platform.current().sleep(TimeUnit.MILLISECONDS.toNanos(AdminClient.PAUSE_MILLIS));
   }
 
   private static ProcessSet serving(List<Optional<String>> statuses) {
@@ -148,7 +149,7 @@ final class ByzantineMachineSteps extends MachineSteps {
     boolean isWhole = isWhole();
     // The replica of a whole machine stands for its memory.
     int needed = isWhole ? memories : Succession.faults(next) + 1;
-    long end = System.nanoTime() + admin.patience.toNanos();
+    long end = Platform.current().nanoTime() + admin.patience.toNanos();
     while (true) {
       List<Optional<String>> statuses = admin.statuses();
       ProcessSet others =

@@ -316,7 +316,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     boolean admitted =
         hasCertificate || port.access.admits(head.headers().get(HttpHeaderNames.AUTHORIZATION));
     authenticated |= admitted;
-    Route route = port.route(request, admitted, channel);
+    Route route = port.route(request, admitted, channel.remoteAddress());
     method = request.method();
     methodsOfRoute = route.methods;
     route.check(request);
@@ -383,7 +383,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         (response, why) -> answered(complete, why == null ? response : failure(why)));
   }
 
-  private static Response failure(Throwable thrown) {
+  static Response failure(Throwable thrown) {
     Throwable why =
         thrown instanceof CompletionException && thrown.getCause() != null
             ? thrown.getCause()

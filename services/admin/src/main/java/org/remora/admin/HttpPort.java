@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
@@ -40,6 +41,8 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.platform.Calls;
+import org.remora.memory.platform.Platform;
 import org.remora.memory.remote.LogThrottle;
 import org.remora.memory.remote.SilenceTimeout;
 import org.slf4j.Logger;
@@ -134,8 +137,11 @@ public final class HttpPort implements AutoCloseable {
   private final LongSupplier clock;
   private final LogThrottle throttle = new LogThrottle();
   private final List<InetSocketAddress> addresses = new ArrayList<>();
-  private final EventLoopGroup threads;
-  private final EventLoop loop;
+
+  /** Null in the simulator, where {@link #simulated} has the addresses. */
+  private final @Nullable EventLoopGroup threads;
+
+  private final List<Runnable> simulated = new ArrayList<>();
 
   /** Runs the computations of TLS handshakes, which would delay all other connections. */
   private final ExecutorService handshakes =
@@ -160,13 +166,23 @@ public final class HttpPort implements AutoCloseable {
     this.refusesInJson = refusesInJson;
     routes.forEach(route -> (route.hasRest ? below : exact).put(route.path, route));
     tls = access.serverContext().orElse(null);
+    Calls calls = Platform.current().calls().orElse(null);
+    if (calls != null) {
+      threads = null;
+      for (InetSocketAddress address : listen) {
+        simulated.add(calls.listen(address, request -> SimulatedHttp.serve(this, request)));
+        addresses.add(address);
+      }
+      return;
+    }
     boolean daemon = Thread.currentThread().isDaemon();
     threads =
         new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("remora-http", daemon), NioIoHandler.newFactory());
-    loop = threads.next();
     var unused =
-        loop.scheduleWithFixedDelay(this::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+        threads
+            .next()
+            .scheduleWithFixedDelay(this::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
     for (InetSocketAddress address : listen) {
       bind(address);
     }
@@ -184,7 +200,8 @@ public final class HttpPort implements AutoCloseable {
   public static HttpPort start(
       String name, List<InetSocketAddress> listen, Access access, List<Route> routes)
       throws IOException {
-    return new HttpPort(name, listen, access, routes, Limits.DEFAULT, System::nanoTime, false);
+    return new HttpPort(
+        name, listen, access, routes, Limits.DEFAULT, Platform.current()::nanoTime, false);
   }
 
   /**
@@ -194,7 +211,8 @@ public final class HttpPort implements AutoCloseable {
   public static HttpPort startForJson(
       String name, List<InetSocketAddress> listen, Access access, List<Route> routes)
       throws IOException {
-    return new HttpPort(name, listen, access, routes, Limits.DEFAULT, System::nanoTime, true);
+    return new HttpPort(
+        name, listen, access, routes, Limits.DEFAULT, Platform.current()::nanoTime, true);
   }
 
   private void bind(InetSocketAddress address) throws IOException {
@@ -236,9 +254,11 @@ public final class HttpPort implements AutoCloseable {
   /** Ends all connections, and frees the addresses. It may be called again. */
   @Override
   public synchronized void close() {
-    if (threads.isShuttingDown()) {
+    simulated.forEach(Runnable::run);
+    if (threads == null || threads.isShuttingDown()) {
       return;
     }
+    EventLoop loop = threads.next();
     if (!loop.inEventLoop()) {
       // Answers that are ready are sent first.
       loop.submit(() -> {}).awaitUninterruptibly(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
@@ -266,7 +286,7 @@ public final class HttpPort implements AutoCloseable {
 
   /** Checks the deadlines now, and waits for that. For tests that move the clock. */
   void awaitSweep() {
-    loop.submit(this::sweep).syncUninterruptibly();
+    Objects.requireNonNull(threads).submit(this::sweep).syncUninterruptibly();
   }
 
   private void sweep() {
@@ -342,7 +362,7 @@ public final class HttpPort implements AutoCloseable {
    *
    * @throws HttpException if there is none, or the client lacks its credentials
    */
-  Route route(Request request, boolean authenticated, Channel from) {
+  Route route(Request request, boolean authenticated, Object from) {
     String first = request.firstSegment();
     Route route = request.restLength() > 0 ? below.get(first) : null;
     if (route == null && request.restLength() <= 1) {
@@ -363,7 +383,7 @@ public final class HttpPort implements AutoCloseable {
     return exact.values().stream().anyMatch(each -> each.open && each.pattern().equals("/metrics"));
   }
 
-  private HttpException unauthenticated(Channel from) {
+  private HttpException unauthenticated(Object from) {
     refused++;
     if (throttle.isDue("refused")) {
       LOG.warn(
@@ -371,7 +391,7 @@ public final class HttpPort implements AutoCloseable {
           name,
           refused,
           tls == null ? "the group's token" : access.isForeign ? "a client certificate" : "TLS",
-          from.remoteAddress());
+          from);
     }
     return new HttpException(
         401,

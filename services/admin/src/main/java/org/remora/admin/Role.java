@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +25,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.Successions;
 import org.remora.log.LogStatus;
 import org.remora.memory.Host;
+import org.remora.memory.platform.Platform;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -319,7 +319,7 @@ abstract class Role {
     @Override
     AdminServer.Builder port(Member member) {
       byte[] key = new byte[32];
-      new SecureRandom().nextBytes(key);
+      Platform.current().random().nextBytes(key);
       AdminServer.Builder port = new AdminServer.Builder(member.log(), Access.ofKey(key));
       member.stateLimit().ifPresent(port::stateLimit);
       port.page.add(member);

@@ -7,7 +7,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +21,7 @@ import org.remora.group.MemberStarter;
 import org.remora.group.Service;
 import org.remora.group.config.Successions;
 import org.remora.memory.Host;
+import org.remora.memory.platform.Platform;
 
 /**
  * Runs a replica or learner with its service, or a memory, until it fails or is closed. When a
@@ -45,8 +45,9 @@ public final class ServiceHost implements AutoCloseable {
   private static final long FOLLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Role role;
-  private final Thread thread;
-  private final CountDownLatch closing = new CountDownLatch(1);
+  private final Platform platform = Platform.current();
+  private volatile @Nullable Thread thread;
+  private final CompletableFuture<Boolean> closing = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> started = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
   private volatile Run run = new Run();
@@ -61,7 +62,6 @@ public final class ServiceHost implements AutoCloseable {
 
   private ServiceHost(Role role) {
     this.role = role;
-    thread = new Thread(this::runAll, "remora-host of " + role.name);
   }
 
   /** Starts a replica. */
@@ -117,9 +117,10 @@ public final class ServiceHost implements AutoCloseable {
 
   private static ServiceHost start(Role role) throws IOException {
     ServiceHost host = new ServiceHost(role);
-    host.thread.start();
+    host.platform.startThread(
+        "remora-host of " + role.name, Thread.currentThread().isDaemon(), host::runAll);
     try {
-      host.started.join();
+      host.platform.join(host.started);
       return host;
     } catch (CompletionException e) {
       if (e.getCause() instanceof IOException cause) {
@@ -184,22 +185,22 @@ public final class ServiceHost implements AutoCloseable {
     if (role.service == null) {
       throw new IllegalStateException(role.name + " has no log to wait for");
     }
-    long start = System.nanoTime();
+    long start = platform.nanoTime();
     while (!ended.isDone()) {
       String waitsFor = role.name + " is not ready: its service has not started";
       Member member = member().orElse(null);
       try {
         if (member != null && isServing()) {
-          member.awaitReady(timeout.minusNanos(System.nanoTime() - start));
+          member.awaitReady(timeout.minusNanos(platform.nanoTime() - start));
           return member;
         }
       } catch (TimeoutException | ClosedReplicaException e) {
         waitsFor = String.valueOf(e.getMessage()); // A successor may follow.
       }
-      if (System.nanoTime() - start >= TimeUnit.NANOSECONDS.convert(timeout)) {
+      if (platform.nanoTime() - start >= TimeUnit.NANOSECONDS.convert(timeout)) {
         throw new TimeoutException(waitsFor);
       }
-      Thread.sleep(START_POLL_MILLIS);
+      platform.sleep(TimeUnit.MILLISECONDS.toNanos(START_POLL_MILLIS));
     }
     throw new ClosedReplicaException(failure().orElse(role.name + " is closed"));
   }
@@ -232,11 +233,11 @@ public final class ServiceHost implements AutoCloseable {
    */
   @Override
   public void close() {
-    closing.countDown();
+    closing.complete(true);
     Member member = run.member;
     if (!Thread.currentThread().equals(thread)
         && (member == null || !member.node().isEventLoop())) {
-      ended.handle((none, why) -> true).join();
+      platform.join(ended.handle((none, why) -> true));
     }
   }
 
@@ -252,17 +253,20 @@ public final class ServiceHost implements AutoCloseable {
   private boolean isClosedAfter(long millis) {
     started.complete(null);
     try {
-      return closing.await(millis, TimeUnit.MILLISECONDS);
+      return platform.get(closing, TimeUnit.MILLISECONDS.toNanos(millis));
+    } catch (TimeoutException | ExecutionException stillOpen) {
+      return false;
     } catch (InterruptedException e) {
-      closing.countDown();
+      closing.complete(true);
       return true;
     }
   }
 
   private void runAll() {
+    thread = Thread.currentThread();
     try {
       role.begin(this::isClosedAfter);
-      while (closing.getCount() > 0 && !role.isReplaced()) {
+      while (!closing.isDone() && !role.isReplaced()) {
         run = new Run();
         run.complete();
       }
@@ -324,9 +328,7 @@ public final class ServiceHost implements AutoCloseable {
           admin = port.started != null || port.addresses.isEmpty() ? port.started : port.start();
           isOpen = true;
           preparation = new FutureTask<>(() -> prepare(service));
-          Thread preparing = new Thread(preparation, "remora-prepare " + role.name);
-          preparing.setDaemon(true);
-          preparing.start();
+          platform.startThread("remora-prepare " + role.name, true, preparation);
           watch(() -> false, POLL_MILLIS);
         }
       }
@@ -340,7 +342,7 @@ public final class ServiceHost implements AutoCloseable {
 
     /** Returns true when {@code done}, and false if this run has to end first. */
     private boolean watch(BooleanSupplier done, long pollMillis) throws Exception {
-      long askedAt = System.nanoTime();
+      long askedAt = platform.nanoTime();
       while (!done.getAsBoolean()) {
         if (isClosedAfter(pollMillis)) {
           return false;
@@ -351,12 +353,12 @@ public final class ServiceHost implements AutoCloseable {
             preparation != null && preparation.isDone() ? preparation : null;
         Optional<String> why = failure();
         // A replica that has missed a replacement fails at the successor's memories, so ask first.
-        if (why.isPresent() || System.nanoTime() - askedAt >= FOLLOW_NANOS) {
+        if (why.isPresent() || platform.nanoTime() - askedAt >= FOLLOW_NANOS) {
           hasMoved = (why.isPresent() || role.mayHaveMoved(member)) && role.follow(member);
           if (hasMoved) {
             return false;
           }
-          askedAt = System.nanoTime();
+          askedAt = platform.nanoTime();
         }
         require(why);
         try {

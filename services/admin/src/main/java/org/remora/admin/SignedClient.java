@@ -9,7 +9,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,7 +22,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -50,6 +48,7 @@ import org.remora.group.config.Replacement;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
 
 /**
  * A client, or the administrator, of any service on the Byzantine log. It asks all replicas, and
@@ -103,6 +102,7 @@ public final class SignedClient implements AutoCloseable {
   /** Looks for a successor. Its thread starts when a replica reports one. */
   private final ThreadClock following = new ThreadClock("remora-client-follower");
 
+  private final Platform platform = Platform.current();
   private final AtomicBoolean isFollowing = new AtomicBoolean();
 
   /** Null if this client does not follow replacements. */
@@ -160,7 +160,7 @@ public final class SignedClient implements AutoCloseable {
     while (exchanges.size() < Math.max(replicas.size(), ByzantineLog.PROCESSES_MAX)) {
       exchanges.add(ConcurrentHashMap.newKeySet()); // A successor may have more replicas.
     }
-    SessionSeed seed = new SessionSeed(new SecureRandom().nextLong(), System.currentTimeMillis());
+    SessionSeed seed = new SessionSeed(platform.random().nextLong(), platform.currentTimeMillis());
     client = new ByzantineClient(log, number, signer, seed, thread, this::ask);
     var unused = client.ended().thenAcceptAsync(this::ended, thread);
   }
@@ -247,7 +247,7 @@ public final class SignedClient implements AutoCloseable {
     CompletableFuture<FinalState> state = beginHandOver(next, group, note);
     for (long before = 0; ; ) {
       try {
-        return state.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+        return platform.get(state, patience.toNanos());
       } catch (ExecutionException failed) {
         throw noAnswer(failed);
       } catch (TimeoutException late) {
@@ -472,7 +472,7 @@ public final class SignedClient implements AutoCloseable {
   private <T> T await(Supplier<CompletableFuture<T>> call)
       throws AdminException, InterruptedException {
     try {
-      return submit(call).get();
+      return platform.get(submit(call));
     } catch (ExecutionException failed) {
       throw noAnswer(failed);
     }
@@ -480,9 +480,9 @@ public final class SignedClient implements AutoCloseable {
 
   /** Makes a call on the client's thread. Its future fails at the end of the time-out. */
   private <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> call) {
-    return CompletableFuture.completedFuture(call)
-        .thenComposeAsync(Supplier::get, thread)
-        .orTimeout(patience.toNanos(), TimeUnit.NANOSECONDS);
+    return platform.orTimeout(
+        CompletableFuture.completedFuture(call).thenComposeAsync(Supplier::get, thread),
+        patience.toNanos());
   }
 
   private AdminException noAnswer(Throwable failed) {

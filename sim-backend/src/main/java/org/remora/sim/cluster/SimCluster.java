@@ -28,6 +28,11 @@ public final class SimCluster {
   final SplittableRandom random;
   final Map<SocketAddress, SimListener> listeners = new HashMap<>();
 
+  final Map<SocketAddress, SimCalls.Port> ports = new HashMap<>();
+
+  /** The threads that wait for a condition, and are not scheduled yet. */
+  final List<SimThread> waiting = new ArrayList<>();
+
   /** The worker whose step is running; null outside of steps. */
   @Nullable Task running;
 
@@ -86,11 +91,17 @@ public final class SimCluster {
    */
   public boolean runUntil(BooleanSupplier condition, Duration timeout) {
     checkThread();
+    if (Thread.currentThread() instanceof SimThread own) {
+      return own.await(condition, nanos(timeout));
+    }
     Task waits = running;
     long end = time() + nanos(timeout);
     running = null;
     try {
       while (!condition.getAsBoolean()) {
+        if (!waiting.isEmpty()) {
+          waiting.removeIf(SimThread::wakeIfDue);
+        }
         Event next = events.peek();
         if (next == null || next.time > end) {
           now = Math.max(now, end);
@@ -127,7 +138,8 @@ public final class SimCluster {
   }
 
   void checkThread() {
-    if (!thread.equals(Thread.currentThread())) {
+    if (!thread.equals(Thread.currentThread())
+        && !(Thread.currentThread() instanceof SimThread own && equals(own.process.cluster))) {
       throw new IllegalStateException(
           "only the thread " + thread.getName() + " may use this simulated group");
     }
@@ -163,8 +175,8 @@ public final class SimCluster {
   }
 
   void retransmit() {
-    List<Runnable> waiting = held;
+    List<Runnable> packets = held;
     held = new ArrayList<>();
-    waiting.forEach(Runnable::run);
+    packets.forEach(Runnable::run);
   }
 }

@@ -14,9 +14,16 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.platform.Calls;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 
@@ -95,8 +102,83 @@ final class SimPlatform extends Platform {
   }
 
   @Override
-  public void sleep(long nanos) {
-    cluster.runFor(Duration.ofNanos(nanos));
+  public Thread startThread(String name, boolean isDaemon, Runnable work) {
+    return new SimThread(this, name, work);
+  }
+
+  /** Runs a task in this process after a time, unless it has crashed. */
+  void after(long nanos, Runnable task) {
+    cluster.at(
+        cluster.time() + SimCluster.nanos(Duration.ofNanos(nanos)),
+        () -> start("timer", true, Worker.once(task)));
+  }
+
+  @Override
+  public <T extends @Nullable Object> T get(Future<T> future, long nanosMax)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    awaitInterruptibly(future::isDone, nanosMax);
+    if (!future.isDone()) {
+      throw new TimeoutException();
+    }
+    return future.get();
+  }
+
+  @Override
+  public <T extends @Nullable Object> T get(Future<T> future)
+      throws InterruptedException, ExecutionException {
+    awaitInterruptibly(future::isDone, Long.MAX_VALUE);
+    return done(future).get();
+  }
+
+  @Override
+  public <T extends @Nullable Object> T join(CompletableFuture<T> future) {
+    await(future::isDone, Long.MAX_VALUE);
+    return done(future).join();
+  }
+
+  private <F extends Future<?>> F done(F future) {
+    if (!future.isDone()) {
+      throw new IllegalStateException(machine + " has crashed");
+    }
+    return future;
+  }
+
+  @Override
+  public <T extends @Nullable Object> CompletableFuture<T> orTimeout(
+      CompletableFuture<T> future, long nanos) {
+    after(nanos, () -> future.completeExceptionally(new TimeoutException()));
+    return future;
+  }
+
+  @Override
+  public <T extends @Nullable Object> CompletableFuture<T> completeOnTimeout(
+      CompletableFuture<T> future, T value, long nanos) {
+    after(nanos, () -> future.complete(value));
+    return future;
+  }
+
+  @Override
+  public Optional<Calls> calls() {
+    return Optional.of(new SimCalls(this));
+  }
+
+  @Override
+  public void sleep(long nanos) throws InterruptedException {
+    if (Thread.currentThread() instanceof SimThread) {
+      awaitInterruptibly(() -> false, nanos);
+    } else {
+      cluster.runFor(Duration.ofNanos(nanos));
+    }
+  }
+
+  private void awaitInterruptibly(BooleanSupplier condition, long nanosMax)
+      throws InterruptedException {
+    if (Thread.currentThread() instanceof SimThread own) {
+      await(() -> own.hasInterrupt() || condition.getAsBoolean(), nanosMax);
+      own.checkInterrupt();
+    } else {
+      await(condition, nanosMax);
+    }
   }
 
   @Override

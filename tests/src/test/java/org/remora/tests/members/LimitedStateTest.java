@@ -8,6 +8,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +37,6 @@ import org.remora.coordination.wire.Records;
 import org.remora.crash.log.ClientSessions;
 import org.remora.crash.log.Configuration.Change;
 import org.remora.crash.log.Reconfigurable;
-import org.remora.crash.log.Replica;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
@@ -223,6 +223,7 @@ class LimitedStateTest {
         .join();
     members.remove(3);
     awaitLimit(2);
+    cluster.runFor(Duration.ofSeconds(3)); // The log switches its features on.
     long applied = applied();
     cluster.runFor(Duration.ofSeconds(3));
     assertThat(applied()).as("the last entry of the idle log").isEqualTo(applied);
@@ -354,19 +355,24 @@ class LimitedStateTest {
     startAll("auto", 6, 6, 6);
     awaitLimit(6);
     ClientSessions sessions = members.get(1).log().feature(ClientSessions.class).orElseThrow();
-    Value command = StoreCommand.set("key", Value.of(new byte[20_000])).encode();
-    for (int client = 0; client < 150; client++) {
-      sessions.append(sessions.openSession().join().id(), 1, 1, command).join();
-      if (client == 100) {
+    Value command = StoreCommand.set("key", Value.of(new byte[60_000])).encode();
+    List<Long> ids = new ArrayList<>();
+    for (int client = 0; client < 300; client++) {
+      ids.add(sessions.openSession().join().id());
+      sessions.append(ids.get(client), 1, 1, command).join();
+      if (client == 200) {
         start(3, "auto", 6);
       }
     }
     cluster.runFor(Duration.ofSeconds(2));
     for (Member member : members.values()) {
-      assertThat(((Replica) member.log()).status().join().sessions())
-          .as("the results in a quarter of the limit, and the vote of the restarted member")
-          .isEqualTo(6 * MIB / 4 / 20_000 + 1);
+      ClientSessions own = member.log().feature(ClientSessions.class).orElseThrow();
+      long kept =
+          ids.stream()
+              .filter(id -> own.append(id, 1, 1, command).handle((old, why) -> why == null).join())
+              .count();
+      assertThat(kept * 60_000).as("the least budget, of 8 MiB").isBetween(6L * MIB, 9L * MIB);
     }
-    assertThat(write(Ops.DELETE, "key", 0)).as("a replica whose own session has ended").isTrue();
+    assertThat(write(Ops.DELETE, "key", 0)).as("a replica whose own results were dropped").isTrue();
   }
 }

@@ -9,7 +9,6 @@ import org.remora.admin.ServiceHost;
 import org.remora.group.MemberStarter;
 import org.remora.group.spi.HostProvider;
 import org.remora.memory.platform.Platform;
-import org.remora.memory.platform.Worker;
 
 /** Runs the members of {@link MemberStarter#start} in a {@link ServiceHost}. */
 public final class EmbeddedHosts implements HostProvider {
@@ -28,9 +27,10 @@ public final class EmbeddedHosts implements HostProvider {
             started.completeExceptionally(e);
           }
         };
-    Platform.current().start("remora-start-" + starter.number(), Worker.once(start));
+    Platform platform = Platform.current();
+    platform.startThread("remora-start-" + starter.number(), true, start);
     try {
-      return new Running(started.join());
+      return new Running(platform.join(started), platform);
     } catch (CompletionException e) {
       if (e.getCause() instanceof IOException cause) {
         throw cause;
@@ -39,7 +39,7 @@ public final class EmbeddedHosts implements HostProvider {
     }
   }
 
-  private record Running(ServiceHost host) implements Host {
+  private record Running(ServiceHost host, Platform platform) implements Host {
     @Override
     public CompletableFuture<@Nullable Void> ended() {
       return host.ended();
@@ -53,8 +53,7 @@ public final class EmbeddedHosts implements HostProvider {
     @Override
     public void stop(boolean aborts) {
       if (!host.ended().isDone()) {
-        Platform.current()
-            .start("remora-stop", false, Worker.once(aborts ? host::abort : host::close));
+        platform.startThread("remora-stop", false, aborts ? host::abort : host::close);
       }
     }
   }

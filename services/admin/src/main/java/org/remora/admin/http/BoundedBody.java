@@ -15,8 +15,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.platform.Platform;
 
 /**
  * Collects the body of an answer up to a limit, and holds no thread while it waits. The body may
@@ -66,8 +66,8 @@ public final class BoundedBody implements BodySubscriber<byte[]> {
   private void watch(Flow.Subscription subscription, int before) {
     timer = new CompletableFuture<>();
     var unused =
-        timer
-            .completeOnTimeout(true, period.toNanos(), TimeUnit.NANOSECONDS)
+        Platform.current()
+            .completeOnTimeout(timer, true, period.toNanos())
             .thenRun(() -> check(subscription, before));
   }
 

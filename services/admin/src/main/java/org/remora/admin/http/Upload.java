@@ -8,8 +8,8 @@ import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.remora.memory.platform.Platform;
 
 /**
  * Sends a long request to a replica that is trusted. The client cannot see how much of it has
@@ -36,7 +36,7 @@ public final class Upload {
     try {
       while (true) {
         try {
-          return answer.get(silence.toNanos() / 2, TimeUnit.NANOSECONDS);
+          return Platform.current().get(answer, silence.toNanos() / 2);
         } catch (TimeoutException notYet) {
           if (!alive.isDone() || alive.isCompletedExceptionally()) {
             throw new HttpTimeoutException("no answer in " + silence.toSeconds() + " s");

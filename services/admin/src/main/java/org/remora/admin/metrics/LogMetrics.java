@@ -10,6 +10,7 @@ import org.remora.log.FaultStatus;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.log.internal.Meters;
+import org.remora.memory.platform.Platform;
 
 /** The metrics of a replica or learner, but for those of {@code ReplicaMetrics}. */
 final class LogMetrics {
@@ -27,7 +28,7 @@ final class LogMetrics {
   }
 
   private static synchronized Meters.Results start(Meters.Feature feature) {
-    return feature.meters().start(System::nanoTime);
+    return feature.meters().start(Platform.current()::nanoTime);
   }
 
   /** Adds the metrics that need no answer from the event loop. */

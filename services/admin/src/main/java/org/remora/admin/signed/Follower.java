@@ -32,6 +32,7 @@ import org.remora.group.config.Replacement;
 import org.remora.group.config.Successions;
 import org.remora.log.Log;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
 
 /**
  * Finds out whether a machine of a Byzantine group was replaced, added or removed, and moves a
@@ -212,9 +213,9 @@ public final class Follower {
 
   /** Each timeout is twice the previous one, so that a large state arrives in the end. */
   private BooleanSupplier withTimeout(BooleanSupplier stop) {
-    long end = System.nanoTime() + fetchNanos;
+    long end = Platform.current().nanoTime() + fetchNanos;
     fetchNanos *= 2;
-    return () -> stop.getAsBoolean() || System.nanoTime() - end > 0;
+    return () -> stop.getAsBoolean() || Platform.current().nanoTime() - end > 0;
   }
 
   /**
@@ -265,7 +266,8 @@ public final class Follower {
       while (!stop.getAsBoolean()) {
         try {
           Successions.keepState(
-              found.get(POLL_MILLIS, TimeUnit.MILLISECONDS), successor.stateFile());
+              Platform.current().get(found, TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS)),
+              successor.stateFile());
           return true;
         } catch (TimeoutException notYet) {
           // Look at the stop, and wait on.
@@ -368,7 +370,7 @@ public final class Follower {
   /** A replica that is down, slow or lying is one that has nothing to say. */
   private static Value await(CompletableFuture<Value> answer) throws InterruptedException {
     try {
-      return answer.get(ANSWER_MAX.toNanos(), TimeUnit.NANOSECONDS);
+      return Platform.current().get(answer, ANSWER_MAX.toNanos());
     } catch (ExecutionException | TimeoutException none) {
       return Value.EMPTY;
     }

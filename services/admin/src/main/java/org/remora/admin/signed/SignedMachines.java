@@ -12,6 +12,7 @@ import org.remora.group.Location;
 import org.remora.group.Machines;
 import org.remora.group.config.Seat;
 import org.remora.group.config.Successions;
+import org.remora.memory.platform.Platform;
 
 /**
  * The {@link Machines} of a Byzantine group, for a member whose machine has the administrator's
@@ -20,6 +21,7 @@ import org.remora.group.config.Successions;
 public final class SignedMachines implements Machines {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
+  private final Platform platform = Platform.current();
   private volatile Group group;
 
   private SignedMachines(Group group) {
@@ -97,9 +99,7 @@ public final class SignedMachines implements Machines {
 
   private <T> CompletableFuture<T> run(Change<T> change) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    Thread thread = new Thread(() -> complete(result, change), "remora-machines");
-    thread.setDaemon(true);
-    thread.start();
+    platform.startThread("remora-machines", true, () -> complete(result, change));
     return result;
   }
 

@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Access;
 import org.remora.admin.HttpException;
@@ -31,6 +30,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.Successions;
 import org.remora.log.SignedRequests;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
 
 /**
  * The routes by which a replica takes signed requests. It also passes on the ends of earlier logs,
@@ -156,9 +156,11 @@ public final class SignedRoutes {
 
   /** The answer of a replica, or 503 if it is late. */
   public static CompletableFuture<Response> answer(CompletableFuture<Value> future) {
-    return future
-        .thenApply(value -> Response.bytes(200, value))
-        .completeOnTimeout(NO_ANSWER_YET, ANSWER_MAX.toNanos(), TimeUnit.NANOSECONDS);
+    return Platform.current()
+        .completeOnTimeout(
+            future.thenApply(value -> Response.bytes(200, value)),
+            NO_ANSWER_YET,
+            ANSWER_MAX.toNanos());
   }
 
   /** The bytes that a replica signs to get a final state. */

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,7 @@ import org.remora.group.config.Replacement.Resize;
 import org.remora.group.config.Seat;
 import org.remora.group.config.Successions;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
 
 /**
  * The administrator's side of a {@link Replacement}: plans the change of one machine, and ends the
@@ -223,19 +225,19 @@ public final class Succession {
     ByzantineGroup successor = ByzantineGroup.of(Successions.after(group, replacement));
     String note = note(group, replacement);
     Follower follower = Follower.ofClient(group);
-    long deadline = System.nanoTime() + timeout.toNanos();
+    long deadline = Platform.current().nanoTime() + timeout.toNanos();
     try (SignedClient client = SignedClient.of(group, successor.log().administrator(), timeout)) {
       var ended = client.beginHandOver(successor.log(), successor.verifier().group(), note);
       while (!poll(follower)) {
         if (ended.isCompletedExceptionally()) {
           throw new AdminException(ended.handle((state, why) -> AdminClient.reason(why)).join());
         }
-        if (System.nanoTime() - deadline > 0) {
+        if (Platform.current().nanoTime() - deadline > 0) {
           throw new AdminException(
               "fewer than f + 1 replicas have confirmed the replacement in time. It may still happen:"
                   + " start the new member, or run the same command again");
         }
-        Thread.sleep(POLL_MILLIS);
+        Platform.current().sleep(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
       }
     }
     Group found = follower.group();

@@ -1,0 +1,248 @@
+package org.remora.tests.campaign;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.remora.admin.AdminClient;
+import org.remora.admin.MachineClient;
+import org.remora.admin.ServiceHost;
+import org.remora.admin.signed.Succession;
+import org.remora.group.Group;
+import org.remora.group.Location;
+import org.remora.group.Replicated;
+import org.remora.group.Service;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.MachineList;
+import org.remora.group.config.MachineListFiles;
+import org.remora.group.config.Seat;
+import org.remora.memory.platform.Platform;
+import org.remora.sim.cluster.SimCluster;
+import org.remora.sim.cluster.SimMachine;
+import org.remora.sim.disk.SimDisk;
+
+/**
+ * A group on simulated machines, as its operator runs it. Each machine has its files in the root
+ * directory, and starts as a program does: with its admin port, and following successors.
+ */
+final class Deployment implements AutoCloseable {
+  /** The administrator, and two for the callers. */
+  private static final int CLIENT_KEYS = 3;
+
+  private static final int OPERATOR = 100;
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  final SimCluster cluster;
+  final Layout layout;
+  final List<Machine> machines = new ArrayList<>();
+  private final List<SimMachine> used = new ArrayList<>();
+  private final long seed;
+  private final String file;
+  private int lastHost;
+
+  /** One place in the group. A replacement gives it another host. */
+  final class Machine {
+    final String name;
+    final int number;
+    final boolean hasReplica;
+    SimMachine host;
+    int version = 1;
+
+    /** The start in this run of the process. It gives the member, or the host of a memory. */
+    private CompletableFuture<AutoCloseable> start = new CompletableFuture<>();
+
+    private Machine(Seat seat) throws IOException {
+      name = seat.name();
+      number = seat.number();
+      hasReplica = seat.hasReplica();
+      host = install(++lastHost);
+    }
+
+    /** Starts the process in the background, since a member may have to wait for the others. */
+    void start() {
+      host.kill();
+      Path group = host.disk().path("/group.yaml");
+      Service<?> program = Ledger.program(version);
+      start =
+          spawn(
+              host,
+              () ->
+                  hasReplica
+                      ? Group.read(group).member(number).start(program)
+                      : ServiceHost.start(
+                          Group.read(group), number, newest -> newest.startMemory(number)));
+    }
+
+    /** The running member; empty for a memory. Both programs take the requests of the first. */
+    Optional<Replicated<?>> member() {
+      return hasReplica && hasStarted()
+          ? Optional.of((Replicated<?>) start.join())
+          : Optional.empty();
+    }
+
+    boolean hasStarted() {
+      return host.isRunning() && start.isDone() && !start.isCompletedExceptionally();
+    }
+
+    /** Begins an orderly stop, after which the process ends. */
+    void stop() {
+      if (hasStarted()) {
+        AutoCloseable running = start.join();
+        SimMachine at = host;
+        start = new CompletableFuture<>();
+        var unused =
+            spawn(
+                at,
+                () -> {
+                  running.close();
+                  at.kill();
+                  return true;
+                });
+      }
+    }
+
+    /** Why the process has stopped by itself, or could not start. */
+    Optional<String> failure() {
+      if (!host.isRunning() || !start.isDone()) {
+        return Optional.empty();
+      }
+      return start
+          .handle(
+              (running, why) ->
+                  why != null
+                      ? Optional.of("no start: " + why)
+                      : running instanceof ServiceHost memory
+                          ? memory.failure()
+                          : ended((Replicated<?>) running))
+          .join();
+    }
+
+    @Override
+    public String toString() {
+      return name;
+    }
+  }
+
+  /** A member that has missed a change fails in its former log, and then follows. */
+  private static Optional<String> ended(Replicated<?> member) {
+    return member.ended().isDone() ? member.failure() : Optional.empty();
+  }
+
+  /** No machine runs yet. {@code edit} changes the text of the group file. */
+  Deployment(long seed, Layout layout, UnaryOperator<String> edit) throws IOException {
+    this.seed = seed;
+    this.layout = layout;
+    cluster = new SimCluster(seed);
+    file = edit.apply(layout.file());
+    for (Seat seat : Succession.seats(groupAt(install(OPERATOR)))) {
+      machines.add(new Machine(seat));
+    }
+  }
+
+  /** Gives a host the files of {@code init}. */
+  SimMachine install(int number) throws IOException {
+    SimMachine host = cluster.machine(number);
+    SimDisk disk = host.disk();
+    Files.writeString(disk.path("/group.yaml"), file);
+    Files.writeString(disk.path("/group.key"), "5e".repeat(32));
+    if (layout.byzantine) {
+      ByzantineGroup.createKeys(disk.path("/keys"), layout.replicas, CLIENT_KEYS, new Random(seed));
+    }
+    disk.sync();
+    used.add(host);
+    return host;
+  }
+
+  static Group groupAt(SimMachine host) throws IOException {
+    return host.run(() -> Group.read(host.disk().path("/group.yaml")));
+  }
+
+  /** Runs code that may wait on a thread of a machine. */
+  static <T> CompletableFuture<T> spawn(SimMachine host, Callable<T> work) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Runnable task =
+        () -> {
+          try {
+            result.complete(work.call());
+          } catch (Exception e) {
+            result.completeExceptionally(e);
+          }
+        };
+    try {
+      var unused = host.run(() -> Platform.current().startThread("main", false, task));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return result;
+  }
+
+  // ---- The operator's commands.
+
+  interface Action<T> {
+    T run(MachineClient client, AdminClient admin) throws Exception;
+  }
+
+  /** Runs a command on the operator's machine, with the group as its files know it. */
+  <T> CompletableFuture<T> operate(Action<T> action) {
+    SimMachine desk = cluster.machine(OPERATOR);
+    return spawn(
+        desk,
+        () -> {
+          Group known = groupAt(desk);
+          Group group = layout.byzantine ? Succession.newest(known) : known;
+          AdminClient admin = AdminClient.of(group, group.admins(), 1, PATIENCE);
+          return action.run(new MachineClient(group, admin), admin);
+        });
+  }
+
+  /** A host that was never used, with the files of {@code init}. */
+  SimMachine spare() throws IOException {
+    return install(++lastHost);
+  }
+
+  /** As {@code machine replace}. It also copies the files that the command names. */
+  CompletableFuture<Boolean> replace(Machine machine, SimMachine by) {
+    return operate(
+        (client, admin) -> {
+          client.replace(machine.name, Location.of(by.host()));
+          Group next = client.group();
+          if (!layout.byzantine) {
+            MachineListFiles.save(
+                MachineList.of(next), MachineListFiles.beside(next).orElseThrow());
+          }
+          for (String name : MachineListFiles.neededBy(next, Succession.seat(next, machine.name))) {
+            Path copy = by.disk().path("/" + name);
+            Files.createDirectories(copy.getParent());
+            Files.write(copy, Files.readAllBytes(next.file().resolveSibling(name)));
+          }
+          by.disk().sync();
+          return true;
+        });
+  }
+
+  static void delete(Path directory) throws IOException {
+    if (Files.exists(directory)) {
+      try (Stream<Path> files = Files.walk(directory)) {
+        for (Path each : files.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(each);
+        }
+      }
+    }
+  }
+
+  /** Ends all threads. */
+  @Override
+  public void close() {
+    used.forEach(SimMachine::kill);
+  }
+}

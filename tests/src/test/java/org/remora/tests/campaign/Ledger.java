@@ -1,0 +1,106 @@
+package org.remora.tests.campaign;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.group.Command;
+import org.remora.group.Context;
+import org.remora.group.EncodedAs;
+import org.remora.group.Query;
+import org.remora.group.Service;
+
+/** The campaign's service. It notes each command and timer, so that a loss or a repeat shows. */
+class Ledger {
+  private static final Service<Ledger> FIRST =
+      Service.of(Ledger::new, Note.class, Expire.class, Refuse.class, Count.class, Notes.class)
+          .withEvents(Noted.class);
+
+  /** Has a migration, and a typed refusal where the first program throws another exception. */
+  private static final Service<Ledger> SECOND =
+      Service.of(Ledger::new, Note.class, Expire.class, RefuseTyped.class, Count.class, Notes.class)
+          .withEvents(Noted.class)
+          .withRefusal(Refusal.class)
+          .version(2, (Ledger ledger) -> ledger.migrations++);
+
+  /** The ids of the commands, in their order. A timer has the negative id of its command. */
+  private final List<Long> notes = new ArrayList<>();
+
+  private int migrations;
+
+  static Service<Ledger> program(int version) {
+    return version == 1 ? FIRST : SECOND;
+  }
+
+  /** The position counts the notes, from 1. */
+  record Receipt(long position, long millis) {}
+
+  /** Only the last event of a command has its id; the others have 0. */
+  record Noted(long id, long millis, String filler) {}
+
+  /** Sets a timer unless its delay is negative, and emits so many further events. */
+  record Note(long id, long delayMillis, int events, String filler)
+      implements Command.InContext<Ledger, Receipt> {
+    @Override
+    public Receipt applyTo(Ledger ledger, Context context) {
+      if (delayMillis >= 0) {
+        context.schedule("" + id, context.now().plusMillis(delayMillis), new Expire(id));
+      }
+      for (int event = 0; event < events; event++) {
+        context.emit(new Noted(0, 0, filler));
+      }
+      return ledger.note(id, context);
+    }
+  }
+
+  record Expire(long id) implements Command.InContext<Ledger, Receipt> {
+    @Override
+    public Receipt applyTo(Ledger ledger, Context context) {
+      return ledger.note(-id, context);
+    }
+  }
+
+  private Receipt note(long id, Context context) {
+    long now = context.now().toEpochMilli();
+    context.emit(new Noted(id, now, ""));
+    notes.add(id);
+    return new Receipt(notes.size(), now);
+  }
+
+  static final class Refusal extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    Refusal(String message) {
+      super(message);
+    }
+  }
+
+  record Refuse() implements Command<Ledger, Long> {
+    @Override
+    public Long applyTo(Ledger ledger) {
+      throw new IllegalStateException("refused");
+    }
+  }
+
+  @EncodedAs("Refuse")
+  record RefuseTyped() implements Command<Ledger, Long> {
+    @Override
+    public Long applyTo(Ledger ledger) {
+      throw new Refusal("refused");
+    }
+  }
+
+  record Count() implements Query<Ledger, Long> {
+    @Override
+    public Long answer(Ledger ledger) {
+      return (long) ledger.notes.size();
+    }
+  }
+
+  record Contents(List<Long> notes, int migrations) {}
+
+  record Notes() implements Query<Ledger, Contents> {
+    @Override
+    public Contents answer(Ledger ledger) {
+      return new Contents(List.copyOf(ledger.notes), ledger.migrations);
+    }
+  }
+}
