@@ -56,7 +56,11 @@ final class Deployment implements AutoCloseable {
     final int number;
     final boolean hasReplica;
     SimMachine host;
+
+    /** The program of the next start, and that of the last one. */
     int version = 1;
+
+    int runningVersion;
 
     /** The start in this run of the process. It gives the member, or the host of a memory. */
     private CompletableFuture<AutoCloseable> start = new CompletableFuture<>();
@@ -72,6 +76,7 @@ final class Deployment implements AutoCloseable {
     void start() {
       host.kill();
       Path group = host.disk().path("/group.yaml");
+      runningVersion = version;
       Service<?> program = Ledger.program(version);
       start =
           spawn(
@@ -109,6 +114,14 @@ final class Deployment implements AutoCloseable {
                   return true;
                 });
       }
+    }
+
+    /** Deletes the data of a machine that is off. Its keys and its group file stay. */
+    void wipe() throws IOException {
+      host.onDisk((operation, path) -> {});
+      host.disk().fail();
+      delete(host.disk().path("/data"));
+      host.disk().sync();
     }
 
     /** Why the process has stopped by itself, or could not start. */
@@ -202,6 +215,15 @@ final class Deployment implements AutoCloseable {
           Group group = layout.byzantine ? Succession.newest(known) : known;
           AdminClient admin = AdminClient.of(group, group.admins(), 1, PATIENCE);
           return action.run(new MachineClient(group, admin), admin);
+        });
+  }
+
+  /** As {@code status --wait-ready}. */
+  CompletableFuture<Boolean> awaitReady() {
+    return operate(
+        (client, admin) -> {
+          admin.awaitReady();
+          return true;
         });
   }
 

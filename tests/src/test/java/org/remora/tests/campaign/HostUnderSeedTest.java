@@ -27,12 +27,7 @@ class HostUnderSeedTest {
     try (Deployment group = new Deployment(Seeds.SEED, layout, file -> file)) {
       group.cluster.trace(trace::add);
       group.machines.forEach(Deployment.Machine::start);
-      Deployment.Action<Boolean> ready =
-          (client, admin) -> {
-            admin.awaitReady();
-            return true;
-          };
-      await(group, group.operate(ready));
+      await(group, group.awaitReady());
       var first = Replicated.of(group.machines.get(0).member().orElseThrow(), Ledger.program(1));
       assertThat(await(group, first.submit(new Ledger.Note(1, -1, 0, ""))).position()).isOne();
 
@@ -42,7 +37,7 @@ class HostUnderSeedTest {
       await(group, group.replace(last, spare));
       last.host = spare;
       last.start();
-      await(group, group.operate(ready));
+      await(group, group.awaitReady());
       await(group, group.operate((client, admin) -> client.lead(2)));
 
       assertThat(await(group, first.submit(new Ledger.Note(2, -1, 0, ""))).position()).isEqualTo(2);

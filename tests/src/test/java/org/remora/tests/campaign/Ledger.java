@@ -11,12 +11,26 @@ import org.remora.group.Service;
 /** The campaign's service. It notes each command and timer, so that a loss or a repeat shows. */
 class Ledger {
   private static final Service<Ledger> FIRST =
-      Service.of(Ledger::new, Note.class, Expire.class, Refuse.class, Count.class, Notes.class)
+      Service.of(
+              Ledger::new,
+              Note.class,
+              Expire.class,
+              Plain.class,
+              Refuse.class,
+              Count.class,
+              Notes.class)
           .withEvents(Noted.class);
 
   /** Has a migration, and a typed refusal where the first program throws another exception. */
   private static final Service<Ledger> SECOND =
-      Service.of(Ledger::new, Note.class, Expire.class, RefuseTyped.class, Count.class, Notes.class)
+      Service.of(
+              Ledger::new,
+              Note.class,
+              Expire.class,
+              Plain.class,
+              RefuseTyped.class,
+              Count.class,
+              Notes.class)
           .withEvents(Noted.class)
           .withRefusal(Refusal.class)
           .version(2, (Ledger ledger) -> ledger.migrations++);
@@ -85,6 +99,14 @@ class Ledger {
     @Override
     public Long applyTo(Ledger ledger) {
       throw new Refusal("refused");
+    }
+  }
+
+  /** Needs no context, and changes nothing. */
+  record Plain() implements Command<Ledger, Long> {
+    @Override
+    public Long applyTo(Ledger ledger) {
+      return 0L;
     }
   }
 

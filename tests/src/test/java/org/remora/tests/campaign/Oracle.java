@@ -1,0 +1,31 @@
+package org.remora.tests.campaign;
+
+/** A promise that each run of the campaign checks. */
+enum Oracle {
+  /** Answers are linearizable, each command takes effect once, and no answered one is lost. */
+  ONE_HISTORY,
+  /** A request fails only for a reason that its Javadoc names. */
+  ANSWERS,
+  /** After the faults, the group is whole within a bound, without an operator. */
+  RECOVERS,
+  /** While a tolerated fault lasts, each correct caller is served within a bound. */
+  SERVES,
+  /** A member is UP only while it would serve, and names the cause otherwise. */
+  HEALTH,
+  /** No member stops, unless its own machine is at fault. */
+  NO_STOP,
+  /** While the clocks are right, a command sees a recent time, and none from the future. */
+  TIME,
+  /** Each timer fires once: not early, and within a bound. */
+  TIMERS,
+  /** A subscriber that keeps up gets all events in their order. */
+  EVENTS;
+
+  /** A broken promise. */
+  record Violation(Oracle oracle, String what) {
+    @Override
+    public String toString() {
+      return oracle + ": " + what;
+    }
+  }
+}

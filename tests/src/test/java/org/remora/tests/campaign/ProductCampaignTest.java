@@ -1,0 +1,71 @@
+package org.remora.tests.campaign;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
+
+/** Random lives of whole groups. A failure is shrunk, and prints the line that repeats it. */
+class ProductCampaignTest {
+  private static final String PARTS = "remora.campaign.parts";
+
+  private static Optional<Oracle.Violation> play(Plan plan) throws IOException {
+    return new CampaignRun(plan, file -> file).play();
+  }
+
+  /** Leaves out each part without which the same oracle still fails. */
+  private static List<String> shrink(Plan plan, Oracle oracle) throws IOException {
+    List<String> parts = plan.parts();
+    for (String part : plan.parts()) {
+      List<String> fewer = parts.stream().filter(other -> !other.equals(part)).toList();
+      if (play(plan.only(fewer)).filter(found -> found.oracle() == oracle).isPresent()) {
+        parts = fewer;
+      }
+    }
+    return parts;
+  }
+
+  private static String report(Plan plan, List<String> parts) throws IOException {
+    CampaignRun run = new CampaignRun(plan.only(parts), file -> file);
+    return run.play()
+        .map(
+            found ->
+                "-Dtest=ProductCampaignTest#oneSeed -D%s=%d -D%s=%s%n%s%n  %s"
+                    .formatted(
+                        Seeds.PROPERTY,
+                        plan.seed(),
+                        PARTS,
+                        String.join(",", parts),
+                        found,
+                        String.join("\n  ", run.story)))
+        .orElse("");
+  }
+
+  @Test
+  void oneSeed() throws IOException {
+    Plan plan = Plan.draw(Seeds.SEED);
+    String parts = System.getProperty(PARTS);
+    assertThat(report(plan, parts == null ? plan.parts() : List.of(parts.split(",", -1))))
+        .isEmpty();
+  }
+
+  @Search
+  @Test
+  @Timeout(value = 5, unit = TimeUnit.HOURS)
+  void manySeeds() throws IOException {
+    int runs = Integer.getInteger("remora.campaign.schedules", 10_000);
+    for (long seed = Seeds.SEED; seed < Seeds.SEED + runs; seed++) {
+      Plan plan = Plan.draw(seed);
+      Optional<Oracle.Violation> found = play(plan);
+      if (found.isPresent()) {
+        throw new AssertionError(report(plan, shrink(plan, found.get().oracle())));
+      }
+    }
+  }
+}
