@@ -171,7 +171,7 @@ class MachineProcessesTest {
   @ParameterizedTest
   @ValueSource(strings = {"", " --byzantine --clients 2"})
   void memoriesOnOtherHosts(String log) throws Exception {
-    try (Shop shop = new Shop(directory, 3, 3, log);
+    try (Shop shop = new Shop(directory, 3, 3, log, null);
         ByzantineStoreClient signed =
             log.isEmpty() ? null : ByzantineStoreClient.of(shop.group(), 2, WAIT);
         Load load =

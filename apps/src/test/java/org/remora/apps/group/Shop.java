@@ -2,6 +2,7 @@ package org.remora.apps.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,13 +41,18 @@ final class Shop implements AutoCloseable {
 
   private final Map<String, String> commands = new HashMap<>();
   private final String network;
+  private final Path classes;
   private int used;
 
   Shop(Path directory, int size, String options) throws IOException {
-    this(directory, size, 0, options);
+    this(directory, size, 0, options, null);
   }
 
-  Shop(Path directory, int size, int memoryHosts, String options) throws IOException {
+  /**
+   * {@code classes} has the tutorial's {@code Server}, which then runs the replicas; or is null.
+   */
+  Shop(Path directory, int size, int memoryHosts, String options, Path classes) throws IOException {
+    this.classes = classes;
     this.directory = Files.createDirectories(directory);
     cluster = new Cluster(directory);
     int unique = Ports.reserve();
@@ -145,15 +151,23 @@ final class Shop implements AutoCloseable {
     String command = commands.get(host);
     String ending = command.startsWith("memory ") ? "" : " --until-input-ends";
     ProcessBuilder program =
-        Processes.java(
-            List.of("-Xmx256m"),
-            "org.remora.apps.Main",
-            List.of((command + ending + options).split(" ", -1)));
+        classes != null
+            ? own("Server", "group.yaml", command.replaceAll(".* --number (\\d+).*", "$1"))
+            : Processes.java(
+                List.of("-Xmx256m"),
+                "org.remora.apps.Main",
+                List.of((command + ending + options).split(" ", -1)));
     if (IN_NAMESPACES) {
       program.command().addAll(0, List.of("ip", "netns", "exec", host));
     }
     cluster.start(
         host, program.directory(directory.resolve(host).toFile()).redirectErrorStream(true));
+  }
+
+  /** One of the tutorial's programs. */
+  ProcessBuilder own(String main, String... arguments) {
+    String path = classes + File.pathSeparator + System.getProperty("java.class.path");
+    return Processes.java(List.of("-Xmx256m", "-cp", path), main, List.of(arguments));
   }
 
   @Override

@@ -445,8 +445,8 @@ public final class Successions {
       for (int memory : awaited.stream().toArray()) {
         platform.get(
             platform.completeOnTimeout(
-                probe.defineAt(memory, keys.region()),
-                null,
+                probe.defineAt(memory, keys.region()).thenApply(defined -> true),
+                false,
                 TimeUnit.SECONDS.toNanos(PROBE_SECONDS)));
       }
       return true;

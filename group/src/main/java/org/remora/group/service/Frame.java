@@ -193,7 +193,8 @@ public final class Frame {
       throw new IllegalArgumentException(
           "the format has version " + snapshot.byteAt(1) + ", but this Remora reads 1 to 3");
     }
-    Value header = snapshot.length() > HEADER.length() ? snapshot.slice(0, HEADER.length()) : null;
+    Value header =
+        snapshot.length() > HEADER.length() ? snapshot.slice(0, HEADER.length()) : Value.EMPTY;
     return HEADER.equals(header) || HEADER_WITH_LIMITS.equals(header);
   }
 

@@ -27,6 +27,7 @@ record SimCalls(SimPlatform process) implements Calls {
       this.handler = handler;
     }
 
+    @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
     private void take(Message request, CompletableFuture<Message> answer) {
       open.add(answer);
       var unused = answer.whenComplete((message, why) -> open.remove(answer));
