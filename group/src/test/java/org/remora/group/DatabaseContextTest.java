@@ -78,6 +78,7 @@ class DatabaseContextTest {
     }
   }
 
+  @SuppressWarnings("try") // The subscription only has to be open.
   private static List<Long> events(TestGroup<DatabaseMember<Stock>> group, ServiceAccess<Stock> at)
       throws InterruptedException {
     List<Long> items = new ArrayList<>();

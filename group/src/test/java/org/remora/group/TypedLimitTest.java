@@ -30,6 +30,7 @@ class TypedLimitTest {
     final Map<Integer, byte[]> boxes = new TreeMap<>();
   }
 
+  @SuppressWarnings("ArrayRecordComponent") // It is never compared.
   record Put(int key, byte[] box) implements Command<Shelf, Void> {
     @Override
     public Void applyTo(Shelf shelf) {

@@ -105,7 +105,8 @@ final class SimulatedHttp extends HttpClient {
             InetSocketAddress.createUnresolved(uri.getHost(), uri.getPort()),
             new Message(new Sent(request, body), body.length()));
     Message late = new Message("late", 0);
-    request.timeout().ifPresent(time -> platform.completeOnTimeout(answer, late, time.toNanos()));
+    var unusedTimer =
+        request.timeout().map(time -> platform.completeOnTimeout(answer, late, time.toNanos()));
     CompletableFuture<HttpResponse<T>> result =
         answer.thenCompose(
             message ->

@@ -33,6 +33,8 @@ enum KnownFault {
   final boolean endsRun;
   private final Oracle oracle;
   private final String words;
+
+  @SuppressWarnings("ImmutableEnumChecker") // The lambdas have no state.
   private final Predicate<Plan> needs;
 
   KnownFault(boolean endsRun, Oracle oracle, String words, Predicate<Plan> needs) {

@@ -8,6 +8,8 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.remora.apps.Main;
@@ -22,11 +24,12 @@ enum Layout {
   BYZANTINE_LONE_MEMORY(true, 3, 4, " --byzantine --replicas 3"),
   BYZANTINE_TRUSTED_MEMORIES(true, 3, 6, " --byzantine");
 
+  private static final Map<Layout, String> FILES = new ConcurrentHashMap<>();
+
   final boolean byzantine;
   final int replicas;
   final int machines;
   private final String options;
-  private String file;
 
   Layout(boolean byzantine, int replicas, int machines, String options) {
     this.byzantine = byzantine;
@@ -44,16 +47,13 @@ enum Layout {
    * The file of {@code init}, for a service of the application. It has a shared key in place of
    * TLS, whose handshakes do not follow a seed.
    */
-  synchronized String file() {
-    if (file == null) {
-      file =
-          init()
-              .replaceAll("(?m)^(id|service|key-file|tls| +stores| +clients):.*\n", "")
-              .replace("members: members", "members: keys/members")
-              .concat("service: ledger\nkey-file: group.key\n")
-              .concat(byzantine ? "" : "id: \"5eeded01\"\n");
-    }
-    return file;
+  String file() {
+    return FILES
+        .computeIfAbsent(this, Layout::init)
+        .replaceAll("(?m)^(id|service|key-file|tls| +stores| +clients):.*\n", "")
+        .replace("members: members", "members: keys/members")
+        .concat("service: ledger\nkey-file: group.key\n")
+        .concat(byzantine ? "" : "id: \"5eeded01\"\n");
   }
 
   private String init() {

@@ -19,7 +19,7 @@ record Plan(long seed, Layout layout, Set<Feature> features, List<Step> steps) {
 
   static Plan draw(long seed) {
     Random random = new Random(new SplittableRandom(seed).nextLong());
-    Layout layout = Layout.values()[random.nextInt(Layout.values().length)];
+    Layout layout = List.of(Layout.values()).get(random.nextInt(Layout.values().length));
     Set<Feature> on = EnumSet.noneOf(Feature.class);
     for (Feature feature : Feature.values()) {
       if (random.nextInt(isRare(feature) ? 12 : 2) == 0 && fits(feature, layout)) {

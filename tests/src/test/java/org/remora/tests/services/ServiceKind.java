@@ -43,7 +43,7 @@ import org.remora.store.byzantine.ByzantineStoreClient;
 import org.remora.tests.upgrade.ZooClient;
 
 /** One kind of service in a group of this JVM, as a store of boxes by their keys. */
-abstract class ServiceKind implements AutoCloseable {
+abstract class ServiceKind {
   static final Duration WAIT = Duration.ofSeconds(60);
   private static final byte[] BOX = "x".repeat(20_000).getBytes(UTF_8);
 
@@ -116,7 +116,6 @@ abstract class ServiceKind implements AutoCloseable {
     }
   }
 
-  @Override
   @SuppressWarnings("try") // The test handles every exception.
   public void close() throws Exception {
     for (AutoCloseable part = parts.poll(); part != null; part = parts.poll()) {

@@ -40,6 +40,7 @@ final class Shelf implements Database {
   /** Null on the heap, where nothing is undone. */
   private transient Deque<Runnable> undo;
 
+  @SuppressWarnings("ArrayRecordComponent") // It is never compared.
   record Put(String key, byte[] box) implements Command<Shelf, Void> {
     @Override
     public Void applyTo(Shelf shelf) {
