@@ -34,6 +34,7 @@ public final class LogIdentity {
   private final Map<Integer, Long> ofProcesses = new TreeMap<>();
   private final List<Runnable> listeners = new ArrayList<>();
   private long value;
+  private boolean isOfLinks;
 
   /** Whether a memory has answered that runs an earlier release, and so names nothing. */
   private boolean metEarlierMemory;
@@ -53,6 +54,23 @@ public final class LogIdentity {
     this.processes = processes;
     this.memories = memories;
     this.firstMemories = Objects.requireNonNull(firstMemories);
+  }
+
+  /**
+   * An identity that only the links between processes check, so that no message crosses from one
+   * log into another. A refusal is not reported, because the processes change logs one by one.
+   *
+   * @param hash any number that identifies the log
+   */
+  public static LogIdentity ofLinks(long hash) {
+    LogIdentity identity = new LogIdentity(hash | 1 | 1L << Integer.SIZE, 0, 0, ProcessSet.none());
+    identity.isOfLinks = true;
+    return identity;
+  }
+
+  /** Whether it was made by {@link #ofLinks}. */
+  public boolean isOfLinks() {
+    return isOfLinks;
   }
 
   /** The identity of a member that knows only the id of its group; 0 for a group without one. */
@@ -189,7 +207,8 @@ public final class LogIdentity {
    * warning. Empty if one end is only about to learn its log, as at every start without a store.
    */
   public String refusal(long named, long theirs, long nowNanos) {
-    if (admits(theirs, named)
+    if (isOfLinks
+        || admits(theirs, named)
         || (admits(named, theirs) && (theirs == value || !isOverdue(nowNanos)))) {
       return ""; // This process may also have learned the log since it named its identity.
     }

@@ -194,7 +194,8 @@ final class LinkReceiver extends Connection {
     if (log != process.logCheck.log()) { // before the run can replace another
       handshake.refuseLog(process.logCheck.log());
       process.logCheck.refusedCaller(log);
-      if (!LogIdentity.admits(log, process.logCheck.log())
+      if (!process.logCheck.isOfLinks()
+          && !LogIdentity.admits(log, process.logCheck.log())
           && !LogIdentity.admits(process.logCheck.log(), log)
           && process.throttle().isDue("log of " + number)) {
         LOG.warn("process {} refuses process {}: {}", process.self(), number, handshake.refusal());

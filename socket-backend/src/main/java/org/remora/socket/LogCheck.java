@@ -32,6 +32,10 @@ final class LogCheck {
     return identity != null;
   }
 
+  boolean isOfLinks() {
+    return identity != null && identity.isOfLinks();
+  }
+
   /** The identity of the process; 0 if it checks none. */
   long log() {
     return identity == null ? 0 : identity.value();

@@ -75,7 +75,9 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
     handshake =
         new ClientHandshake(
             this, Identity.process(process.self()), Identity.memory(memory.number()));
-    process.logCheck.prepare(handshake);
+    if (!process.logCheck.isOfLinks()) {
+      process.logCheck.prepare(handshake);
+    }
   }
 
   /** Begins the handshake, now or when the socket is connected. */

@@ -114,7 +114,9 @@ public final class VerbsNode extends ForwardingProcess implements Node {
     VerbsNode node = new VerbsNode(process, links, group);
     links.onPeerAddress(node::learn);
     process.poll(links);
-    if (settings.identity != null) {
+    if (settings.identity != null && settings.identity.isOfLinks()) {
+      links.checkLog(settings.identity::value, (number, log) -> {});
+    } else if (settings.identity != null) {
       process.logCheck().use(settings.identity);
       links.checkLog(process.logCheck()::log, process.logCheck()::metProcess);
     }

@@ -84,7 +84,8 @@ public final class StoreService implements HostedService {
               .start(member.log())
               .thenAccept(how -> Hosting.say(err, "replica " + self + ": " + how));
     }
-    StoreServer.addRoutes(port, member.log(), restored);
+    StoreServer.addRoutes(port, member.log(), restored)
+        .restore(file -> Restoration.restore(file, member.log()));
   }
 
   @Override

@@ -25,6 +25,7 @@ import org.remora.memory.disk.FileArchive;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
+import org.remora.memory.hash.Sha256;
 import org.remora.memory.platform.Platform;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
@@ -188,7 +189,15 @@ public final class Starts {
       @Nullable LogIdentity identity,
       Archive store)
       throws IOException {
-    Node node = connect(file, self, signer, callerRuns, identity, store);
+    // A replica that lags in a former log would break the rules of this one, and count as a liar.
+    LogIdentity checked =
+        signer != null && file.toleratesLies()
+            ? LogIdentity.ofLinks(
+                Sha256.of(Value.of(ByzantineGroup.of(file).region().name()))
+                    .slice(0, Long.BYTES)
+                    .word())
+            : identity;
+    Node node = connect(file, self, signer, callerRuns, checked, store);
     if (signer != null) {
       node.execute(() -> file.removed().stream().forEach(node::disconnect));
     }

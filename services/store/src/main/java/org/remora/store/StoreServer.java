@@ -3,11 +3,8 @@ package org.remora.store;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.remora.admin.AdminServer;
 import org.remora.crash.log.LogSettings;
@@ -15,7 +12,6 @@ import org.remora.crash.log.Replica;
 import org.remora.group.Member;
 import org.remora.log.Log;
 import org.remora.memory.Value;
-import org.remora.store.backup.Restoration;
 
 /**
  * The HTTP server through which a replica serves the key-value store to clients. It is an {@link
@@ -85,21 +81,8 @@ public final class StoreServer implements AutoCloseable {
       AdminServer.Builder admin, Log log, Future<?> restored) {
     new KeyRoutes(log, restored).all().forEach(admin::route);
     return admin
-        .restore(file -> restore(file, log))
         .status(Value.BOTTOM, summary -> KeyValueStore.Summary.decode(summary).statusFields())
         .waitsFor(() -> restored.isDone() ? Optional.empty() : Optional.of(KeyRoutes.RESTORING));
-  }
-
-  private static String restore(Path file, Log log) throws IOException, InterruptedException {
-    int header = LogSettings.of(1).entryBytes() - LogSettings.of(1).commandBytes();
-    Restoration restoration =
-        new Restoration(file, log.commandBytes() + header, log.commandBytes());
-    restoration.check();
-    try {
-      return restoration.start(log).get();
-    } catch (ExecutionException e) {
-      throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
-    }
   }
 
   /**

@@ -3,6 +3,7 @@ package org.remora.tests.campaign;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +50,12 @@ final class Callers {
   private final Map<Long, Long> delays = new TreeMap<>();
   private final Map<Long, Ledger.Noted> events = new HashMap<>();
   private long lastId;
+
+  /** The healths that the members have reported. */
+  final Set<LogStatus.Health> healths = EnumSet.noneOf(LogStatus.Health.class);
+
+  /** The time that each answered command took, in the order of the answers. */
+  final List<Duration> latencies = new ArrayList<>();
 
   /** The highest position in any answer. */
   private long answered;
@@ -100,11 +107,13 @@ final class Callers {
       var health = member == null ? new CompletableFuture<LogStatus>() : member.log().summary();
       var unused =
           health.thenAccept(
-              status ->
-                  require(
-                      status.health() == LogStatus.Health.UP || !status.detail().isEmpty(),
-                      Oracle.HEALTH,
-                      name + " is " + status.health() + " without a cause"));
+              status -> {
+                healths.add(status.health());
+                require(
+                    status.health() == LogStatus.Health.UP || !status.detail().isEmpty(),
+                    Oracle.HEALTH,
+                    name + " is " + status.health() + " without a cause");
+              });
       open.add(new Call(group.cluster.elapsed(), answer, health));
       return answer.whenComplete((result, why) -> check(why, what));
     }
@@ -137,6 +146,7 @@ final class Callers {
               .thenAccept(
                   receipt -> {
                     receipts.put(id, receipt);
+                    latencies.add(Duration.ofMillis(trueMillis() - calledAt));
                     saw(receipt.position(), before + 1);
                     long lag = calledAt - receipt.millis();
                     require(
@@ -236,9 +246,11 @@ final class Callers {
     this.plan = plan;
     this.report = report;
     random = new Random(plan.seed());
-    for (Deployment.Machine machine : group.machines.subList(0, plan.layout().replicas)) {
-      all.add(new Caller(machine, "member " + machine));
-    }
+    group.replicas().forEach(this::add);
+  }
+
+  void add(Deployment.Machine machine) {
+    all.add(new Caller(machine, "member " + machine));
   }
 
   void startClients() throws IOException {
@@ -249,6 +261,15 @@ final class Callers {
       Caller caller = new Caller(null, "client " + key);
       Client<Ledger> client = host.run(() -> known.client(Ledger.program(1), number));
       caller.use(client.withTimeout(Duration.ofHours(1)));
+      all.add(caller);
+    }
+    // Only a host lets a learner follow a change of machines, and that has no typed form.
+    if (plan.has(Feature.LEARNER) && !plan.has(Feature.REPLACE) && !plan.has(Feature.RESIZE)) {
+      SimMachine host = group.install(FIRST_CLIENT + 4);
+      Group known = Deployment.groupAt(host);
+      Caller caller = new Caller(null, "the learner");
+      caller.version = plan.has(Feature.UPGRADE) ? 2 : 1;
+      caller.use(host.run(() -> known.learner(4).start(Ledger.program(caller.version))));
       all.add(caller);
     }
   }

@@ -12,9 +12,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 import org.remora.sim.cluster.SimMachine;
@@ -30,16 +32,24 @@ final class CampaignRun {
   /** From the end of the last fault to a whole group. */
   private static final Duration WHOLE = Duration.ofMinutes(3);
 
+  /** A command takes about 2 ms without a liar. */
+  private static final Duration FAST = Duration.ofMillis(20);
+
   /** How long the health may take to notice a change. */
   private static final Duration NOTICED = Duration.ofSeconds(15);
 
+  final Plan plan;
+
+  /** The features, with the steps that were taken. */
+  final Set<Feature> used = EnumSet.noneOf(Feature.class);
+
+  final Set<Coverage.Situation> situations;
   final List<String> story = new ArrayList<>();
   final Set<KnownFault> known = EnumSet.noneOf(KnownFault.class);
 
   /** The first violation that ends the run; null for none. */
   private Oracle.Violation violation;
 
-  private final Plan plan;
   private final Random random;
   private final Deployment group;
   private final Faults faults;
@@ -55,11 +65,11 @@ final class CampaignRun {
   private static final class Job {
     final String name;
     final Supplier<CompletableFuture<?>> attempt;
-    final Runnable afterwards;
+    final Consumer<Object> afterwards;
     CompletableFuture<?> running;
     String refusal = "";
 
-    Job(String name, Supplier<CompletableFuture<?>> attempt, Runnable afterwards) {
+    Job(String name, Supplier<CompletableFuture<?>> attempt, Consumer<Object> afterwards) {
       this.name = name;
       this.attempt = attempt;
       this.afterwards = afterwards;
@@ -88,16 +98,21 @@ final class CampaignRun {
             plan.layout(),
             file -> edit.apply(plan.has(Feature.SMALL_RING) ? small.apply(file) : file));
     faults = new Faults(group, this::note);
+    situations = faults.situations;
+    used.addAll(plan.features());
     callers = new Callers(group, plan, this::report);
     note(plan.layout() + " with " + plan.features());
   }
 
   /** Returns the first violation, unless that is a known fault. */
+  @SuppressWarnings("try") // The log only has to be open.
   Optional<Oracle.Violation> play() throws IOException {
-    try (group) {
+    try (MemberLog log = new MemberLog(this::logged);
+        group) {
       begin();
       for (Plan.Step step : plan.steps()) {
         Random own = new Random(step.seed());
+        used.add(step.kind());
         take(step.kind(), own);
         work(Plan.upTo(10_000, own));
       }
@@ -110,7 +125,18 @@ final class CampaignRun {
       thrown.printStackTrace(new PrintWriter(trace));
       report(new Oracle.Violation(Oracle.NO_STOP, "a thread has failed: " + trace));
     }
+    Stream.of(Coverage.Situation.values())
+        .filter(
+            each -> callers.healths.stream().anyMatch(health -> health.name().equals(each.name())))
+        .forEach(situations::add);
     return Optional.ofNullable(violation).filter(found -> KnownFault.of(plan, found).isEmpty());
+  }
+
+  private void logged(String line) {
+    note("    " + line);
+    if (!line.startsWith("INFO") && plan.steps().isEmpty() && !plan.has(Feature.EARLY_LIAR)) {
+      report(new Oracle.Violation(Oracle.QUIET, line));
+    }
   }
 
   private void note(String what) {
@@ -154,13 +180,17 @@ final class CampaignRun {
   }
 
   private void take(Feature kind, Random own) throws IOException {
+    if (kind == Feature.LASTING_FAULT || kind == Feature.SLOW_LEADER) {
+      recover();
+    } else if (kind == Feature.LOST_DISK || kind == Feature.REPLACE || kind == Feature.RESIZE) {
+      awaitToleranceOfLoss();
+    }
     List<Deployment.Machine> machines = group.machines;
     Deployment.Machine any = machines.get(own.nextInt(machines.size()));
-    Deployment.Machine replica = machines.get(own.nextInt(plan.layout().replicas));
+    Deployment.Machine replica = group.replicas().get(own.nextInt(group.replicas().size()));
     switch (kind) {
       case CLOCK_SLIP -> machines.forEach(each -> inject(kind, each, Duration.ofSeconds(10), own));
       case LASTING_FAULT -> {
-        recover();
         Duration time = Duration.ofSeconds(own.nextInt(10) == 0 ? 600 : 40);
         Deployment.Machine faulty = own.nextBoolean() ? leader().orElse(any) : any;
         inject(
@@ -168,13 +198,12 @@ final class CampaignRun {
         serveBeside(faulty, time);
       }
       case LOST_DISK -> {
-        awaitToleranceOfLoss();
         inject(Feature.POWER_CUT, any, Plan.upTo(60_000, own), own);
         note("the disk of " + any + " is lost");
-        any.wipe();
+        any.wipe(".*");
       }
       case UPGRADE -> {
-        for (Deployment.Machine each : machines.subList(0, plan.layout().replicas)) {
+        for (Deployment.Machine each : group.replicas()) {
           if (each.version == 1 && own.nextInt(4) > 0) {
             each.version = 2;
             inject(Feature.STOP, each, Plan.upTo(5_000, own), own);
@@ -188,6 +217,14 @@ final class CampaignRun {
         var unused = group.operate((client, admin) -> client.lead(replica.number));
       }
       case REPLACE -> replace(any, own.nextBoolean());
+      case RESIZE -> {
+        if (machines.size() > plan.layout().machines) {
+          remove(any, own.nextBoolean());
+        } else {
+          add();
+        }
+      }
+      case SLOW_LEADER -> leadSlowly(any, Duration.ofMillis(10 + own.nextInt(50)));
       default -> {
         boolean hitsMany = own.nextInt(3) == 0;
         Duration time = Plan.upTo(60_000, own);
@@ -229,7 +266,6 @@ final class CampaignRun {
   }
 
   private void replace(Deployment.Machine machine, boolean switchesOff) throws IOException {
-    awaitToleranceOfLoss();
     SimMachine spare = group.spare();
     faults.leaving = machine;
     note("replace " + machine);
@@ -237,13 +273,73 @@ final class CampaignRun {
         new Job(
             "replace " + machine,
             () -> group.replace(machine, spare),
-            () -> {
+            done -> {
               if (switchesOff) {
                 machine.host.powerCut();
               }
               machine.host = spare;
               faults.leaving = null;
             });
+  }
+
+  private void add() throws IOException {
+    SimMachine spare = group.spare();
+    note("add a machine");
+    job =
+        new Job(
+            "add",
+            () -> group.add(spare),
+            result -> {
+              Deployment.Machine added = (Deployment.Machine) result;
+              added.version =
+                  group.machines.stream().mapToInt(each -> each.version).max().orElseThrow();
+              group.machines.add(added);
+              callers.add(added);
+              job = new Job("admit " + added, () -> group.admit(added), done -> {});
+            });
+  }
+
+  private void remove(Deployment.Machine machine, boolean switchesOff) {
+    faults.leaving = machine;
+    note("remove " + machine);
+    job =
+        new Job(
+            "remove " + machine,
+            () -> group.remove(machine),
+            done -> {
+              if (switchesOff) {
+                machine.host.powerCut();
+              }
+              group.machines.remove(machine);
+              callers.all.removeIf(caller -> machine.equals(caller.machine));
+              faults.leaving = null;
+            });
+  }
+
+  /** The liar looks twice a second at who leads. */
+  private void leadSlowly(Deployment.Machine liar, Duration delay) throws IOException {
+    note(liar + " lies, and delays its packets by " + delay.toMillis() + " ms while it leads");
+    Deployment.Machine witness = group.machines.get(liar.equals(group.machines.get(0)) ? 1 : 0);
+    hasLoss = true;
+    int lastThird = 0;
+    for (int round = 0; round < 300; round++) {
+      boolean leads = status(witness).filter(now -> now.leader() == liar.number).isPresent();
+      liar.host.links(125_000_000, leads ? delay : Duration.ofNanos(100_000));
+      if (!leads && liar.hasStarted()) {
+        faults.inject(Feature.KILL, liar, Duration.ZERO, random);
+        liar.wipe("memory.*");
+      }
+      lastThird = round == 200 ? callers.latencies.size() : lastThird;
+      serveBeside(liar, Duration.ofMillis(500));
+    }
+    liar.host.links(125_000_000, Duration.ofNanos(100_000));
+    List<Duration> times = callers.latencies.stream().skip(lastThird).sorted().toList();
+    Duration median = times.get(times.size() / 2);
+    if (median.compareTo(FAST) > 0) {
+      report(
+          new Oracle.Violation(
+              Oracle.SPEED, "the median command takes " + median.toMillis() + " ms"));
+    }
   }
 
   // ---- Time passes.
@@ -262,10 +358,14 @@ final class CampaignRun {
       faults.changedAt = now();
       if (why == null) {
         note(job.name + " is done");
-        job.afterwards.run();
+        Job done = job;
         job = null;
+        done.afterwards.accept(done.running.join());
       } else {
         if (!job.refusal.equals(why.toString())) {
+          if (!job.name.startsWith("status")) {
+            situations.add(Coverage.Situation.REFUSED_CHANGE_OF_MACHINES);
+          }
           job.refusal = why.toString();
           note(job.name + " is repeated after " + why);
         }
@@ -357,7 +457,7 @@ final class CampaignRun {
         Oracle.RECOVERS,
         "the starts",
         () -> group.machines.stream().allMatch(Deployment.Machine::hasStarted));
-    job = new Job("status --wait-ready", group::awaitReady, () -> {});
+    job = new Job("status --wait-ready", group::awaitReady, done -> {});
     await(end, Oracle.RECOVERS, "a whole group", () -> job == null);
     for (Callers.Caller caller : callers.all) {
       await(end, Oracle.RECOVERS, "the start of " + caller, caller::runs);
@@ -389,7 +489,15 @@ final class CampaignRun {
     long events = await(last, Oracle.RECOVERS, "the last event", first.lastEvent());
     for (Callers.Caller caller : callers.all) {
       await(last, Oracle.EVENTS, "the events at " + caller, () -> caller.hasHeard(events));
-      callers.check(await(last, Oracle.RECOVERS, "a read at " + caller, caller.contents()));
+      Ledger.Contents contents =
+          await(last, Oracle.RECOVERS, "a read at " + caller, caller.contents());
+      callers.check(contents);
+      if (contents.migrations() > 0) {
+        situations.add(Coverage.Situation.MIGRATION);
+      }
+    }
+    if (plan.steps().isEmpty()) {
+      situations.add(Coverage.Situation.NO_FAULT_AT_ALL);
     }
     tick();
   }

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.remora.admin.AdminClient;
+import org.remora.admin.AdminException;
 import org.remora.admin.MachineClient;
 import org.remora.admin.ServiceHost;
 import org.remora.admin.signed.Succession;
@@ -36,8 +37,8 @@ import org.remora.sim.disk.SimDisk;
  * directory, and starts as a program does: with its admin port, and following successors.
  */
 final class Deployment implements AutoCloseable {
-  /** The administrator, and two for the callers. */
-  private static final int CLIENT_KEYS = 3;
+  /** The administrator, two clients and a learner. */
+  private static final int CLIENT_KEYS = 4;
 
   private static final int OPERATOR = 100;
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -65,11 +66,11 @@ final class Deployment implements AutoCloseable {
     /** The start in this run of the process. It gives the member, or the host of a memory. */
     private CompletableFuture<AutoCloseable> start = new CompletableFuture<>();
 
-    private Machine(Seat seat) throws IOException {
+    private Machine(Seat seat, SimMachine host) {
       name = seat.name();
       number = seat.number();
       hasReplica = seat.hasReplica();
-      host = install(++lastHost);
+      this.host = host;
     }
 
     /** Starts the process in the background, since a member may have to wait for the others. */
@@ -116,11 +117,19 @@ final class Deployment implements AutoCloseable {
       }
     }
 
-    /** Deletes the data of a machine that is off. Its keys and its group file stay. */
-    void wipe() throws IOException {
+    /** Deletes the data files whose names match a pattern, at a machine that is off. */
+    void wipe(String files) throws IOException {
       host.onDisk((operation, path) -> {});
       host.disk().fail();
-      delete(host.disk().path("/data"));
+      Path data = host.disk().path("/data/member-" + number);
+      if (Files.exists(data)) {
+        try (Stream<Path> all = Files.list(data)) {
+          for (Path each :
+              all.filter(file -> file.getFileName().toString().matches(files)).toList()) {
+            delete(each);
+          }
+        }
+      }
       host.disk().sync();
     }
 
@@ -158,7 +167,7 @@ final class Deployment implements AutoCloseable {
     cluster = new SimCluster(seed);
     file = edit.apply(layout.file());
     for (Seat seat : Succession.seats(groupAt(install(OPERATOR)))) {
-      machines.add(new Machine(seat));
+      machines.add(new Machine(seat, spare()));
     }
   }
 
@@ -237,19 +246,60 @@ final class Deployment implements AutoCloseable {
     return operate(
         (client, admin) -> {
           client.replace(machine.name, Location.of(by.host()));
-          Group next = client.group();
-          if (!layout.byzantine) {
-            MachineListFiles.save(
-                MachineList.of(next), MachineListFiles.beside(next).orElseThrow());
-          }
-          for (String name : MachineListFiles.neededBy(next, Succession.seat(next, machine.name))) {
-            Path copy = by.disk().path("/" + name);
-            Files.createDirectories(copy.getParent());
-            Files.write(copy, Files.readAllBytes(next.file().resolveSibling(name)));
-          }
-          by.disk().sync();
+          copyFiles(client.group(), machine.name, by);
           return true;
         });
+  }
+
+  /** The first half of {@code machine add}. The machine is not among {@link #machines} yet. */
+  CompletableFuture<Machine> add(SimMachine host) {
+    return operate(
+        (client, admin) -> {
+          String name = Integer.toString(client.add(Location.of(host.host())));
+          copyFiles(client.group(), name, host);
+          return new Machine(Succession.seat(client.group(), name), host);
+        });
+  }
+
+  /** The second half. */
+  CompletableFuture<Boolean> admit(Machine added) {
+    return operate(
+        (client, admin) -> {
+          if (!client.answers(added.number)) {
+            throw new AdminException(added + " does not answer");
+          }
+          client.admit(added.number);
+          return true;
+        });
+  }
+
+  CompletableFuture<Boolean> remove(Machine machine) {
+    return operate(
+        (client, admin) -> {
+          client.remove(machine.number);
+          saveList(client.group());
+          return true;
+        });
+  }
+
+  private void saveList(Group next) throws IOException {
+    if (!layout.byzantine) {
+      MachineListFiles.save(MachineList.of(next), MachineListFiles.beside(next).orElseThrow());
+    }
+  }
+
+  private void copyFiles(Group next, String machine, SimMachine to) throws IOException {
+    saveList(next);
+    for (String name : MachineListFiles.neededBy(next, Succession.seat(next, machine))) {
+      Path copy = to.disk().path("/" + name);
+      Files.createDirectories(copy.getParent());
+      Files.write(copy, Files.readAllBytes(next.file().resolveSibling(name)));
+    }
+    to.disk().sync();
+  }
+
+  List<Machine> replicas() {
+    return machines.stream().filter(machine -> machine.hasReplica).toList();
   }
 
   static void delete(Path directory) throws IOException {

@@ -2,6 +2,7 @@ package org.remora.tests.campaign;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,8 @@ final class Faults {
 
   /** The machine whose number the operator is giving to another; null for none. */
   Deployment.Machine leaving;
+
+  final Set<Coverage.Situation> situations = EnumSet.noneOf(Coverage.Situation.class);
 
   private final Deployment group;
   private final Consumer<String> story;
@@ -78,6 +81,7 @@ final class Faults {
         host.onDisk(
             (operation, path) -> {
               if (operation != SimDisk.Operation.READ && left.getAndDecrement() == 0) {
+                situations.add(Coverage.Situation.POWER_CUT_WITHIN_A_WRITE);
                 story.accept(machine + " loses power before " + operation + " " + path);
                 changedAt = group.cluster.elapsed();
                 host.powerCut();
@@ -136,7 +140,9 @@ final class Faults {
       Optional<String> failure = machine.failure();
       if (failure.isPresent()) {
         story.accept(machine + " has stopped: " + failure.get());
-        if (!excused.contains(host) && !machine.equals(leaving)) {
+        if (excused.contains(host)) {
+          situations.add(Coverage.Situation.STOP_FOR_A_BAD_DISK);
+        } else if (!machine.equals(leaving) && !mayMissChange(machine, failure.get())) {
           report.accept(new Oracle.Violation(Oracle.NO_STOP, machine + ": " + failure.get()));
         }
         host.kill();
@@ -150,6 +156,12 @@ final class Faults {
         machine.start();
       }
     }
+  }
+
+  /** Only the other replicas can tell a Byzantine one of a successor. */
+  private boolean mayMissChange(Deployment.Machine machine, String failure) {
+    return failure.contains("has missed a change of machines")
+        && outages.stream().anyMatch(outage -> !outage.host.equals(machine.host));
   }
 
   private Stream<Outage> at(SimMachine host) {

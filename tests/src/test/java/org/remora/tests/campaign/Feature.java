@@ -8,6 +8,7 @@ import java.util.Set;
 enum Feature {
   // The application.
   CLIENTS(false),
+  LEARNER(false),
   SUBSCRIBERS(false),
   TIMERS(false),
   REFUSALS(false),
@@ -43,7 +44,11 @@ enum Feature {
   LOST_DISK(true),
   UPGRADE(true),
   LEAD(true),
-  REPLACE(true);
+  REPLACE(true),
+  /** Adds a machine, or removes one if the group has grown. */
+  RESIZE(true),
+  /** A liar delays the commands while it leads, and otherwise loses its memory again and again. */
+  SLOW_LEADER(true);
 
   static final Set<Feature> FAULTS =
       Collections.unmodifiableSet(EnumSet.range(POWER_CUT, WRONG_CLOCK));

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.group.Replicated;
@@ -51,5 +53,32 @@ class HostUnderSeedTest {
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "ONE")
   void aMemberOutlivesAReplacementAndEachRunIsTheSame(Layout layout) throws IOException {
     assertIterableEquals(play(layout), play(layout));
+  }
+
+  @Test
+  void aReplicaThatLagsInTheFormerLogIsNotTakenForALiar() throws IOException {
+    try (Deployment group =
+        new Deployment(Seeds.SEED, Layout.BYZANTINE_TRUSTED_MEMORIES, file -> file)) {
+      group.machines.forEach(Deployment.Machine::start);
+      await(group, group.awaitReady());
+      Deployment.Machine late = group.machines.get(0);
+      var member = Replicated.of(late.member().orElseThrow(), Ledger.program(1));
+      late.host.isolate(true);
+      var note = member.submit(new Ledger.Note(1, -1, 0, ""));
+
+      Deployment.Machine memory = group.machines.get(5);
+      SimMachine spare = group.spare();
+      await(group, group.replace(memory, spare));
+      memory.host = spare;
+      memory.start();
+      group.cluster.runFor(Duration.ofSeconds(20));
+      late.host.isolate(false);
+
+      await(group, group.awaitReady());
+      List<Optional<String>> statuses =
+          await(group, group.operate((client, admin) -> admin.statuses()));
+      assertThat(statuses).allMatch(status -> status.orElseThrow().contains("\"liars\":[]"));
+      assertThat(note).isDone();
+    }
   }
 }

@@ -26,6 +26,9 @@ enum KnownFault {
       "have not fired",
       plan -> plan.has(Feature.CLOCK_SLIP) || plan.has(Feature.WRONG_CLOCK)),
 
+  /** The epochs that a liar ends by emptying its memory raise the delay that a leader may have. */
+  SLOW_LEADER_FOR_GOOD(false, Oracle.SPEED, "median", plan -> plan.has(Feature.SLOW_LEADER)),
+
   /** A log that has had a command is founded only by all replicas. */
   LIAR_KEEPS_GROUP_UNFOUNDED(
       true, Oracle.ANSWERS, "has no context", plan -> plan.has(Feature.EARLY_LIAR));

@@ -19,7 +19,11 @@ enum Oracle {
   /** Each timer fires once: not early, and within a bound. */
   TIMERS,
   /** A subscriber that keeps up gets all events in their order. */
-  EVENTS;
+  EVENTS,
+  /** A run without faults logs no warning. */
+  QUIET,
+  /** A liar cannot keep the commands slow. */
+  SPEED;
 
   /** A broken promise. */
   record Violation(Oracle oracle, String what) {

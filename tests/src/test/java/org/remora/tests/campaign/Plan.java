@@ -37,12 +37,16 @@ record Plan(long seed, Layout layout, Set<Feature> features, List<Step> steps) {
 
   /** These end most of their runs with a {@link KnownFault}, which would hide all others. */
   private static boolean isRare(Feature feature) {
-    return feature == Feature.EARLY_LIAR || feature == Feature.CLOCK_SLIP;
+    return feature == Feature.EARLY_LIAR
+        || feature == Feature.CLOCK_SLIP
+        || feature == Feature.SLOW_LEADER;
   }
 
-  private static boolean fits(Feature feature, Layout layout) {
+  static boolean fits(Feature feature, Layout layout) {
     return switch (feature) {
-      case EARLY_LIAR -> layout.byzantine;
+      case EARLY_LIAR, LEARNER -> layout.byzantine;
+      case SLOW_LEADER -> layout == Layout.BYZANTINE_FOUR;
+      case RESIZE -> layout.replicas == layout.machines && layout.replicas > 1;
       case LASTING_FAULT, LOST_DISK, LEAD, REPLACE -> layout.tolerated() > 0;
       default -> true;
     };

@@ -15,6 +15,9 @@ import org.remora.tests.support.Seeds;
 class ProductCampaignTest {
   private static final String PARTS = "remora.campaign.parts";
 
+  /** So many runs must reach everything that {@link Coverage} counts. */
+  private static final int RUNS_FOR_COVERAGE = 10_000;
+
   private static Optional<Oracle.Violation> play(Plan plan) throws IOException {
     return new CampaignRun(plan, file -> file).play();
   }
@@ -60,12 +63,19 @@ class ProductCampaignTest {
   @Timeout(value = 5, unit = TimeUnit.HOURS)
   void manySeeds() throws IOException {
     int runs = Integer.getInteger("remora.campaign.schedules", 10_000);
+    Coverage coverage = new Coverage();
     for (long seed = Seeds.SEED; seed < Seeds.SEED + runs; seed++) {
       Plan plan = Plan.draw(seed);
-      Optional<Oracle.Violation> found = play(plan);
+      CampaignRun run = new CampaignRun(plan, file -> file);
+      Optional<Oracle.Violation> found = run.play();
+      coverage.add(run);
       if (found.isPresent()) {
         throw new AssertionError(report(plan, shrink(plan, found.get().oracle())));
       }
+    }
+    System.out.println(runs + " runs: " + coverage);
+    if (runs >= RUNS_FOR_COVERAGE) {
+      assertThat(coverage.unreached()).isEmpty();
     }
   }
 }

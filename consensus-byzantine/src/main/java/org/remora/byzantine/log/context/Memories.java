@@ -146,7 +146,7 @@ public final class Memories {
                           new IllegalStateException(
                               "the memories belong to another log, and were left unchanged: "
                                   + refusal.getMessage()
-                                  + ". Use the keys and settings with which that log began",
+                                  + ". Use the keys and settings with which that log began. If this replica has missed a change of machines, start it again once the others run",
                               refusal));
                     }
                     return null;

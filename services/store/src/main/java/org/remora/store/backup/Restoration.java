@@ -281,4 +281,22 @@ public final class Restoration {
       }
     }
   }
+
+  /**
+   * Checks a backup, restores it into a crash log, and waits for that. It fits {@code
+   * AdminServer.Builder.restore}, which lets {@code remora client restore} fill a running store.
+   *
+   * @return a line for the operator
+   */
+  public static String restore(Path file, Log log) throws IOException, InterruptedException {
+    int header = LogSettings.of(1).entryBytes() - LogSettings.of(1).commandBytes();
+    Restoration restoration =
+        new Restoration(file, log.commandBytes() + header, log.commandBytes());
+    restoration.check();
+    try {
+      return restoration.start(log).get();
+    } catch (ExecutionException e) {
+      throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
+    }
+  }
 }
