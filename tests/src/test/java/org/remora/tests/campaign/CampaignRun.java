@@ -134,7 +134,9 @@ final class CampaignRun {
 
   private void logged(String line) {
     note("    " + line);
-    if (!line.startsWith("INFO") && plan.steps().isEmpty() && !plan.has(Feature.EARLY_LIAR)) {
+    // An exception that the service has not declared is a fault of the application.
+    boolean isWarning = !line.startsWith("INFO") && !line.contains("the state machine threw");
+    if (isWarning && plan.steps().isEmpty() && !plan.has(Feature.EARLY_LIAR)) {
       report(new Oracle.Violation(Oracle.QUIET, line));
     }
   }

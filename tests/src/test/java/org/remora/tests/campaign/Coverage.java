@@ -28,8 +28,13 @@ final class Coverage {
   Coverage() {
     Stream.of(Situation.values()).forEach(situation -> counts.put(situation.name(), 0));
     Stream.of(KnownFault.values()).forEach(fault -> counts.put(fault.name(), 0));
+    // The known fault of the early liar ends its runs before their first step.
     for (Layout layout : Layout.values()) {
-      pairs(layout, Stream.of(Feature.values()).filter(each -> Plan.fits(each, layout)).toList())
+      pairs(
+              layout,
+              Stream.of(Feature.values())
+                  .filter(each -> each != Feature.EARLY_LIAR && Plan.fits(each, layout))
+                  .toList())
           .forEach(pair -> counts.put(pair, 0));
     }
   }

@@ -47,10 +47,14 @@ enum KnownFault {
     this.needs = needs;
   }
 
+  boolean mayOccurIn(Plan plan) {
+    return needs.test(plan);
+  }
+
   static Optional<KnownFault> of(Plan plan, Oracle.Violation found) {
     return Stream.of(values())
         .filter(fault -> fault.oracle == found.oracle() && found.what().contains(fault.words))
-        .filter(fault -> fault.needs.test(plan))
+        .filter(fault -> fault.mayOccurIn(plan))
         .findFirst();
   }
 }

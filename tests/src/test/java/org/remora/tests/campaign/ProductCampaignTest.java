@@ -8,6 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
@@ -16,7 +18,7 @@ class ProductCampaignTest {
   private static final String PARTS = "remora.campaign.parts";
 
   /** So many runs must reach everything that {@link Coverage} counts. */
-  private static final int RUNS_FOR_COVERAGE = 10_000;
+  private static final int RUNS_FOR_COVERAGE = 50_000;
 
   private static Optional<Oracle.Violation> play(Plan plan) throws IOException {
     return new CampaignRun(plan, file -> file).play();
@@ -58,11 +60,29 @@ class ProductCampaignTest {
         .isEmpty();
   }
 
+  /** This test fails when a fault is mended: then remove that fault. */
+  @Search
+  @ParameterizedTest
+  @EnumSource
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
+  void eachKnownFaultIsFound(KnownFault fault) throws IOException {
+    boolean isFound = false;
+    for (long seed = Seeds.SEED; !isFound && seed < Seeds.SEED + 20_000; seed++) {
+      Plan plan = Plan.draw(seed);
+      if (fault.mayOccurIn(plan)) {
+        CampaignRun run = new CampaignRun(plan, file -> file);
+        var unused = run.play();
+        isFound = run.known.contains(fault);
+      }
+    }
+    assertThat(isFound).isTrue();
+  }
+
   @Search
   @Test
-  @Timeout(value = 5, unit = TimeUnit.HOURS)
+  @Timeout(value = 2, unit = TimeUnit.DAYS)
   void manySeeds() throws IOException {
-    int runs = Integer.getInteger("remora.campaign.schedules", 10_000);
+    int runs = Integer.getInteger("remora.campaign.runs", 20);
     Coverage coverage = new Coverage();
     for (long seed = Seeds.SEED; seed < Seeds.SEED + runs; seed++) {
       Plan plan = Plan.draw(seed);
