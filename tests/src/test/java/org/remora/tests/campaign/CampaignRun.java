@@ -54,7 +54,7 @@ final class CampaignRun {
   private final Deployment group;
   private final Faults faults;
   private final Callers callers;
-  private final long paceMillis;
+  private long paceMillis;
 
   /** The operator's command, which is repeated until it succeeds; null if there is none. */
   private Job job;
@@ -147,7 +147,9 @@ final class CampaignRun {
 
   private void report(Oracle.Violation found) {
     Optional<KnownFault> fault = KnownFault.of(plan, found);
-    fault.ifPresent(known::add);
+    if (fault.isPresent() && known.add(fault.get())) {
+      note(fault.get() + ": " + found.what());
+    }
     if (violation == null && fault.map(each -> each.endsRun).orElse(true)) {
       violation = found;
     }
@@ -226,7 +228,7 @@ final class CampaignRun {
           add();
         }
       }
-      case SLOW_LEADER -> leadSlowly(any, Duration.ofMillis(10 + own.nextInt(50)));
+      case SLOW_LEADER -> leadSlowly(any, Duration.ofMillis(8 + own.nextInt(12)));
       default -> {
         boolean hitsMany = own.nextInt(3) == 0;
         Duration time = Plan.upTo(60_000, own);
@@ -318,24 +320,38 @@ final class CampaignRun {
             });
   }
 
-  /** The liar looks twice a second at who leads. */
+  /** The liar looks at who leads before each request, up to 40 times a second. */
   private void leadSlowly(Deployment.Machine liar, Duration delay) throws IOException {
     note(liar + " lies, and delays its packets by " + delay.toMillis() + " ms while it leads");
     Deployment.Machine witness = group.machines.get(liar.equals(group.machines.get(0)) ? 1 : 0);
+    liar.ownsMemory = true;
+    faults.inject(Feature.KILL, liar, Duration.ZERO, random);
+    recover();
     hasLoss = true;
-    int lastThird = 0;
-    for (int round = 0; round < 300; round++) {
-      boolean leads = status(witness).filter(now -> now.leader() == liar.number).isPresent();
+    long usualPace = paceMillis;
+    paceMillis = 50;
+    long emptiedIn = 0;
+    int lastPart = 0;
+    for (int round = 0; round < 2_500; round++) {
+      Optional<LogStatus> seen = witness.member().map(member -> member.log().summary().join());
+      int leader = seen.map(LogStatus::leader).orElse(0);
+      long epoch = seen.map(LogStatus::term).orElse(0L);
+      boolean leads = leader == liar.number;
       liar.host.links(125_000_000, leads ? delay : Duration.ofNanos(100_000));
-      if (!leads && liar.hasStarted()) {
-        faults.inject(Feature.KILL, liar, Duration.ZERO, random);
-        liar.wipe("memory.*");
+      // One epoch announces the new memory, and the next admits it. So its own needs no change.
+      int turns = Math.floorMod(liar.number - leader, group.machines.size());
+      if (!leads && ((turns >= 2 && emptiedIn != epoch) || round % 64 == 0)) {
+        emptiedIn = epoch;
+        liar.emptyMemory();
       }
-      lastThird = round == 200 ? callers.latencies.size() : lastThird;
-      serveBeside(liar, Duration.ofMillis(500));
+      lastPart = round == 2_000 ? callers.latencies.size() : lastPart;
+      serveBeside(liar, Duration.ofNanos(1));
     }
+    paceMillis = usualPace;
     liar.host.links(125_000_000, Duration.ofNanos(100_000));
-    List<Duration> times = callers.latencies.stream().skip(lastThird).sorted().toList();
+    liar.ownsMemory = false;
+    faults.inject(Feature.KILL, liar, Duration.ZERO, random);
+    List<Duration> times = callers.latencies.stream().skip(lastPart).sorted().toList();
     Duration median = times.get(times.size() / 2);
     if (median.compareTo(FAST) > 0) {
       report(

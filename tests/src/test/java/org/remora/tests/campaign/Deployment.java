@@ -27,6 +27,7 @@ import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.MachineList;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Seat;
+import org.remora.memory.Host;
 import org.remora.memory.platform.Platform;
 import org.remora.sim.cluster.SimCluster;
 import org.remora.sim.cluster.SimMachine;
@@ -63,6 +64,11 @@ final class Deployment implements AutoCloseable {
 
     int runningVersion;
 
+    /** Whether the next starts run the memory by itself, so that {@link #emptyMemory} works. */
+    boolean ownsMemory;
+
+    private CompletableFuture<Host> memory = new CompletableFuture<>();
+
     /** The start in this run of the process. It gives the member, or the host of a memory. */
     private CompletableFuture<AutoCloseable> start = new CompletableFuture<>();
 
@@ -79,12 +85,18 @@ final class Deployment implements AutoCloseable {
       Path group = host.disk().path("/group.yaml");
       runningVersion = version;
       Service<?> program = Ledger.program(version);
+      if (ownsMemory) {
+        memory = spawn(host, () -> Group.read(group).startMemory(number));
+      }
       start =
           spawn(
               host,
               () ->
                   hasReplica
-                      ? Group.read(group).member(number).start(program)
+                      ? (ownsMemory
+                              ? Group.read(group).member(number).withMemory(false)
+                              : Group.read(group).member(number))
+                          .start(program)
                       : ServiceHost.start(
                           Group.read(group), number, newest -> newest.startMemory(number)));
     }
@@ -113,6 +125,21 @@ final class Deployment implements AutoCloseable {
                   running.close();
                   at.kill();
                   return true;
+                });
+      }
+    }
+
+    /** Restarts the memory without its contents, unless it is restarting. The replica goes on. */
+    void emptyMemory() {
+      if (memory.isDone()) {
+        Host former = memory.join();
+        memory =
+            spawn(
+                host,
+                () -> {
+                  former.close();
+                  wipe("memory.*");
+                  return Group.read(host.disk().path("/group.yaml")).startMemory(number);
                 });
       }
     }
