@@ -80,6 +80,7 @@ final class Shop implements AutoCloseable {
       lines.addAll(Files.readAllLines(Path.of("../docs/operate", task + ".md")));
     }
     return lines.stream()
+        .map(String::strip)
         .filter(line -> line.startsWith(prefix) && line.contains(words))
         .findFirst()
         .orElseThrow()
