@@ -53,7 +53,7 @@ final class Deployment implements AutoCloseable {
   private int lastHost;
 
   /** One place in the group. A replacement gives it another host. */
-  final class Machine {
+  static final class Machine {
     final String name;
     final int number;
     final boolean hasReplica;
