@@ -44,7 +44,7 @@ class ReleaseStatusTest {
     String version = '"' + Release.CURRENT.version() + '"';
     String two = "\"release\":V,\"replicaReleases\":{\"1\":V,\"2\":V".replace("V", version);
 
-    awaitLines(file, two + ",\"3\":" + version + "},\"featuresSince\":{}", 3);
+    awaitLines(file, two + ",\"3\":" + version + "},\"featuresSince\":{\"limits\":", 3);
     open.pop().close();
     open.pop().close();
     awaitLines(file, two + "}", 2);
