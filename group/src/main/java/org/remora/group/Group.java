@@ -73,10 +73,14 @@ public interface Group {
     }
   }
 
-  /** The numbers of the machines that were removed. The lists keep their last addresses. */
+  /** The numbers of the replicas that were removed. The lists keep their last addresses. */
   default ProcessSet removed() {
-    GroupFile file = GroupFile.of(this);
-    return toleratesLies() ? Successions.removed(file) : file.machineList().removed();
+    return GroupFile.of(this).removed();
+  }
+
+  /** The numbers of the memories that were removed. */
+  default ProcessSet removedMemories() {
+    return GroupFile.of(this).removedMemories();
   }
 
   /** Prepares the start of the member that has this replica. */

@@ -5,9 +5,8 @@ import java.util.function.Consumer;
 
 /**
  * Changes the machines of a running group, through one of its members. A machine is a replica and
- * the memory with its number, or one of them if they have different hosts. Only a group of the
- * first kind adds and removes machines. No other member restarts. Thread-safe; programs do not
- * implement it.
+ * the memory with its number, or one of them if they have different hosts. No other member
+ * restarts. Thread-safe; programs do not implement it.
  *
  * <pre>{@code
  * member.machines().replace(2, Location.of("d.example")).join();
@@ -38,9 +37,20 @@ public interface Machines {
 
   /**
    * Gives a further machine the lowest free number, which is the result. Start it, and then {@link
-   * #admit} it. Until then it does not count; on the Byzantine log it counts at once.
+   * #admit} it. Until then it does not count; on the Byzantine log it counts at once. In a group
+   * with separate memories it has only a replica, unless it takes the number of a whole machine.
    */
   CompletableFuture<Integer> add(Location location);
+
+  /** As {@link #add}, for a machine with only a memory, in a group that has such machines. */
+  default CompletableFuture<Integer> addMemory(Location location) {
+    throw noMemoriesApart();
+  }
+
+  /** As {@link #admit}, after {@link #addMemory}. */
+  default CompletableFuture<Boolean> admitMemory(int number) {
+    throw noMemoriesApart();
+  }
 
   /** Makes an added machine a member; false if it was one. Its memory counts once it is filled. */
   CompletableFuture<Boolean> admit(int number);
@@ -56,7 +66,7 @@ public interface Machines {
    * it, and the new one must start empty.
    */
   default CompletableFuture<Boolean> replaceMemory(int number, Location location) {
-    throw new UnsupportedOperationException("these machines have no memories apart");
+    throw noMemoriesApart();
   }
 
   /**
@@ -67,4 +77,13 @@ public interface Machines {
 
   /** Removes another member; false if it was removed. Most of the remaining ones must answer. */
   CompletableFuture<Boolean> remove(int number);
+
+  /** As {@link #remove}, for a machine with only this memory. It runs until you stop it. */
+  default CompletableFuture<Boolean> removeMemory(int number) {
+    throw noMemoriesApart();
+  }
+
+  private static UnsupportedOperationException noMemoriesApart() {
+    return new UnsupportedOperationException("these machines have no memories apart");
+  }
 }

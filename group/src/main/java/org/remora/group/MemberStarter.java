@@ -430,7 +430,7 @@ public final class MemberStarter {
       group = stored;
     }
     Starts.requirePresent(group, self);
-    ProcessSet present = ProcessSet.all(group.memories().size()).without(group.removed());
+    ProcessSet present = ProcessSet.all(group.memories().size()).without(group.removedMemories());
     if (restores
         && (group.settings().processes() > 0 || !present.equals(group.members().memories()))) {
       LOG.warn(

@@ -59,6 +59,13 @@ public interface Node extends ProcessContext, Machine, AutoCloseable {
   /** Stops calling a machine until {@link #relocate}, if the transport can. On the event loop. */
   default void disconnect(int machine) {}
 
+  /** As {@link #disconnect(int)}, for the process with this number, its memory, or both. */
+  default void disconnect(int number, boolean process, boolean memory) {
+    if (process && memory) {
+      disconnect(number);
+    }
+  }
+
   /**
    * Stops the process after the callback that is running. May be called at any time: repeatedly, by
    * that callback, or by an interrupted thread, whose interrupt flag stays set.

@@ -182,7 +182,12 @@ public final class SocketProcess implements Node {
 
   @Override
   public void disconnect(int machine) {
-    transport.disconnect(machine);
+    disconnect(machine, true, true);
+  }
+
+  @Override
+  public void disconnect(int number, boolean process, boolean memory) {
+    transport.disconnect(number, process, memory);
   }
 
   @Override

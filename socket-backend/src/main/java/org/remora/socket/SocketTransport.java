@@ -89,10 +89,14 @@ final class SocketTransport implements Transport, Network.Ticking {
     return list;
   }
 
-  void disconnect(int machine) {
+  void disconnect(int machine, boolean ofProcess, boolean ofMemory) {
     process.loop().check();
-    process.sender(machine).relocate(null);
-    process.remotes().disconnect(machine);
+    if (ofProcess) {
+      process.sender(machine).relocate(null);
+    }
+    if (ofMemory) {
+      process.remotes().disconnect(machine);
+    }
   }
 
   @Override

@@ -139,6 +139,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
     }
     if (process != null) {
       members = new Group(with(members.processes(), machine, process), members.memories());
+      own.growTo(machine);
       links.relocate(machine, process);
     }
   }
@@ -152,9 +153,18 @@ public final class VerbsNode extends ForwardingProcess implements Node {
 
   @Override
   public void disconnect(int machine) {
+    disconnect(machine, true, true);
+  }
+
+  @Override
+  public void disconnect(int number, boolean process, boolean memory) {
     own.loop().check();
-    own.remotes().disconnect(machine);
-    links.relocate(machine, null);
+    if (memory) {
+      own.remotes().disconnect(number);
+    }
+    if (process) {
+      links.relocate(number, null);
+    }
   }
 
   /**

@@ -173,7 +173,7 @@ final class VerbsProcess implements ProcessContext {
     links.polledByLoop(tuning.path()).ifPresent(waiter::add);
   }
 
-  /** Gives a machine's memory another address, or adds the machine. */
+  /** Gives a memory another address, or adds it. */
   void relocate(int machine, InetSocketAddress memory) {
     loop.check();
     if (machine != hosts.size() + 1) {
@@ -183,9 +183,12 @@ final class VerbsProcess implements ProcessContext {
     } else {
       hosts.add(NamedAddress.of(memory));
       transport.addMemory();
-      processes = Math.max(processes, machine);
     }
     memories.relocate(machine);
+  }
+
+  void growTo(int process) {
+    processes = Math.max(processes, process);
   }
 
   // Called by VerbsTransport.

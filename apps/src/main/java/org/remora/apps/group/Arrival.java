@@ -89,9 +89,7 @@ final class Arrival {
     Seat seat = Succession.seat(group, machine);
     int number = seat.number();
     String host = seat.at().getHostString();
-    if (!group.toleratesLies()) {
-      MachineFiles.saveOrWarn(group, parent.err());
-    }
+    MachineFiles.saveOrWarn(group, parent.err());
     for (String name : seat.members()) {
       Path file = MachineListFiles.certificate(group, name).orElse(null);
       if (file != null && !certificates.issueFor(group, name, host, kind == Kind.MOVED)) {
@@ -145,18 +143,29 @@ final class Arrival {
     int number = seat.number();
     long start = System.nanoTime();
     boolean isMember = !admits;
-    if (admits && client.answers(number)) {
+    if (admits && seat.hasReplica() && client.answers(number)) {
       parent.notes().println("Machine " + number + " runs already; no further one was added.");
     }
     while (true) {
-      if (!isMember && client.answers(number)) {
-        client.admit(number);
-        isMember = true;
+      String waitsFor = "";
+      if (!isMember && seat.hasReplica() && !client.answers(number)) {
+        waitsFor = "does not answer: " + admin.silence(number).orElse("");
+      } else if (!isMember) {
+        try {
+          client.admit(seat.name());
+          isMember = true;
+        } catch (AdminException e) {
+          if (seat.hasReplica()) {
+            throw e;
+          }
+          // A memory has no port to ask. The log refuses it while a majority would need it in vain.
+          waitsFor = "is not admitted yet: " + e.getMessage();
+        }
       }
       Optional<String> lack =
           isMember
               ? (seat.hasReplica() ? client.lack(number) : client.lackOfMemory(number))
-              : Optional.of("does not answer: " + admin.silence(number).orElse(""));
+              : Optional.of(waitsFor);
       if (lack.isEmpty() || System.nanoTime() - start >= TimeUnit.SECONDS.toNanos(seconds)) {
         Terminal.clear(parent.err());
         return lack;

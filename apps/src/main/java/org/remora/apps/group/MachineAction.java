@@ -14,6 +14,7 @@ import org.remora.group.config.Seat;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
@@ -52,7 +53,7 @@ final class MachineAction implements Runnable {
     return parent.ask(
         known,
         client -> {
-          Group group = known.toleratesLies() ? known : new MachineClient(known, client).refresh();
+          Group group = new MachineClient(known, client).refresh();
           List<Seat> seats =
               MachineFiles.seats(group).stream().filter(seat -> !seat.isRemoved()).toList();
           return parent.print(
@@ -77,15 +78,22 @@ final class MachineAction implements Runnable {
       description = "Adds a machine under the lowest free number.",
       sortOptions = false,
       footer = {"", "Examples:", "  remora client --group shop/group.yaml machine add e.example"})
-  int add(@Parameters(paramLabel = "HOST") String host, @Mixin Arrival arrival) {
-    Group group = resizable();
-    Location location = arrival.location(spec, group, true, host);
+  int add(
+      @Parameters(paramLabel = "HOST") String host,
+      @Option(
+              names = "--memory",
+              description = "The machine holds only a memory. For a group that has such machines.")
+          boolean isMemory,
+      @Mixin Arrival arrival) {
+    Group group = parent.newest();
+    Location location = arrival.location(spec, group, !isMemory, host);
     refuseOtherName(group, "", location);
     return parent.answered(
         () -> {
           MachineClient client = client(group, arrival.certificates);
-          int number = client.add(location);
-          return arrival.await(parent, client.group(), "" + number, Arrival.Kind.ADDED);
+          String machine =
+              isMemory ? Seat.nameOfMemory(client.addMemory(location)) : "" + client.add(location);
+          return arrival.await(parent, client.group(), machine, Arrival.Kind.ADDED);
         });
   }
 
@@ -121,16 +129,27 @@ final class MachineAction implements Runnable {
     return relocate(machine, host, arrival, Arrival.Kind.MOVED);
   }
 
-  private int relocate(String given, String host, Arrival arrival, Arrival.Kind kind) {
+  /** The {@link Seat#name} that an argument means. */
+  private static String nameOf(Group group, String given) {
     if (!given.matches("(?i)(memory-)?[+-]?[0-9]{1,9}")) {
       throw new BadInputException("NUMBER must be as 'machine list' prints it, not " + given);
     }
-    Group group = parent.newest();
-    int number = Integer.parseInt(given.replaceFirst("(?i)^memory-", ""));
+    int number = numberIn(given);
     boolean isMemory =
         Character.isLetter(given.charAt(0))
             || (number > group.replicas().size() && number <= group.memories().size());
-    String machine = isMemory ? Seat.nameOfMemory(number) : Integer.toString(number);
+    return isMemory ? Seat.nameOfMemory(number) : Integer.toString(number);
+  }
+
+  private static int numberIn(String machine) {
+    return Integer.parseInt(machine.replaceFirst("(?i)^memory-", ""));
+  }
+
+  private int relocate(String given, String host, Arrival arrival, Arrival.Kind kind) {
+    Group group = parent.newest();
+    String machine = nameOf(group, given);
+    int number = numberIn(machine);
+    boolean isMemory = machine.startsWith("memory");
     Location location = arrival.location(spec, group, !isMemory, host);
     refuseOtherName(group, machine, location);
     arrival.keepsSigner = kind == Arrival.Kind.MOVED;
@@ -165,21 +184,24 @@ final class MachineAction implements Runnable {
       description = "Removes a dead or running machine.",
       sortOptions = false,
       footer = {"", "Examples:", "  remora client --group shop/group.yaml machine remove 4"})
-  int remove(@Parameters(paramLabel = "NUMBER") int number, @Mixin Revocation certificates) {
-    Group group = resizable();
+  int remove(
+      @Parameters(paramLabel = "NUMBER", description = NAME) String given,
+      @Mixin Revocation certificates) {
+    Group group = parent.newest();
+    String machine = nameOf(group, given);
     certificates.within(spec);
     certificates.check(group);
-    OrderingLimits.checkWithout(parent, group, number);
+    if (!machine.startsWith("memory")) {
+      OrderingLimits.checkWithout(parent, group, numberIn(machine));
+    }
     return parent.answered(
         () -> {
           MachineClient client = client(group, certificates);
-          client.remove(number);
-          if (!group.toleratesLies()) {
-            MachineFiles.saveOrWarn(client.group(), parent.err());
-          }
+          client.remove(machine);
+          MachineFiles.saveOrWarn(client.group(), parent.err());
           return parent.print(
-              object -> object.writeNumberField("removed", number),
-              "Machine " + number + " is removed. Switch it off.");
+              object -> object.writeNumberField("removed", numberIn(machine)),
+              "Machine " + machine + " is removed. Switch it off.");
         });
   }
 
@@ -197,10 +219,5 @@ final class MachineAction implements Runnable {
         throw new BadInputException(to.card() + " is the host of machine " + seat.name());
       }
     }
-  }
-
-  private Group resizable() {
-    var unused = Succession.wholeSeats(parent.group());
-    return parent.newest();
   }
 }

@@ -33,12 +33,14 @@ final class MachineFiles {
   }
 
   /**
-   * As {@link #save}, after the log has decided a change. The change must be finished in a
-   * read-only folder too, so a failure is only a warning.
+   * As {@link #save}, if the log has decided a list. The change must be finished in a read-only
+   * folder too, so a failure is only a warning.
    */
   static void saveOrWarn(Group group, PrintWriter err) {
     try {
-      save(group);
+      if (MachineList.of(group).version() > 0) {
+        save(group);
+      }
     } catch (BadInputException e) {
       err.println(
           "warning: "

@@ -35,8 +35,11 @@ final class Refounding {
     if (group.toleratesLies()) {
       throw new BadInputException("--on: restore a Byzantine group into one from 'remora init'");
     }
-    List<Seat> seats = Succession.wholeSeats(group);
-    if (numbers.isEmpty() || Set.copyOf(numbers).size() < numbers.size()) {
+    List<Seat> seats = Succession.seats(group);
+    if (!Seat.areWhole(seats)) {
+      throw new BadInputException(
+          "--on needs a replica and a memory on each machine: restore into a group from 'remora init'");
+    } else if (numbers.isEmpty() || Set.copyOf(numbers).size() < numbers.size()) {
       throw new BadInputException("--on must name each machine once");
     }
     for (int number : numbers) {

@@ -143,7 +143,10 @@ public final class CertificatesCommand implements Callable<Integer> {
                 aliases())
             .stream()
             // A removed machine's revoked certificate must not get a valid successor.
-            .filter(each -> group.removed().stream().noneMatch(n -> each.name().endsWith("-" + n)))
+            .filter(
+                each ->
+                    (each.name().startsWith("memory") ? group.removedMemories() : group.removed())
+                        .stream().noneMatch(n -> each.name().endsWith("-" + n)))
             .toList();
     List<String> known = all.stream().map(Holder::name).toList();
     for (String name : names) {

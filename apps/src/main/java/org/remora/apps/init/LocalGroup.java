@@ -98,10 +98,10 @@ final class LocalGroup implements AutoCloseable {
     lock();
     checkByzantine();
     addresses.forEach(this::checkFree);
-    for (int memory : present(file.memories().size())) {
+    for (int memory : present(file.memories(), file.removedMemories())) {
       hosts.add(ServiceHost.start(file, memory, newest -> newest.startMemory(memory)));
     }
-    for (int number : present(file.replicas().size())) {
+    for (int number : present(file.replicas(), file.removed())) {
       // All replicas share this JVM, and a learner may join them.
       long heap = Runtime.getRuntime().maxMemory() / (file.replicas().size() + 1);
       MemberStarter starter = file.member(number).withMemory(false).heapBytes(heap);
@@ -179,22 +179,22 @@ final class LocalGroup implements AutoCloseable {
     }
     ByzantineGroup byzantine = ByzantineGroup.of(file);
     // All keys are read first, so that a bad one stops the start before it writes anything.
-    for (int number : present(file.memories().size())) {
+    for (int number : present(file.memories(), file.removedMemories())) {
       if (file.isOverRdma()) {
         byzantine.ofMember(file.replicas().size() + number);
       } else {
         file.tls("memory-" + number);
       }
     }
-    for (int number : present(file.replicas().size())) {
+    for (int number : present(file.replicas(), file.removed())) {
       file.tls("process-" + number);
       byzantine.ofReplica(number);
     }
   }
 
-  /** The numbers up to this one, without those of removed machines. */
-  private int[] present(int highest) {
-    return ProcessSet.all(highest).without(file.removed()).stream().toArray();
+  /** The numbers of these members, without the removed ones. */
+  private static int[] present(List<?> members, ProcessSet removed) {
+    return ProcessSet.all(members.size()).without(removed).stream().toArray();
   }
 
   private void checkFree(InetSocketAddress address) {

@@ -59,8 +59,11 @@ final class Predecessor {
           "--succeeds needs 'directory', 'keys', 'tls' and TCP addresses as 'remora init' writes them;"
               + " docs/operate/hand-over.md says how to write the successor of another group");
     }
-    int written = ((List<?>) Objects.requireNonNull(yaml.get("replicas"))).size();
-    if (!group.removed().isEmpty() || group.replicas().size() != written) {
+    if (!group.removed().union(group.removedMemories()).isEmpty()
+        || group.replicas().size()
+            != ((List<?>) Objects.requireNonNull(yaml.get("replicas"))).size()
+        || group.memories().size()
+            != ((List<?>) Objects.requireNonNull(yaml.get("memories"))).size()) {
       throw new BadInputException(
           "--succeeds cannot follow added or removed machines; docs/operate/hand-over.md says how to"
               + " write a successor");

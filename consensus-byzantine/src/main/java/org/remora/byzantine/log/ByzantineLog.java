@@ -71,7 +71,8 @@ import org.remora.memory.ValueWriter;
  *     #withGroup}
  * @param lyingMemories b, how many of m ≥ 3·b + 1 memories may lie; 0 if every memory's host is
  *     trusted. See {@link #withLyingMemories}
- * @param removed the numbers whose replica and memory are gone. See {@link #withRemoved}
+ * @param removed the numbers whose replica is gone. See {@link #withRemoved}
+ * @param removedMemories the numbers whose memory is gone
  */
 public record ByzantineLog(
     int number,
@@ -90,7 +91,8 @@ public record ByzantineLog(
     Value predecessor,
     Value group,
     int lyingMemories,
-    ProcessSet removed) {
+    ProcessSet removed,
+    ProcessSet removedMemories) {
   /** The most replicas of a log. */
   public static final int PROCESSES_MAX = 15;
 
@@ -187,6 +189,46 @@ public record ByzantineLog(
     }
     Objects.requireNonNull(predecessor);
     Objects.requireNonNull(group);
+  }
+
+  /** A log from which only whole machines were removed. */
+  public ByzantineLog(
+      int number,
+      int processes,
+      int faults,
+      int ring,
+      int entryBytes,
+      long patienceNanos,
+      Value run,
+      int checkpointEvery,
+      int entriesMax,
+      int checkpointBytes,
+      int chunkBytes,
+      int clients,
+      int administrator,
+      Value predecessor,
+      Value group,
+      int lyingMemories,
+      ProcessSet removed) {
+    this(
+        number,
+        processes,
+        faults,
+        ring,
+        entryBytes,
+        patienceNanos,
+        run,
+        checkpointEvery,
+        entriesMax,
+        checkpointBytes,
+        chunkBytes,
+        clients,
+        administrator,
+        predecessor,
+        group,
+        lyingMemories,
+        removed,
+        removed);
   }
 
   /** A log without removed machines. */
@@ -412,10 +454,16 @@ public record ByzantineLog(
    * refuse the removed replicas, or their wishes could end epochs beside those of the f liars.
    */
   public ByzantineLog withRemoved(ProcessSet machines) {
+    return withRemoved(machines, machines);
+  }
+
+  /** As above, if replicas and memories have separate machines. */
+  public ByzantineLog withRemoved(ProcessSet replicas, ProcessSet memories) {
     return with(
         draft -> {
-          draft.removed = machines;
-          draft.faults = Math.min(faults, (processes - machines.size() - 1) / 2);
+          draft.removed = replicas;
+          draft.removedMemories = memories;
+          draft.faults = Math.min(faults, (processes - replicas.size() - 1) / 2);
         });
   }
 
@@ -449,6 +497,7 @@ public record ByzantineLog(
     Value group = group();
     int lyingMemories = lyingMemories();
     ProcessSet removed = removed();
+    ProcessSet removedMemories = removedMemories();
   }
 
   private ByzantineLog with(Consumer<Draft> change) {
@@ -471,7 +520,8 @@ public record ByzantineLog(
         draft.predecessor,
         draft.group,
         draft.lyingMemories,
-        draft.removed);
+        draft.removed,
+        draft.removedMemories);
   }
 
   Config config() {
@@ -492,7 +542,8 @@ public record ByzantineLog(
         group.length() == 0
             ? "byzantine-log"
             : "byzantine-log-" + HexFormat.of().formatHex(identity(group).toBytes(), 0, 8),
-        removed);
+        removed,
+        removedMemories);
   }
 
   /** The most bytes of a command. */
@@ -563,9 +614,13 @@ public record ByzantineLog(
             .putValue(group)
             .putValue(run)
             .putValue(predecessor);
-    if (lyingMemories > 0 || !removed.isEmpty()) {
+    if (lyingMemories > 0 || !removed.isEmpty() || !removedMemories.isEmpty()) {
       settings.putInt(lyingMemories); // Replicas that count other quorums must share no signature.
       removed.stream().forEach(settings::putInt);
+    }
+    if (!removedMemories.equals(removed)) {
+      settings.putInt(0); // No machine has this number.
+      removedMemories.stream().forEach(settings::putInt);
     }
     return Statement.digest(settings.toValue());
   }

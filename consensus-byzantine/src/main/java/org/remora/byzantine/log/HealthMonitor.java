@@ -320,7 +320,7 @@ final class HealthMonitor {
 
   private List<Integer> silentMemories() {
     return IntStream.range(1, pinged.length)
-        .filter(m -> !memoryAnswered[m] && !config.removed().contains(m))
+        .filter(m -> !memoryAnswered[m] && !config.removedMemories().contains(m))
         .boxed()
         .toList();
   }

@@ -76,9 +76,10 @@ public final class ReplicaBuilder {
               + process.processes()
               + " processes");
     }
-    ProcessSet memories = ProcessSet.all(process.memories()).without(log.removed());
-    if (memories.size() + log.removed().size() > process.memories()) {
-      throw new IllegalArgumentException("the group lacks the memories of " + log.removed());
+    ProcessSet memories = ProcessSet.all(process.memories()).without(log.removedMemories());
+    if (memories.size() + log.removedMemories().size() > process.memories()) {
+      throw new IllegalArgumentException(
+          "the group lacks the memories of " + log.removedMemories());
     }
     if (memories.stream().noneMatch(memory -> process.memory(memory).supportsFences())) {
       throw new IllegalArgumentException(

@@ -123,7 +123,7 @@ public final class ByzantineGroup {
     if (step != null && predecessor != null) {
       Replacement.Resize resize = step.replacement().resize();
       made =
-          made.withRemoved(Successions.removed(step))
+          made.withRemoved(Successions.removed(step, false), Successions.removed(step, true))
               .withLyingMemories(
                   resize == null ? predecessor.log.lyingMemories() : resize.lyingMemories());
     }

@@ -231,6 +231,16 @@ public final class GroupFile implements Group {
     return machineList;
   }
 
+  @Override
+  public ProcessSet removed() {
+    return step == null ? machineList.removed() : Successions.removed(step, false);
+  }
+
+  @Override
+  public ProcessSet removedMemories() {
+    return step == null ? machineList.removedMemories() : Successions.removed(step, true);
+  }
+
   /**
    * This group under a machine list, if that is newer than its own.
    *

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -158,13 +159,24 @@ public record MachineList(int group, int version, @Nullable Restored restored, L
     return seat(Integer.toString(replica));
   }
 
-  Optional<Seat> seat(String name) {
+  /** The same by a {@link Seat#name}. */
+  public Optional<Seat> seat(String name) {
     return changed.stream().filter(seat -> seat.name().equals(name)).findAny();
   }
 
-  /** The numbers that no machine has at present. */
+  /** The numbers whose replica was removed. */
   public ProcessSet removed() {
-    return ProcessSet.of(changed.stream().filter(Seat::isRemoved).mapToInt(Seat::number).toArray());
+    return removed(Seat::hasReplica);
+  }
+
+  /** The numbers whose memory was removed. */
+  public ProcessSet removedMemories() {
+    return removed(Seat::hasMemory);
+  }
+
+  private ProcessSet removed(Predicate<Seat> kind) {
+    return ProcessSet.of(
+        changed.stream().filter(kind.and(Seat::isRemoved)).mapToInt(Seat::number).toArray());
   }
 
   /** The next version, with this seat. */
@@ -195,49 +207,45 @@ public record MachineList(int group, int version, @Nullable Restored restored, L
       }
       seats.add(seat(number).orElse(new Seat(number, 0, 0, false, addresses)));
     }
-    for (int number = 1; number <= file.memories().size(); number++) {
-      if (number > file.replicas().size() || !seats.get(number - 1).hasMemory()) {
-        Map<String, String> address = Map.of("memory", file.memories().get(number - 1).toString());
-        seats.add(seat(Seat.nameOfMemory(number)).orElse(new Seat(number, 0, 0, false, address)));
+    boolean isResized = restored != null;
+    for (Seat seat : changed) {
+      boolean isAdded = seat.hasReplica() && seat.number() > seats.size();
+      if (isAdded
+          && seat.number() == seats.size() + 1
+          && !(seat.hasMemory() && seat.number() <= file.memories().size())) {
+        seats.add(seat);
+      }
+      isResized |= seat.hasReplica() && seat.hasMemory() && (isAdded || seat.isRemoved());
+    }
+    int replicas = seats.size();
+    for (int number = 1;
+        number <= file.memories().size() || seat(Seat.nameOfMemory(number)).isPresent();
+        number++) {
+      if (number > replicas || !seats.get(number - 1).hasMemory()) {
+        Seat listed = seat(Seat.nameOfMemory(number)).orElse(null);
+        seats.add(
+            listed != null
+                ? listed
+                : new Seat(
+                    number,
+                    0,
+                    0,
+                    false,
+                    Map.of("memory", file.memories().get(number - 1).toString())));
       }
     }
-    boolean isResized = restored != null || !removed().isEmpty();
     for (Seat seat : changed) {
       if (!seats.contains(seat)) {
-        if (seat.number() != seats.size() + 1) {
-          throw new IllegalArgumentException("the group file does not fit machine " + seat.name());
-        }
-        seats.add(seat);
-        isResized = true;
+        throw new IllegalArgumentException("the group file does not fit machine " + seat.name());
       }
     }
-    if (isResized && !areWhole(seats)) {
+    if (isResized && !Seat.areWhole(seats)) {
       throw new IllegalArgumentException(
-          "after this change of machines, each replica must keep a memory on its host: undo the edit of "
-              + file);
+          "a group that adds or removes whole machines must keep each replica's memory on its host, but "
+              + file
+              + " does not");
     }
     return seats;
-  }
-
-  /**
-   * As {@link #seats}, for a change of their number.
-   *
-   * @throws IllegalArgumentException also if a machine lacks a replica or a memory
-   */
-  public List<Seat> wholeSeats(Group group) {
-    List<Seat> seats = seats(group);
-    if (!areWhole(seats)) {
-      throw new IllegalArgumentException(
-          "this needs a replica and a memory on each machine. "
-              + (group.toleratesLies()
-                  ? "Use 'remora client hand-over'"
-                  : "Add and remove single members with 'remora client members', and restore without --on"));
-    }
-    return seats;
-  }
-
-  private static boolean areWhole(List<Seat> seats) {
-    return seats.stream().allMatch(seat -> seat.hasReplica() && seat.hasMemory());
   }
 
   /** A later version, for a new log with this id on these machines alone. */
@@ -247,7 +255,7 @@ public record MachineList(int group, int version, @Nullable Restored restored, L
 
   /** As above, under given rules. */
   public MachineList foundedOn(Group file, ProcessSet founders, int id, Rules rules) {
-    List<Seat> seats = wholeSeats(file);
+    List<Seat> seats = seats(file);
     // This copy may be old, and the new one must outrank those at members and clients.
     MachineList next =
         new MachineList(
@@ -267,12 +275,14 @@ public record MachineList(int group, int version, @Nullable Restored restored, L
     List<YamlMap> replicas = new ArrayList<>(replicaEntries);
     for (Seat seat : changed) {
       int at = seat.number() - 1;
-      if (at == replicas.size() && seat.hasReplica()) {
+      if (at == memories.size() && seat.hasMemory()) {
         memories.add(
             memories
                 .get(0)
                 .only(key -> !Set.of("store", "bind", "metrics").contains(key))
                 .with("spare", "true"));
+      }
+      if (at == replicas.size() && seat.hasReplica()) {
         replicas.add(replicas.get(0).only(key -> false).with("added", "true"));
       }
       seat.addresses()

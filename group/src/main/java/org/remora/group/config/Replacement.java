@@ -79,8 +79,8 @@ public record Replacement(
     if (key == null && (replica != 0 || memory == null)) {
       throw new IllegalArgumentException("a new replica needs a key");
     }
-    if (resize != null && (memory == null || memory.number != replica)) {
-      throw new IllegalArgumentException("only a whole machine can be added or removed");
+    if (resize != null && key != null && memory != null && memory.number != replica) {
+      throw new IllegalArgumentException("only one machine can be added or removed");
     }
   }
 
@@ -97,6 +97,16 @@ public record Replacement(
   /** This replacement, with these hashes of revoked keys. */
   public Replacement revoking(Set<String> hashes) {
     return new Replacement(replica, key, addresses, memory, hashes, resize);
+  }
+
+  /** The number of the changed memory, or else replica; 0 for none. */
+  int number(boolean ofMemory) {
+    return !ofMemory ? replica : memory == null ? 0 : memory.number;
+  }
+
+  /** The {@link Seat#name} of the machine. */
+  public String machine() {
+    return key == null ? Seat.nameOfMemory(number(true)) : Integer.toString(replica);
   }
 
   /** Whether a machine is added. */

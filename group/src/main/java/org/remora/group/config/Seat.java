@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.remora.group.Location;
 import org.remora.socket.Endpoint;
 
 /**
@@ -110,6 +111,39 @@ public record Seat(
     throw new IllegalArgumentException("the group has no machine " + name);
   }
 
+  /** Whether each machine has a replica and a memory. */
+  public static boolean areWhole(List<Seat> seats) {
+    return seats.stream().allMatch(seat -> seat.hasReplica() && seat.hasMemory());
+  }
+
+  /**
+   * The seat of a further machine, under the lowest free number. A number keeps its kind of
+   * machine. A new one has a replica and a memory only if all machines have both.
+   *
+   * @param isMemory whether it is to hold only a memory
+   * @throws IllegalArgumentException if the group has no machines of that kind
+   */
+  public static Seat vacancy(List<Seat> seats, boolean isMemory, Location place) {
+    if (isMemory && areWhole(seats)) {
+      throw new IllegalArgumentException(
+          "each machine of this group has a replica and a memory: add a whole one");
+    }
+    List<Seat> kind = seats.stream().filter(isMemory ? Seat::hasMemory : Seat::hasReplica).toList();
+    Seat free =
+        kind.stream()
+            .filter(seat -> seat.isRemoved && seat.hasReplica() != isMemory)
+            .findFirst()
+            .orElse(null);
+    Seat like = free == null || free.hasMemory() == kind.get(0).hasMemory() ? kind.get(0) : free;
+    Map<String, String> addresses = like.addressesOn(place.host(), place.card(), place.firstPort());
+    if (isMemory || (free == null && !areWhole(seats))) {
+      addresses.keySet().removeIf(key -> key.equals("memory") != isMemory);
+    }
+    return free == null
+        ? new Seat(kind.size() + 1, 1, 1, false, addresses)
+        : free.next(addresses, false);
+  }
+
   /** The names of the keys and certificates of the machine's members. */
   public List<String> members() {
     return Stream.of("process-", "memory-")
@@ -158,14 +192,23 @@ public record Seat(
   }
 
   /**
-   * Whether two machines would listen at the same address for members. A replica and the memory
-   * with its number must not share a host either, because they would then be one machine.
+   * Refuses this seat if another machine listens at the same address for members. A replica and the
+   * memory with its number must not share a host either, because they would then be one machine.
    */
-  public boolean collidesWith(Seat other) {
-    return number == other.number
-        ? at().getHostString().equalsIgnoreCase(other.at().getHostString())
-        : !Collections.disjoint(
-            List.of(at(), at("memory")), List.of(other.at(), other.at("memory")));
+  public void requireOwnAddress(List<Seat> seats) {
+    for (Seat other : seats) {
+      boolean collides =
+          number == other.number
+              ? !name().equals(other.name())
+                  && at().getHostString().equalsIgnoreCase(other.at().getHostString())
+              : !other.isRemoved
+                  && !Collections.disjoint(
+                      List.of(at(), at("memory")), List.of(other.at(), other.at("memory")));
+      if (collides) {
+        throw new IllegalArgumentException(
+            "machine " + other.name() + (other.isRemoved ? " has had" : " has") + " that address");
+      }
+    }
   }
 
   /**

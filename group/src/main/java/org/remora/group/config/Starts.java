@@ -58,7 +58,7 @@ public final class Starts {
   /** The memories that a replica connects to. A crash log may take a removed number up again. */
   static ProcessSet usedMemories(GroupFile file) {
     ProcessSet all = ProcessSet.all(file.memories().size());
-    return file.toleratesLies() ? all.without(file.removed()) : all;
+    return file.toleratesLies() ? all.without(file.removedMemories()) : all;
   }
 
   /**
@@ -199,9 +199,18 @@ public final class Starts {
             : identity;
     Node node = connect(file, self, signer, callerRuns, checked, store);
     if (signer != null) {
-      node.execute(() -> file.removed().stream().forEach(node::disconnect));
+      disconnectRemoved(file, node);
     }
     return node;
+  }
+
+  /** Lets a replica's process stop calling the removed machines. */
+  public static void disconnectRemoved(GroupFile file, Node node) {
+    node.execute(
+        () -> {
+          file.removed().stream().forEach(number -> node.disconnect(number, true, false));
+          file.removedMemories().stream().forEach(number -> node.disconnect(number, false, true));
+        });
   }
 
   private static Node connect(

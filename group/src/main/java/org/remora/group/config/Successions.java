@@ -170,13 +170,20 @@ public final class Successions {
       group.number(
           "the number of the replica", replacement.replica(), group.replicas().size() + further);
     }
-    int machine = memory == null ? replacement.replica() : memory.number();
     boolean isFree =
-        (replacement.adds() && machine > group.memories().size())
-            || removed(group).contains(machine);
-    if (isFree != replacement.adds()) {
+        replacement.key() != null
+            ? replacement.replica() > group.replicas().size()
+                || group.removed().contains(replacement.replica())
+            : replacement.adds();
+    if (isFree != replacement.adds()
+        || (memory != null
+            && isFree
+                != (memory.number() > group.memories().size()
+                    || group.removedMemories().contains(memory.number())))) {
       throw new GroupException(
-          "machine " + machine + (isFree ? " was removed" : " exists already"));
+          "machine "
+              + replacement.machine()
+              + (replacement.adds() ? " exists already" : " was removed"));
     }
     Step step = new Step(group, replacement, generation(group) + 1, signer, note);
     GroupFile next =
@@ -215,7 +222,7 @@ public final class Successions {
     default YamlMap apply(YamlMap top, String list, List<YamlMap> entries, Replacement change) {
       List<YamlMap> changed = new ArrayList<>();
       entries.forEach(entry -> changed.add(apply(list, changed.size() + 1, entry)));
-      if (change.adds() && change.replica() > entries.size()) {
+      if (change.number(list.equals("memories")) > entries.size()) {
         YamlMap shared =
             entries
                 .get(0)
@@ -223,25 +230,21 @@ public final class Successions {
                     key ->
                         list.equals("memories")
                             && !Set.of("store", "bind", "metrics").contains(key));
-        changed.add(apply(list, change.replica(), shared));
+        changed.add(apply(list, entries.size() + 1, shared));
       }
       return top.with(list, changed);
     }
   }
 
-  /** The numbers of the removed machines. */
-  public static ProcessSet removed(GroupFile group) {
-    Step step = group.step();
-    return step == null ? ProcessSet.none() : removed(step);
-  }
-
-  static ProcessSet removed(Step step) {
-    ProcessSet before = removed(step.before);
-    ProcessSet machine =
-        step.replacement.resize() == null
+  /** The numbers of the memories, or else replicas, that are removed after a step. */
+  static ProcessSet removed(Step step, boolean ofMemories) {
+    ProcessSet before = ofMemories ? step.before.removedMemories() : step.before.removed();
+    int number = step.replacement.number(ofMemories);
+    ProcessSet changed =
+        step.replacement.resize() == null || number == 0
             ? ProcessSet.none()
-            : ProcessSet.of(step.replacement.replica());
-    return step.replacement.adds() ? before.without(machine) : before.union(machine);
+            : ProcessSet.of(number);
+    return step.replacement.adds() ? before.without(changed) : before.union(changed);
   }
 
   /** The notes that lead from its file to this group, as text for {@link #with}. */
@@ -428,19 +431,22 @@ public final class Successions {
     ByzantineGroup keys = keys(group);
     long seconds = Math.min(attempt * PROBE_SECONDS, PROBE_SECONDS_MAX);
     // The new machine may not run yet, and the wait for it would only prolong the pause.
-    int arriving =
-        replacement(group)
-            .filter(change -> !change.addresses().isEmpty())
-            .map(Replacement::replica)
-            .orElse(replica);
-    ProcessSet awaited =
-        all ? Starts.usedMemories(group).without(ProcessSet.of(arriving)) : ProcessSet.none();
+    ProcessSet arriving =
+        ProcessSet.of(
+            replacement(group)
+                .map(Replacement::memory)
+                .filter(memory -> memory.listen() != null)
+                .map(Replacement.Memory::number)
+                .stream()
+                .mapToInt(Integer::intValue)
+                .toArray());
+    ProcessSet awaited = all ? Starts.usedMemories(group).without(arriving) : ProcessSet.none();
     try (Node probe = Starts.process(group, replica, keys.verifier(), false)) {
       int lying = keys.log().lyingMemories();
       probe.distrustMemories(lying);
       Platform platform = Platform.current();
       platform.get(
-          probe.defineAtQuorum(keys.region(), lying, group.removed()),
+          probe.defineAtQuorum(keys.region(), lying, group.removedMemories()),
           TimeUnit.SECONDS.toNanos(seconds));
       for (int memory : awaited.stream().toArray()) {
         platform.get(

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.remora.group.Group;
+import org.remora.memory.ProcessSet;
 import org.remora.socket.Endpoint;
 
 /**
@@ -22,14 +23,14 @@ public record Trust(
   public static Trust of(Group group) {
     return new Trust(
         group.toleratesLies(),
-        present(group, group.replicas()),
-        present(group, group.memories()),
+        present(group.replicas(), group.removed()),
+        present(group.memories(), group.removedMemories()),
         group.lyingMemories());
   }
 
-  private static List<Endpoint> present(Group group, List<Endpoint> members) {
+  private static List<Endpoint> present(List<Endpoint> members, ProcessSet removed) {
     return IntStream.range(0, members.size())
-        .filter(at -> !group.removed().contains(at + 1))
+        .filter(at -> !removed.contains(at + 1))
         .mapToObj(members::get)
         .toList();
   }

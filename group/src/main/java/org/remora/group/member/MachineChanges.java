@@ -3,7 +3,6 @@ package org.remora.group.member;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -100,27 +99,33 @@ public final class MachineChanges implements Machines {
 
   @Override
   public CompletableFuture<Integer> add(Location location) {
+    return add(location, false);
+  }
+
+  @Override
+  public CompletableFuture<Integer> addMemory(Location location) {
+    return add(location, true);
+  }
+
+  private CompletableFuture<Integer> add(Location location, boolean isMemory) {
     AtomicInteger number = new AtomicInteger();
     return run((machineList, members) -> {
-          List<Seat> seats = machineList.wholeSeats(keeper.group);
+          List<Seat> seats = machineList.seats(keeper.group);
           // Its store and its services have started as the only ones.
           require(
-              seats.size() > 1,
+              isMemory || keeper.group.replicas().size() > 1,
               "a group that began with one machine grows only by a backup and a restore");
           require(
               !keeper.group.lacksDirectory(),
               "the new machine needs 'directory' in the group file");
-          Seat free = seats.stream().filter(Seat::isRemoved).findFirst().orElse(null);
-          Map<String, String> addresses = addresses(seats.get(0), location);
-          Seat added =
-              free == null
-                  ? new Seat(seats.size() + 1, 1, 1, false, addresses)
-                  : free.next(addresses, false);
+          Seat added = Seat.vacancy(seats, isMemory, location);
           for (Seat seat : seats) {
-            if (!seat.isRemoved() && seat.at().equals(added.at())) {
+            if (!seat.isRemoved()
+                && seat.hasReplica() != isMemory
+                && seat.at().equals(added.at())) {
               require(
-                  seat.generation() > 0 || !members.memories().contains(seat.number()),
-                  "machine " + seat.number() + " has that address");
+                  seat.generation() > 0 || !isMember(seat, members),
+                  "machine " + seat.name() + " has that address");
               number.set(seat.number());
               return null;
             }
@@ -135,22 +140,38 @@ public final class MachineChanges implements Machines {
 
   @Override
   public CompletableFuture<Boolean> admit(int number) {
+    return admit(Integer.toString(number));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> admitMemory(int number) {
+    return admit(Seat.nameOfMemory(number));
+  }
+
+  private CompletableFuture<Boolean> admit(String name) {
     return run(
         (machineList, members) -> {
           // A removal may have overtaken the last step, which is then taken back.
           Step undo =
-              machineList.removed().contains(number) ? removal(number, machineList, members) : null;
+              machineList.seat(name).filter(Seat::isRemoved).isPresent()
+                  ? removal(name, machineList, members)
+                  : null;
           if (undo != null) {
             return undo;
           }
-          present(machineList, number);
-          if (!members.replicas().contains(number)) {
-            return change(Change.Kind.ADD_REPLICA, number, members);
+          Seat seat = Seat.named(name, machineList.seats(keeper.group));
+          if (seat.hasReplica() && !members.replicas().contains(seat.number())) {
+            return change(Change.Kind.ADD_REPLICA, seat.number(), members);
           }
-          return members.memories().contains(number)
+          return isMember(seat, members)
               ? null
-              : change(Change.Kind.ADD_MEMORY, number, members);
+              : change(Change.Kind.ADD_MEMORY, seat.number(), members);
         });
+  }
+
+  private static boolean isMember(Seat seat, Configuration members) {
+    return (!seat.hasReplica() || members.replicas().contains(seat.number()))
+        && (!seat.hasMemory() || members.memories().contains(seat.number()));
   }
 
   @Override
@@ -174,46 +195,47 @@ public final class MachineChanges implements Machines {
           Seat old = Seat.named(name, machineList.seats(keeper.group));
           int number = old.number();
           require(
-              (!old.hasReplica() || members.replicas().contains(number))
-                  && (!old.hasMemory() || members.memories().contains(number)),
+              isMember(old, members),
               "machine " + name + " is no member: remove it, and add the new one");
           Seat next =
-              old.next(addresses(old, location), keepsStores || !keeper.rules.barsReplacedStores());
+              old.next(
+                  old.addressesOn(location.host(), location.card(), location.firstPort()),
+                  keepsStores || !keeper.rules.barsReplacedStores());
           boolean isThere =
               old.addresses().keySet().stream().allMatch(key -> old.at(key).equals(next.at(key)));
           return isThere
               ? null
-              : without(
-                  old.hasReplica() ? number : 0,
-                  members,
-                  publish(machineList, next, old.hasMemory() ? number : 0));
+              : without(old, members, publish(machineList, next, old.hasMemory() ? number : 0));
         });
   }
 
   @Override
   public CompletableFuture<Boolean> remove(int number) {
-    return run(
-        (machineList, members) -> {
-          var unused = machineList.wholeSeats(keeper.group);
-          return removal(number, machineList, members);
-        });
+    return run((machineList, members) -> removal(Integer.toString(number), machineList, members));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> removeMemory(int number) {
+    return run((machineList, members) -> removal(Seat.nameOfMemory(number), machineList, members));
   }
 
   /** Also removes a member that was admitted just before its address went. */
-  private @Nullable Step removal(int number, MachineList machineList, Configuration members) {
-    Seat old = machineList.seat(number).orElseGet(() -> present(machineList, number));
+  private @Nullable Step removal(String name, MachineList machineList, Configuration members) {
+    Seat old =
+        machineList.seat(name).orElseGet(() -> Seat.named(name, machineList.seats(keeper.group)));
+    int number = old.number();
+    // This refuses a list that the members could not follow, before the first step.
+    var unused = machineList.with(old.removed()).seats(keeper.group);
     if (!old.isRemoved() && !keeper.rules.removesAddressLast()) {
-      return without(number, members, publish(machineList, old.removed(), 0));
-    } else if (members.memories().contains(number)) {
-      require(members.memories().size() > 1, "machine " + number + " has the last memory");
-      return without(number, members, change(Change.Kind.REMOVE_MEMORY, number, members));
-    } else if (members.replicas().contains(number)) {
-      return without(number, members, change(Change.Kind.REMOVE_REPLICA, number, members));
+      return without(old, members, publish(machineList, old.removed(), 0));
+    } else if (old.hasMemory() && members.memories().contains(number)) {
+      require(members.memories().size() > 1, "machine " + name + " has the last memory");
+      return without(old, members, change(Change.Kind.REMOVE_MEMORY, number, members));
+    } else if (old.hasReplica() && members.replicas().contains(number)) {
+      return without(old, members, change(Change.Kind.REMOVE_REPLICA, number, members));
     }
     // The address goes last: nobody may stop calling a memory that still counts.
-    return old.isRemoved()
-        ? null
-        : without(number, members, publish(machineList, old.removed(), 0));
+    return old.isRemoved() ? null : without(old, members, publish(machineList, old.removed(), 0));
   }
 
   /** Appends one entry. That has no effect if the state for which it was planned has changed. */
@@ -250,10 +272,8 @@ public final class MachineChanges implements Machines {
   }
 
   private Step publish(MachineList before, Seat seat, int leaving) {
-    for (Seat other : before.seats(keeper.group)) {
-      require(
-          other.isRemoved() || other.name().equals(seat.name()) || !other.collidesWith(seat),
-          "machine " + other.name() + " has that address");
+    if (!seat.isRemoved()) {
+      seat.requireOwnAddress(before.seats(keeper.group));
     }
     MachineList next = before.with(seat);
     require(
@@ -271,8 +291,9 @@ public final class MachineChanges implements Machines {
         : () -> replica.change(new Change(kind, number), members);
   }
 
-  /** First takes the lead from a replica that is to leave; 0 for none. */
-  private Step without(int number, Configuration members, Step step) {
+  /** First takes the lead from a machine that is to leave. */
+  private Step without(Seat leaving, Configuration members, Step step) {
+    int number = leaving.hasReplica() ? leaving.number() : 0;
     require(
         (number != replica.process() && members.replicas().contains(replica.process()))
             || !keeper.rules.onlyStayersChange(),
@@ -284,14 +305,6 @@ public final class MachineChanges implements Machines {
                 leader ->
                     leader == number && number > 0 ? replica.takeLead() : completedFuture(false))
             .thenCompose(led -> step.take());
-  }
-
-  private Seat present(MachineList machineList, int number) {
-    return Seat.named(Integer.toString(number), machineList.wholeSeats(keeper.group));
-  }
-
-  private static Map<String, String> addresses(Seat like, Location location) {
-    return like.addressesOn(location.host(), location.card(), location.firstPort());
   }
 
   private static void require(boolean condition, String refusal) {

@@ -18,6 +18,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.MachineList;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Seat;
+import org.remora.group.config.Starts;
 import org.remora.log.AddressBook;
 import org.remora.memory.Links;
 import org.remora.memory.Node;
@@ -64,7 +65,7 @@ public final class MachineListFollower implements AddressBook.Follower {
     machineList = group.machineList();
     links = node.links(CHANNEL, Value::asText);
     if (machineList.version() > 0) {
-      node.execute(() -> group.removed().stream().forEach(node::disconnect));
+      Starts.disconnectRemoved(group, node);
       background.execute(this::save);
       MachineListFiles.ignoredEdits(group).forEach(LOG::warn);
     }
@@ -87,11 +88,11 @@ public final class MachineListFollower implements AddressBook.Follower {
     Location to = Location.of("127.0.0.2");
     Seat seat = old.next(old.addressesOn(to.host(), to.card(), 0), false);
     MachineList next = MachineList.parse(first.with(seat).text());
+    seat.requireOwnAddress(List.of(old));
     var unused =
         List.of(
             next.equals(first),
             Set.of(seat, old, seat.removed()),
-            seat.collidesWith(old),
             next.removed(),
             GroupFile.of(sample).with(next));
   }
@@ -107,7 +108,7 @@ public final class MachineListFollower implements AddressBook.Follower {
 
   @Override
   public ProcessSet removed() {
-    return machineList.removed();
+    return machineList.removedMemories();
   }
 
   @Override
@@ -179,7 +180,7 @@ public final class MachineListFollower implements AddressBook.Follower {
       Seat seat = machineList.seat(from).filter(Seat::isRemoved).orElse(null);
       if (seat != null && message.word() < machineList.version() && rules.dismissesOldMachines()) {
         if (!leaving.contains(seat)) {
-          node.relocate(from, seat.at(), seat.at("memory"));
+          relocate(seat);
           disconnectLater(seat);
         }
         links.send(from, Value.of(machineList.text()));
@@ -205,17 +206,22 @@ public final class MachineListFollower implements AddressBook.Follower {
             () -> {
               leaving.remove(seat);
               if (machineList.changed().contains(seat)) {
-                node.disconnect(seat.number());
+                node.disconnect(seat.number(), seat.hasReplica(), seat.hasMemory());
               }
             });
   }
 
+  private void relocate(Seat seat) {
+    node.relocate(
+        seat.number(),
+        seat.hasReplica() ? seat.at() : null,
+        seat.hasMemory() ? seat.at("memory") : null);
+  }
+
   private void apply(Seat seat) {
-    if (!seat.isRemoved() || seat.number() > node.processes()) {
-      node.relocate(
-          seat.number(),
-          seat.hasReplica() ? seat.at() : null,
-          seat.hasMemory() ? seat.at("memory") : null);
+    if (!seat.isRemoved()
+        || seat.number() > (seat.hasReplica() ? node.processes() : node.memories())) {
+      relocate(seat);
     }
     if (seat.isRemoved()) {
       disconnectLater(seat);

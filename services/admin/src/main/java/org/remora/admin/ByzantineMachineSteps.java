@@ -14,7 +14,6 @@ import org.remora.group.Group;
 import org.remora.group.Location;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.Replacement;
-import org.remora.group.config.Seat;
 import org.remora.group.config.Successions;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.platform.Platform;
@@ -34,15 +33,15 @@ final class ByzantineMachineSteps extends MachineSteps {
   }
 
   @Override
-  int add(Location location) throws AdminException, InterruptedException {
-    if (Succession.arrivedAt(administered(), location) == 0) {
-      succeed(Succession.addition(group, location));
+  int add(boolean isMemory, Location location) throws AdminException, InterruptedException {
+    if (Succession.arrivedAt(administered(), isMemory, location) == 0) {
+      succeed(Succession.addition(group, isMemory, location));
     }
-    return Succession.arrivedAt(group, location);
+    return Succession.arrivedAt(group, isMemory, location);
   }
 
   @Override
-  void admit(int number) {}
+  void admit(String machine) {}
 
   @Override
   void replace(String machine, Location location) throws AdminException, InterruptedException {
@@ -58,15 +57,18 @@ final class ByzantineMachineSteps extends MachineSteps {
   }
 
   @Override
-  void remove(int number) throws AdminException, InterruptedException {
-    if (!administered().removed().contains(number)) {
-      succeed(Succession.removal(group, number));
+  void remove(String machine) throws AdminException, InterruptedException {
+    if (!Succession.isRemoved(administered(), machine)) {
+      succeed(Succession.removal(group, machine));
     }
     try (SignedClient client = administrator()) {
       client.clients(); // Every service answers this, once the successor has begun.
     } catch (AdminException e) {
       throw new AdminException(
-          "machine " + number + " is removed, but the others do not answer yet: " + e.getMessage());
+          "machine "
+              + machine
+              + " is removed, but the others do not answer yet: "
+              + e.getMessage());
     }
   }
 
@@ -176,7 +178,7 @@ final class ByzantineMachineSteps extends MachineSteps {
           "the group would need %s besides machine %s, but only %s serve; nothing was changed"
               .formatted(
                   needed + (isWhole ? " machines" : " replicas with " + memories + " memories"),
-                  number == 0 ? Seat.nameOfMemory(memory) : number,
+                  change.machine(),
                   others.stream().boxed().toList()));
     }
     moveTo(Succession.end(group, change, admin.patience));
@@ -185,7 +187,7 @@ final class ByzantineMachineSteps extends MachineSteps {
   /** How many memories count for a replica, besides one. */
   private long reached(Optional<String> status, int besides) {
     Map<String, Object> fields = Json.parse(status.orElseThrow());
-    return IntStream.rangeClosed(1, group.memories().size())
+    return ProcessSet.all(group.memories().size()).without(group.removedMemories()).stream()
         .filter(memory -> memory != besides && counts(fields, memory))
         .count();
   }

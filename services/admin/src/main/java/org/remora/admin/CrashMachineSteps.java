@@ -25,19 +25,18 @@ final class CrashMachineSteps extends MachineSteps {
   }
 
   @Override
-  int add(Location location) throws AdminException, InterruptedException {
-    return change("add" + query(location));
+  int add(boolean isMemory, Location location) throws AdminException, InterruptedException {
+    return change((isMemory ? "add-memory" : "add") + query(location));
   }
 
   @Override
-  void admit(int number) throws AdminException, InterruptedException {
-    change("admit/" + number);
+  void admit(String machine) throws AdminException, InterruptedException {
+    change(path("admit", machine));
   }
 
   @Override
   void replace(String machine, Location location) throws AdminException, InterruptedException {
-    String path = machine.startsWith("memory-") ? "replace-memory/" : "replace/";
-    change(path + machine.replaceFirst("^memory-", "") + query(location));
+    change(path("replace", machine) + query(location));
   }
 
   @Override
@@ -46,13 +45,19 @@ final class CrashMachineSteps extends MachineSteps {
   }
 
   @Override
-  void remove(int number) throws AdminException, InterruptedException {
-    change("remove/" + number);
+  void remove(String machine) throws AdminException, InterruptedException {
+    change(path("remove", machine));
   }
 
   @Override
   boolean lead(int replica) throws AdminException, InterruptedException {
     return AdminClient.of(group, group.admins(), 1, admin.patience).lead(replica);
+  }
+
+  private static String path(String verb, String machine) {
+    return verb
+        + (machine.startsWith("memory-") ? "-memory/" : "/")
+        + machine.replaceFirst("^memory-", "");
   }
 
   private static String query(Location at) {

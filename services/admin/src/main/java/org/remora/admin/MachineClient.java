@@ -64,12 +64,22 @@ public final class MachineClient {
 
   /** As {@link Machines#add}. */
   public int add(Location location) throws AdminException, InterruptedException {
-    return steps.add(location);
+    return steps.add(false, location);
+  }
+
+  /** As {@link Machines#addMemory}. */
+  public int addMemory(Location location) throws AdminException, InterruptedException {
+    return steps.add(true, location);
   }
 
   /** As {@link Machines#admit}. A Byzantine group needs no such step. */
   public void admit(int number) throws AdminException, InterruptedException {
-    steps.admit(number);
+    admit(Integer.toString(number));
+  }
+
+  /** The same for a number, or a name such as {@code memory-2}. */
+  public void admit(String machine) throws AdminException, InterruptedException {
+    steps.admit(checked(machine));
   }
 
   /** As {@link Machines#replace}. */
@@ -83,10 +93,14 @@ public final class MachineClient {
    */
   public void replace(String machine, Location location)
       throws AdminException, InterruptedException {
+    steps.replace(checked(machine), location);
+  }
+
+  private static String checked(String machine) {
     if (!machine.matches("(memory-)?-?[0-9]+")) {
       throw new IllegalArgumentException("a machine is named NUMBER or memory-NUMBER");
     }
-    steps.replace(machine, location);
+    return machine;
   }
 
   /** As {@link Machines#move}. */
@@ -96,7 +110,12 @@ public final class MachineClient {
 
   /** As {@link Machines#remove}. */
   public void remove(int number) throws AdminException, InterruptedException {
-    steps.remove(number);
+    remove(Integer.toString(number));
+  }
+
+  /** The same for a number, or a name such as {@code memory-2}. */
+  public void remove(String machine) throws AdminException, InterruptedException {
+    steps.remove(checked(machine));
   }
 
   /**

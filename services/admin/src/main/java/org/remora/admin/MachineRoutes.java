@@ -18,7 +18,7 @@ import org.remora.memory.Value;
  */
 final class MachineRoutes {
   private static final Pattern CHANGE =
-      Pattern.compile("add|(admit|replace|replace-memory|move|remove)/([0-9]{1,9})");
+      Pattern.compile("add(?:-memory)?|(move|(?:admit|replace|remove)(?:-memory)?)/([0-9]{1,9})");
 
   private MachineRoutes() {}
 
@@ -38,10 +38,11 @@ final class MachineRoutes {
     Matcher words = CHANGE.matcher(request.rest());
     if (!words.matches()) {
       throw new HttpException(
-          400, "expected add, admit/N, replace/N, replace-memory/N, move/N or remove/N");
+          400,
+          "expected add, admit/N, replace/N, move/N or remove/N; all but move also as VERB-memory");
     }
-    String verb = Objects.requireNonNullElse(words.group(1), "add");
-    int number = verb.equals("add") ? 0 : Integer.parseInt(words.group(2));
+    String verb = Objects.requireNonNullElse(words.group(1), request.rest());
+    int number = words.group(2) == null ? 0 : Integer.parseInt(words.group(2));
     Machines machines = member.machines();
     return member
         .log()
@@ -51,25 +52,32 @@ final class MachineRoutes {
         .thenCompose(
             members -> {
               // The only member refuses by itself, and says why.
-              boolean isOwn = number == member.number() && !verb.equals("replace-memory");
+              boolean isOwn = number == member.number() && !verb.endsWith("-memory");
               if ((isOwn && members.replicas().size() > 1)
                   || !members.replicas().contains(member.number())) {
                 throw new HttpException(503, "another member must make this change");
               }
               return switch (verb) {
                 case "add" -> machines.add(location(request));
-                case "admit" -> machines.admit(number).thenApply(changed -> number);
-                case "replace" ->
-                    machines.replace(number, location(request)).thenApply(changed -> number);
-                case "replace-memory" ->
-                    machines.replaceMemory(number, location(request)).thenApply(changed -> number);
-                case "move" ->
-                    machines.move(number, location(request)).thenApply(changed -> number);
-                default -> machines.remove(number).thenApply(changed -> number);
+                case "add-memory" -> machines.addMemory(location(request));
+                default -> change(machines, verb, number, request).thenApply(changed -> number);
               };
             })
         .thenApply(machine -> Response.text(200, machine + "\n" + machines.text()))
         .exceptionally(LogRoutes::refused);
+  }
+
+  private static CompletableFuture<Boolean> change(
+      Machines machines, String verb, int number, Request request) {
+    return switch (verb) {
+      case "admit" -> machines.admit(number);
+      case "admit-memory" -> machines.admitMemory(number);
+      case "replace" -> machines.replace(number, location(request));
+      case "replace-memory" -> machines.replaceMemory(number, location(request));
+      case "move" -> machines.move(number, location(request));
+      case "remove" -> machines.remove(number);
+      default -> machines.removeMemory(number);
+    };
   }
 
   private static Location location(Request request) {

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.admin.signed.Succession;
 import org.remora.group.Group;
 import org.remora.group.Location;
+import org.remora.group.config.Seat;
 import org.remora.group.config.Successions;
 
 /** The steps of {@link MachineClient} on one kind of log. Not thread-safe. */
@@ -22,16 +23,16 @@ abstract class MachineSteps {
 
   abstract Group refresh() throws AdminException, InterruptedException;
 
-  abstract int add(Location location) throws AdminException, InterruptedException;
+  abstract int add(boolean isMemory, Location location) throws AdminException, InterruptedException;
 
-  abstract void admit(int number) throws AdminException, InterruptedException;
+  abstract void admit(String machine) throws AdminException, InterruptedException;
 
   abstract void replace(String machine, Location location)
       throws AdminException, InterruptedException;
 
   abstract void move(int number, Location location) throws AdminException, InterruptedException;
 
-  abstract void remove(int number) throws AdminException, InterruptedException;
+  abstract void remove(String machine) throws AdminException, InterruptedException;
 
   abstract boolean lead(int replica) throws AdminException, InterruptedException;
 
@@ -51,7 +52,7 @@ abstract class MachineSteps {
   }
 
   final boolean isWhole() {
-    return Succession.seats(group).stream().allMatch(seat -> seat.hasReplica() && seat.hasMemory());
+    return Seat.areWhole(Succession.seats(group));
   }
 
   final void requireRelease(List<Map<String, Object>> statuses) throws AdminException {

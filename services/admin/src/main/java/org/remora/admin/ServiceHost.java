@@ -103,7 +103,7 @@ public final class ServiceHost implements AutoCloseable {
           boolean isReplaced() {
             if (!succeeds()) {
               return false;
-            } else if (group().removed().contains(number)) {
+            } else if (group().removedMemories().contains(number)) {
               say("was removed; it stops");
             } else if (Successions.hasRevokedCertificate(group(), "memory-" + number)) {
               say("was replaced, and this machine has the revoked certificate; it stops");

@@ -222,10 +222,13 @@ final class CampaignRun {
       }
       case REPLACE -> replace(any, own.nextBoolean());
       case RESIZE -> {
-        if (machines.size() > plan.layout().machines) {
-          remove(any, own.nextBoolean());
+        // The group keeps at least its first numbers of replicas and memories.
+        List<Deployment.Machine> surplus = machines.stream().filter(group::isSurplus).toList();
+        if (surplus.isEmpty()
+            || (machines.size() < plan.layout().machines + 2 && own.nextInt(3) == 0)) {
+          add(plan.layout().replicas < plan.layout().machines && own.nextBoolean());
         } else {
-          add();
+          remove(surplus.get(own.nextInt(surplus.size())), own.nextBoolean());
         }
       }
       case SLOW_LEADER -> leadSlowly(any, Duration.ofMillis(8 + own.nextInt(12)));
@@ -286,19 +289,21 @@ final class CampaignRun {
             });
   }
 
-  private void add() throws IOException {
+  private void add(boolean isMemory) throws IOException {
     SimMachine spare = group.spare();
-    note("add a machine");
+    note(isMemory ? "add a memory" : "add a machine");
     job =
         new Job(
             "add",
-            () -> group.add(spare),
+            () -> group.add(spare, isMemory),
             result -> {
               Deployment.Machine added = (Deployment.Machine) result;
               added.version =
                   group.machines.stream().mapToInt(each -> each.version).max().orElseThrow();
               group.machines.add(added);
-              callers.add(added);
+              if (added.hasReplica) {
+                callers.add(added);
+              }
               job = new Job("admit " + added, () -> group.admit(added), done -> {});
             });
   }

@@ -57,6 +57,7 @@ final class Deployment implements AutoCloseable {
     final String name;
     final int number;
     final boolean hasReplica;
+    final boolean hasMemory;
     SimMachine host;
 
     /** The program of the next start, and that of the last one. */
@@ -76,6 +77,7 @@ final class Deployment implements AutoCloseable {
       name = seat.name();
       number = seat.number();
       hasReplica = seat.hasReplica();
+      hasMemory = seat.hasMemory();
       this.host = host;
     }
 
@@ -279,10 +281,12 @@ final class Deployment implements AutoCloseable {
   }
 
   /** The first half of {@code machine add}. The machine is not among {@link #machines} yet. */
-  CompletableFuture<Machine> add(SimMachine host) {
+  CompletableFuture<Machine> add(SimMachine host, boolean isMemory) {
     return operate(
         (client, admin) -> {
-          String name = Integer.toString(client.add(Location.of(host.host())));
+          Location place = Location.of(host.host());
+          String name =
+              isMemory ? Seat.nameOfMemory(client.addMemory(place)) : "" + client.add(place);
           copyFiles(client.group(), name, host);
           return new Machine(Succession.seat(client.group(), name), host);
         });
@@ -292,10 +296,10 @@ final class Deployment implements AutoCloseable {
   CompletableFuture<Boolean> admit(Machine added) {
     return operate(
         (client, admin) -> {
-          if (!client.answers(added.number)) {
+          if (added.hasReplica && !client.answers(added.number)) {
             throw new AdminException(added + " does not answer");
           }
-          client.admit(added.number);
+          client.admit(added.name);
           return true;
         });
   }
@@ -303,7 +307,7 @@ final class Deployment implements AutoCloseable {
   CompletableFuture<Boolean> remove(Machine machine) {
     return operate(
         (client, admin) -> {
-          client.remove(machine.number);
+          client.remove(machine.name);
           saveList(client.group());
           return true;
         });
@@ -323,6 +327,13 @@ final class Deployment implements AutoCloseable {
       Files.write(copy, Files.readAllBytes(next.file().resolveSibling(name)));
     }
     to.disk().sync();
+  }
+
+  /** Whether the others have as many replicas and memories as the layout began with. */
+  boolean isSurplus(Machine machine) {
+    List<Machine> others = machines.stream().filter(other -> !other.equals(machine)).toList();
+    return others.stream().filter(other -> other.hasReplica).count() >= layout.replicas
+        && others.stream().filter(other -> other.hasMemory).count() >= layout.memories();
   }
 
   List<Machine> replicas() {

@@ -38,6 +38,10 @@ enum Layout {
     this.options = options;
   }
 
+  int memories() {
+    return machines == 2 * replicas ? replicas : machines;
+  }
+
   /** How many machines may fail. */
   int tolerated() {
     return (replicas - 1) / 2;

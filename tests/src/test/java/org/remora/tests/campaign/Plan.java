@@ -46,7 +46,7 @@ record Plan(long seed, Layout layout, Set<Feature> features, List<Step> steps) {
     return switch (feature) {
       case EARLY_LIAR, LEARNER -> layout.byzantine;
       case SLOW_LEADER -> layout == Layout.BYZANTINE_FOUR;
-      case RESIZE -> layout.replicas == layout.machines && layout.replicas > 1;
+      case RESIZE -> layout.replicas > 1;
       case LASTING_FAULT, LOST_DISK, LEAD, REPLACE -> layout.tolerated() > 0;
       default -> true;
     };

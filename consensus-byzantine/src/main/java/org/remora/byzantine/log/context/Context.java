@@ -64,6 +64,6 @@ public record Context(
   public int quorum() {
     return rules.countsQuorums()
         ? config.quorum(process.memories())
-        : Quorum.majority(process.memories() - config.removed().size());
+        : Quorum.majority(process.memories() - config.removedMemories().size());
   }
 }

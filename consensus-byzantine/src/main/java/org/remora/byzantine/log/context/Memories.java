@@ -106,7 +106,7 @@ public final class Memories {
     for (int memory = 1; memory <= process.memories(); memory++) {
       budgets.add(new SeatBudget(process.clock(), config.patienceNanos(), sets.cycle()));
       Memory first =
-          rules.ignored(config.removed()).contains(memory)
+          rules.ignored(config.removedMemories()).contains(memory)
               ? new RemovedMemory(memory)
               : process.memory(memory);
       if (first.connection() != 0 && rules.checksRestartedMemories()) {
@@ -137,7 +137,7 @@ public final class Memories {
     if (config.isNamed() && process instanceof Machine machine) {
       var unused =
           machine
-              .defineAtQuorum(config.region(), config.lyingMemories(), config.removed())
+              .defineAtQuorum(config.region(), config.lyingMemories(), config.removedMemories())
               .exceptionally(
                   refusal -> {
                     // Other failures report the end of the process, which stops the replica anyway.
@@ -365,7 +365,7 @@ public final class Memories {
         those(
             memory ->
                 client(memory).answeredIn() >= 0 && !counts(memory) && !awaitsCertificate(memory));
-    int spare = clients.size() - config.removed().size() - config.quorum(clients.size());
+    int spare = clients.size() - config.removedMemories().size() - config.quorum(clients.size());
     // Until a certificate is read, a replica with entries counts no memory, not even an intact one.
     List<Integer> restarted =
         lost.stream().filter(memory -> client(memory).hasRestarted()).toList();

@@ -24,7 +24,8 @@ public record Config(
     int administrator,
     int lyingMemories,
     String regionName,
-    ProcessSet removed) {
+    ProcessSet removed,
+    ProcessSet removedMemories) {
   /** Upper bound for the numbers of a request and a signature of its own. */
   public static final int REQUEST_BYTES = 128;
 
@@ -60,7 +61,7 @@ public record Config(
    * not lie.
    */
   public int quorum(int memories) {
-    return (memories - removed.size() + lyingMemories) / 2 + 1;
+    return (memories - removedMemories.size() + lyingMemories) / 2 + 1;
   }
 
   /** The bytes of waiting requests from one replica or client at which a replica refuses more. */

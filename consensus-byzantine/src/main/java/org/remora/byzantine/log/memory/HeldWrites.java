@@ -62,7 +62,7 @@ final class HeldWrites {
     distrusts = !config.trustsMemories() && context.rules().avoidsStallingMemories();
     for (int memory = 1, present = 0; memory <= context.process().memories(); memory++) {
       Connection connection = new Connection();
-      boolean isRemoved = config.removed().contains(memory);
+      boolean isRemoved = config.removedMemories().contains(memory);
       connection.spare = isRemoved || ++present > quorum;
       connection.took = isRemoved ? Long.MAX_VALUE / 2 : 0; // never among the fastest
       connections.add(connection);

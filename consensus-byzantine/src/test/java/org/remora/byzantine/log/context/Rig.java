@@ -15,7 +15,23 @@ public final class Rig {
 
   /** Three replicas, of which one may lie, with chunks of 4 bytes. */
   public static final Config CONFIG =
-      new Config(0, 3, 1, 4, 1024, TIMEOUT, 5, 10, 4096, 4, 0, 0, 0, "log", ProcessSet.none());
+      new Config(
+          0,
+          3,
+          1,
+          4,
+          1024,
+          TIMEOUT,
+          5,
+          10,
+          4096,
+          4,
+          0,
+          0,
+          0,
+          "log",
+          ProcessSet.none(),
+          ProcessSet.none());
 
   public final SimWorld world = SimWorld.of(3, 3).build();
   public final History history = new History(Statement.digest(Value.EMPTY));

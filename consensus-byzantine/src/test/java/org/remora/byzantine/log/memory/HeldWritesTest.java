@@ -21,7 +21,23 @@ import org.remora.sim.SimWorld;
 class HeldWritesTest {
   private static final long D = Clock.DELAY_NANOS;
   private static final Config CONFIG =
-      new Config(0, 3, 1, 16, 1024, 2_048 * D, 5, 10, 4096, 4, 0, 0, 1, "log", ProcessSet.none());
+      new Config(
+          0,
+          3,
+          1,
+          16,
+          1024,
+          2_048 * D,
+          5,
+          10,
+          4096,
+          4,
+          0,
+          0,
+          1,
+          "log",
+          ProcessSet.none(),
+          ProcessSet.none());
 
   /** How many of 200 writes take more than a round trip to reach a quorum. */
   private static int delayed(ByzantineLogRules rules) {

@@ -55,6 +55,16 @@ public final class SignedMachines implements Machines {
   }
 
   @Override
+  public CompletableFuture<Integer> addMemory(Location location) {
+    return run(client -> client.addMemory(location));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> admitMemory(int number) {
+    return admit(number);
+  }
+
+  @Override
   public CompletableFuture<Boolean> admit(int number) {
     return CompletableFuture.completedFuture(false);
   }
@@ -85,10 +95,19 @@ public final class SignedMachines implements Machines {
 
   @Override
   public CompletableFuture<Boolean> remove(int number) {
+    return remove(Integer.toString(number));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> removeMemory(int number) {
+    return remove(Seat.nameOfMemory(number));
+  }
+
+  private CompletableFuture<Boolean> remove(String machine) {
     return run(
         client -> {
-          boolean wasThere = !client.refresh().removed().contains(number);
-          client.remove(number);
+          boolean wasThere = !Succession.isRemoved(client.refresh(), machine);
+          client.remove(machine);
           return wasThere;
         });
   }

@@ -3,6 +3,7 @@ package org.remora.admin.signed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,14 +69,18 @@ public final class Succession {
   /** The machines of a group, on either log. The removed ones keep their last addresses. */
   public static List<Seat> seats(Group group) {
     return checked(group, () -> MachineList.of(group).seats(group)).stream()
-        .map(seat -> group.removed().contains(seat.number()) ? seat.removed() : seat)
+        .map(
+            seat ->
+                (seat.hasReplica() ? group.removed() : group.removedMemories())
+                        .contains(seat.number())
+                    ? seat.removed()
+                    : seat)
         .toList();
   }
 
-  /** As {@link #seats}, but refuses a group in which a machine lacks a replica or a memory. */
-  public static List<Seat> wholeSeats(Group group) {
-    var unused = checked(group, () -> MachineList.of(group).wholeSeats(group));
-    return seats(group);
+  /** Whether the machine with a {@link Seat#name} was removed. */
+  public static boolean isRemoved(Group group, String name) {
+    return seats(group).stream().anyMatch(seat -> seat.isRemoved() && seat.name().equals(name));
   }
 
   /** The present machine with a {@link Seat#name}. */
@@ -93,34 +98,33 @@ public final class Succession {
   }
 
   /** The number of the machine that an earlier change has put at this place; 0 for none. */
-  public static int arrivedAt(Group group, Location place) {
-    List<Seat> seats = wholeSeats(group);
-    Seat wanted = moved(seats.get(0), place);
+  public static int arrivedAt(Group group, boolean isMemory, Location place) {
+    Seat wanted = checked(group, () -> Seat.vacancy(seats(group), isMemory, place));
+    Set<String> changed = new HashSet<>();
     for (Group each = group;
         Successions.predecessor(each).isPresent();
         each = Successions.predecessor(each).orElseThrow()) {
-      int number = Successions.replacement(each).orElseThrow().replica();
-      if (number > 0
-          && !seats.get(number - 1).isRemoved()
-          && seats.get(number - 1).at().equals(wanted.at())) {
-        return number;
-      }
+      changed.add(Successions.replacement(each).orElseThrow().machine());
     }
-    return 0;
+    return seats(group).stream()
+        .filter(
+            seat ->
+                !seat.isRemoved() && changed.contains(seat.name()) && seat.at().equals(wanted.at()))
+        .mapToInt(Seat::number)
+        .findFirst()
+        .orElse(0);
   }
 
   /** Plans a further machine under the lowest free number, and generates its keys. */
-  public static Replacement addition(Group group, Location place) {
-    List<Seat> seats = wholeSeats(group);
-    int number = group.removed().stream().min().orElse(seats.size() + 1);
-    if (number > ByzantineLog.PROCESSES_MAX) {
+  public static Replacement addition(Group group, boolean isMemory, Location place) {
+    Seat added = checked(group, () -> Seat.vacancy(seats(group), isMemory, place));
+    if (added.number() > ByzantineLog.PROCESSES_MAX) {
       throw new GroupException(
           "a Byzantine group grows to at most " + ByzantineLog.PROCESSES_MAX + " machines");
     } else if (GroupFile.of(group).lacksDirectory()) {
       throw new GroupException("the new machine needs 'directory' in the group file");
     }
-    Seat added = new Seat(number, 0, 0, false, moved(seats.get(0), place).addresses());
-    return arrival(group, added, new Resize(true, lyingAfter(group, 1)));
+    return arrival(group, added, new Resize(true, lyingAfter(group, added.hasMemory() ? 1 : 0)));
   }
 
   /** Plans an empty machine under a name, and generates its keys; empty if that is there. */
@@ -131,36 +135,39 @@ public final class Succession {
   }
 
   /** Plans the removal of a machine. Nobody keeps the private halves of its new keys. */
-  public static Replacement removal(Group group, int number) {
-    var unused = List.of(wholeSeats(group), seat(group, Integer.toString(number)));
-    int fewest = group.lyingMemories() > 0 ? 4 : 3;
-    if (machines(group) <= fewest) {
+  public static Replacement removal(Group group, String name) {
+    Seat old = seat(group, name);
+    boolean lacksReplicas =
+        old.hasReplica() && group.replicas().size() - group.removed().size() <= 3;
+    int fewest = group.lyingMemories() > 0 && old.hasMemory() ? 4 : 3;
+    if (lacksReplicas || (old.hasMemory() && memories(group) <= fewest)) {
       throw new GroupException(
-          "fewer than "
-              + fewest
-              + " machines would tolerate no liar: replace machine "
-              + number
-              + ", or add another first");
+          "fewer than %d %s would tolerate no %s: replace machine %s, or add another first"
+              .formatted(
+                  old.hasMemory() && memories(group) <= fewest ? fewest : 3,
+                  Seat.areWhole(seats(group))
+                      ? "machines"
+                      : old.hasMemory() && memories(group) <= fewest ? "memories" : "replicas",
+                  old.hasReplica() || fewest > 3 ? "liar" : "failure",
+                  name));
     }
-    Function<String, PublicKey> keys = name -> PrivateKey.generate().publicKey();
-    return new Replacement(
-        number,
-        keys.apply("process"),
+    return change(
+        group,
+        old,
         Map.of(),
-        memory(group, number, keys, null),
-        Set.of(),
-        new Resize(false, lyingAfter(group, -1)));
+        member -> PrivateKey.generate().publicKey(),
+        new Resize(false, lyingAfter(group, old.hasMemory() ? -1 : 0)));
   }
 
-  private static int machines(Group group) {
-    return group.replicas().size() - group.removed().size();
+  private static int memories(Group group) {
+    return group.memories().size() - group.removedMemories().size();
   }
 
   /** A group that tolerates as many lying memories as it can goes on doing so. */
   private static int lyingAfter(Group group, int change) {
     int now = group.lyingMemories();
-    int most = (machines(group) + change - 1) / 3;
-    return now > 0 && now == (machines(group) - 1) / 3 ? most : Math.min(now, most);
+    int most = (memories(group) + change - 1) / 3;
+    return now > 0 && now == (memories(group) - 1) / 3 ? most : Math.min(now, most);
   }
 
   private static Seat moved(Seat like, Location to) {
@@ -169,26 +176,38 @@ public final class Succession {
   }
 
   private static Replacement arrival(Group group, Seat place, @Nullable Resize resize) {
-    for (Seat other : seats(group)) {
-      if (!other.isRemoved() && !other.name().equals(place.name()) && other.collidesWith(place)) {
-        throw new GroupException("machine " + other.name() + " has that address");
-      }
+    try {
+      place.requireOwnAddress(seats(group));
+    } catch (IllegalArgumentException e) {
+      throw new GroupException(String.valueOf(e.getMessage()));
     }
-    int number = place.number();
-    Function<String, PublicKey> keys = name -> newKey(ByzantineGroup.of(group), name);
-    Map<String, String> ofReplica = new TreeMap<>(place.addresses());
-    Replacement.Memory memory =
-        place.hasMemory() ? memory(group, number, keys, ofReplica.remove("memory")) : null;
-    return place.hasReplica()
-        ? new Replacement(
-            number, keys.apply("process-" + number), ofReplica, memory, Set.of(), resize)
-        : new Replacement(0, null, Map.of(), memory, Set.of());
+    return change(
+        group,
+        place,
+        place.addresses(),
+        member -> newKey(ByzantineGroup.of(group), member),
+        resize);
   }
 
-  private static Replacement.Memory memory(
-      Group group, int number, Function<String, PublicKey> keys, @Nullable String address) {
+  /** Gives the members of a machine new keys, and these addresses. */
+  private static Replacement change(
+      Group group,
+      Seat machine,
+      Map<String, String> addresses,
+      Function<String, PublicKey> keys,
+      @Nullable Resize resize) {
+    int number = machine.number();
+    Map<String, String> ofReplica = new TreeMap<>(addresses);
     boolean hasKey = ByzantineGroup.of(group).hasMemoryKeys();
-    return new Replacement.Memory(number, hasKey ? keys.apply("memory-" + number) : null, address);
+    Replacement.Memory memory =
+        machine.hasMemory()
+            ? new Replacement.Memory(
+                number, hasKey ? keys.apply("memory-" + number) : null, ofReplica.remove("memory"))
+            : null;
+    return machine.hasReplica()
+        ? new Replacement(
+            number, keys.apply("process-" + number), ofReplica, memory, Set.of(), resize)
+        : new Replacement(0, null, Map.of(), memory, Set.of(), resize);
   }
 
   /**
