@@ -416,7 +416,7 @@ public final class CoordinationCommand implements Callable<Integer> {
               ? member(group).start(new CoordinationState())
               : byzantine(group)
                   .learner(LearnerFile.read(group, learner).client())
-                  .start(CoordinationService.state(file(group)))) {
+                  .start(LearnerFile.state(file(group)))) {
         capture(member, copy);
       }
       say("changes that other servers accept from now on are not in the export");

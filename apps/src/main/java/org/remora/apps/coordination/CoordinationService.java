@@ -66,15 +66,6 @@ public final class CoordinationService implements HostedService {
     this.say = say;
   }
 
-  /** The state machine of a replica or learner of a group. */
-  static CoordinationState state(Group file) {
-
-    if (!file.toleratesLies()) {
-      return new CoordinationState();
-    }
-    return LearnerFile.state(file);
-  }
-
   /** The state machine of the newest start. */
   public CoordinationState newestState() {
     return state;
@@ -83,7 +74,7 @@ public final class CoordinationService implements HostedService {
   /** Starts a replica. {@code withMemory} says whether its memory runs in this process. */
   public ServiceHost start(MemberStarter starter, boolean withMemory) throws IOException {
     if (lies.inTheLog() != null) {
-      starter.liar(Names.of(lies.inTheLog()), CoordinationService::state);
+      starter.liar(Names.of(lies.inTheLog()), LearnerFile::state);
     }
     opener = (member, port) -> ofReplica(member, withMemory);
     return ServiceHost.start(starter.callerRuns(), this);
@@ -175,7 +166,7 @@ public final class CoordinationService implements HostedService {
 
   @Override
   public StateMachine machine(Group group) {
-    state = state(group);
+    state = LearnerFile.state(group);
     return state;
   }
 

@@ -16,14 +16,12 @@ import org.remora.admin.AdminException;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
-import org.remora.coordination.CoordinationState;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.OfflineBackup;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
 import org.remora.store.KeyValueStore;
-import org.remora.store.StoreServer;
 import org.remora.store.backup.StoreBackup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -114,9 +112,9 @@ final class BackupAction implements Callable<Integer> {
 
     StateMachine machine;
     if (isStore()) {
-      machine = group.toleratesLies() ? KeyValueStore.forClientsOnly() : StoreServer.machine();
+      machine = StoreService.machineOf(group);
     } else if (group.service().orElse("").equals("coordination")) {
-      machine = group.toleratesLies() ? LearnerFile.state(group) : new CoordinationState();
+      machine = LearnerFile.state(group);
     } else {
       throw new BadInputException(
           "--from-stores needs 'service: store' or 'service: coordination' in the group file."

@@ -37,12 +37,7 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
    */
   static HandOver of(Group file, Path next) {
 
-    ByzantineGroup from = file.toleratesLies() ? ByzantineGroup.of(file) : null;
-    if (from == null || from.log().administrator() == 0) {
-      throw new BadInputException(
-          "this group cannot hand its state over to a new group. Only a Byzantine group can, and"
-              + " only if 'administrator' was set in its group file before its first start");
-    }
+    ByzantineGroup from = ClientKeys.administered(file);
     Group successor = Group.readAsWritten(next, null);
     ByzantineGroup to = successor.toleratesLies() ? ByzantineGroup.of(successor) : null;
     if (successor.replicas().size() != file.replicas().size()) {

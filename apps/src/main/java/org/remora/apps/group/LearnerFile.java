@@ -112,8 +112,16 @@ public record LearnerFile(
         .formatted(client, client, clients);
   }
 
-  /** The state machine that the learners, replicas and backups of a Byzantine group must share. */
+  /** Whether the clients of a group connect to learners. */
+  public static boolean areUsedBy(Group group) {
+    return group.toleratesLies() && group.service().orElse("").equals("coordination");
+  }
+
+  /** The state machine that the learners, replicas and backups of a group must share. */
   public static CoordinationState state(Group group) {
+    if (!group.toleratesLies()) {
+      return new CoordinationState();
+    }
     ByzantineGroup keys = ByzantineGroup.of(group);
     ByzantineLog log = keys.log();
     return new CoordinationState(

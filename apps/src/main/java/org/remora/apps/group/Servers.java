@@ -93,7 +93,7 @@ public final class Servers {
     @Override
     public Integer call() {
       Group file = parent.group();
-      if (!file.toleratesLies() || !file.service().orElse("").equals("coordination")) {
+      if (!LearnerFile.areUsedBy(file)) {
         throw new BadInputException(
             "this action needs a group with 'service: coordination' and the section 'byzantine'; "
                 + file

@@ -69,6 +69,10 @@ public final class StoreService implements HostedService {
 
   @Override
   public StateMachine machine(Group group) {
+    return machineOf(group);
+  }
+
+  static StateMachine machineOf(Group group) {
     return group.toleratesLies() ? KeyValueStore.forClientsOnly() : StoreServer.machine();
   }
 

@@ -46,15 +46,10 @@ final class LocalLearners {
     this.file = file;
   }
 
-  /** Whether the clients of a group connect to learners. */
-  static boolean serve(Group file) {
-    return file.toleratesLies() && file.service().orElse("").equals("coordination");
-  }
-
   /** Reads the learners' files, and returns the addresses at which they will listen. */
   List<InetSocketAddress> read(Path groupFile) {
     List<InetSocketAddress> addresses = new ArrayList<>();
-    ByzantineGroup keys = serve(file) ? ByzantineGroup.of(file) : null;
+    ByzantineGroup keys = LearnerFile.areUsedBy(file) ? ByzantineGroup.of(file) : null;
     if (keys == null) {
       return addresses;
     }

@@ -22,6 +22,7 @@ import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.Version;
 import org.remora.apps.group.Hosting;
+import org.remora.apps.group.LearnerFile;
 import org.remora.group.Group;
 import org.remora.log.LogStatus;
 import org.remora.store.StoreClient;
@@ -108,7 +109,7 @@ public final class UpCommand implements Callable<Integer> {
         ready =
             (serving == file.replicas().size() - file.removed().size() || (late && serving > 0))
                 && !group.isPreparing();
-        if (ready && LocalLearners.serve(file)) {
+        if (ready && LearnerFile.areUsedBy(file)) {
           group.learners.start(err);
           say(spec.commandLine().getOut(), announcement(file, group.learners.clients()));
         } else if (ready) {

@@ -180,8 +180,8 @@ class MachineProcessesTest {
                     ? signed
                     : new StoreClient(
                         AdminClient.of(shop.group(), shop.group().clients(), 1, WAIT)))) {
-      assertThat(shop.client("machine add " + shop.nextHost()).err())
-          .contains("a replica and a memory on each machine");
+      assertThat(shop.client("machine add --memory " + shop.hosts.get(-2)).err())
+          .contains("has that address");
       assertThat(shop.client("machine replace memory-2 " + shop.hosts.get(2)).err())
           .contains("machine 2 has that address");
       shop.cluster.kill(shop.hosts.get(-2));
@@ -195,10 +195,15 @@ class MachineProcessesTest {
         shop.change(change);
         load.goesOn(change);
       }
+      shop.change(manual("machine add --memory"));
+      shop.change(manual("machine add"));
+      shop.succeed(manual("machine remove memory"));
+      shop.succeed("machine remove 1");
       // Only the new memories are left.
-      shop.cluster.kill(former, shop.hosts.get(-3));
+      shop.cluster.kill(former, shop.hosts.get(-1), shop.hosts.get(-3), shop.hosts.get(1));
       load.goesOn("the loss of memory 3");
       assertThat(shop.succeed("machine list"))
+          .doesNotContain("memory-1")
           .hasLineCount(6)
           .contains("memory-2 tcp:" + shop.hosts.get(-2), "\n2 tcp:" + shop.hosts.get(2));
     }
@@ -215,6 +220,9 @@ class MachineProcessesTest {
       assertThat(shop.client("machine replace 2 " + shop.nextHost() + " --patience 5").err())
           .contains("2 replicas with 3 memories");
       shop.change("machine replace 4 x.example");
+      assertThat(shop.client("machine remove memory-4").err()).contains("fewer than 4 memories");
+      shop.change(manual("machine add --memory"));
+      shop.succeed("machine remove 5");
       shop.change(manual("machine replace"));
       shop.cluster.kill(shop.hosts.get(1));
       load.goesOn("the loss of machine 1");

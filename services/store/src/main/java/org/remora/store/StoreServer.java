@@ -109,6 +109,11 @@ public final class StoreServer implements AutoCloseable {
     AdminServer.Builder admin = AdminServer.of(member);
     member.group().boundClients(member.number()).ifPresent(admin::listen);
     member.group().boundAdmin(member.number()).ifPresent(admin::alsoListen);
+    admin.restore(
+        file -> {
+          throw new IOException(
+              "a program has started this store, so that program restores it: see the class Restoration");
+        });
     return new StoreServer(admin, member.log(), restored);
   }
 

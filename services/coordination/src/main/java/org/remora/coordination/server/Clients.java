@@ -167,9 +167,8 @@ final class Clients implements StateObserver {
 
   /** Whether the replicas cannot expire a session with this time-out soon: {@link Rule#LEASE}. */
   boolean hasLease(int timeoutMillis) {
-    return !state.trust().toleratesLies()
-        || batches.unconfirmedNanos() < 2_000_000L * timeoutMillis / 3
-        || !state.trust().keeps(Rule.LEASE);
+    return !state.trust().needs(Rule.LEASE)
+        || batches.unconfirmedNanos() < 2_000_000L * timeoutMillis / 3;
   }
 
   /** Closes the connections whose sessions the replicas may expire soon. */

@@ -351,7 +351,7 @@ final class SessionTracker {
       if (silence == null || silence.heard != session.heard) {
         silence = new Silence(session.heard, lived);
       } else if (lived - silence.since > 1_000_000L * session.timeoutMillis) {
-        if (amongLiars && clients.state().trust().keeps(Rule.CLOSE_BEFORE_EXPIRY)) {
+        if (clients.state().trust().needs(Rule.CLOSE_BEFORE_EXPIRY)) {
           clients.lost(session.id);
         }
         clients

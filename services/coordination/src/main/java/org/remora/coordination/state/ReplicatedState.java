@@ -247,8 +247,7 @@ public final class ReplicatedState implements StateLimit.Machine {
     if (error != Errors.OK) {
       return result(error);
     }
-    int server =
-        lies && trust.keeps(Rule.FRAGMENTS_BY_SENDER) ? Trust.code(sender) : fragment.member();
+    int server = trust.needs(Rule.FRAGMENTS_BY_SENDER) ? Trust.code(sender) : fragment.member();
     Value whole = partial.add(server, fragment);
     if (whole == null) {
       return Value.EMPTY;
@@ -443,7 +442,7 @@ public final class ReplicatedState implements StateLimit.Machine {
       case Ops.CHECK -> throw new Refusal(Errors.UNIMPLEMENTED);
       default -> {
         Write write = Write.decode(request.op(), record);
-        if (write.op() == Ops.DELETE_CONTAINER && trust.toleratesLies()) {
+        if (write.op() == Ops.DELETE_CONTAINER && trust.needs(Rule.CONTAINER_PERMISSION)) {
           List<Access> access = Tree.get(root, Paths.parent(write.path())).access();
           require(AccessRules.allows(access, Access.DELETE, identities), Rule.CONTAINER_PERMISSION);
         }

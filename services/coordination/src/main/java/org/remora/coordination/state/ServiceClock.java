@@ -44,7 +44,7 @@ public final class ServiceClock {
 
   /** The time by which TTL nodes expire. */
   long forSweeps() {
-    return trust.toleratesLies() && trust.keeps(Rule.SWEEP_BY_AGREED_TIME) ? agreed : stamp;
+    return trust.needs(Rule.SWEEP_BY_AGREED_TIME) ? agreed : stamp;
   }
 
   /** Takes the reading of a batch. */

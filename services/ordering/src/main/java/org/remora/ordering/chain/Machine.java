@@ -123,9 +123,9 @@ final class Machine implements StateMachine {
 
   private volatile boolean isUpgraded;
 
-  Machine(Chains.Settings settings, Set<Rule> rules, Verdicts verdicts, Observer observer) {
+  Machine(Chains.Settings settings, Set<Rule> kept, Verdicts verdicts, Observer observer) {
     this.settings = settings;
-    this.rules = rules;
+    rules = Rule.in(settings, kept);
     this.verdicts = verdicts;
     this.observer = observer;
     directory = new Directory(settings, rules, observer);
@@ -191,7 +191,7 @@ final class Machine implements StateMachine {
   }
 
   private Stamp authenticate(Origin origin, Stamp stamp) {
-    if (!settings.toleratesLies() || !rules.contains(Rule.AUTHENTIC_SENDER)) {
+    if (!rules.contains(Rule.AUTHENTIC_SENDER)) {
       return stamp;
     }
     if (origin.kind() != Origin.Kind.REPLICA) {
@@ -359,7 +359,7 @@ final class Machine implements StateMachine {
       checkForPeers(chain.config(), envelope, next);
     }
     Signers.requireCorrect(next, settings, rules);
-    if (settings.toleratesLies() && isUpgraded && rules.contains(Rule.MEMBERS_CAN_SIGN)) {
+    if (isUpgraded && rules.contains(Rule.MEMBERS_CAN_SIGN)) {
       crew(next, settings.keys().keySet(), chain.absent()).require();
     }
     allowEnvelopesOf(next);
@@ -376,7 +376,7 @@ final class Machine implements StateMachine {
         verdicts.forget(fingerprint);
         return;
       }
-      if (settings.toleratesLies() && rules.contains(Rule.CHECK_ENVELOPES)) {
+      if (rules.contains(Rule.CHECK_ENVELOPES)) {
         // An earlier item of this command may have changed the configuration.
         verdicts.require(new Question(chain.config(), fingerprint, envelope), now);
         checkForPeers(chain.config(), envelope, chain.config());
@@ -496,7 +496,7 @@ final class Machine implements StateMachine {
       Map<Integer, ByteString> keys = isNewer ? Snapshots.readMap(in, in::readBytes) : Map.of();
       SortedMap<Integer, Introduction> known =
           isNewer ? Snapshots.readMap(in, () -> Introduction.read(in)) : new TreeMap<>();
-      if (settings.toleratesLies() && rules.contains(Rule.FORGET_REPLACED)) {
+      if (rules.contains(Rule.FORGET_REPLACED)) {
         forgetReplaced(keys, known);
       }
       introductions = known;

@@ -20,7 +20,7 @@ final class Signers {
 
   static void requireCorrect(ChannelConfig config, Chains.Settings settings, Set<Rule> rules)
       throws Refusal {
-    if (!settings.toleratesLies() || !rules.contains(Rule.NEEDS_CORRECT_SIGNER)) {
+    if (!Rule.in(settings, rules).contains(Rule.NEEDS_CORRECT_SIGNER)) {
       return;
     }
     if (!config.bft()) {
