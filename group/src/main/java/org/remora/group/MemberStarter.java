@@ -435,7 +435,7 @@ public final class MemberStarter {
         && (group.settings().processes() > 0 || !present.equals(group.members().memories()))) {
       LOG.warn(
           "replica {}: a new log needs the group's first members. If they have changed, name the"
-              + " present ones first: remora client restore FILE --on N,N,N",
+              + " present ones first: remora client restore FILE --on N,N,N. With separate memories, restore into a group from 'remora init'",
           self);
     }
   }

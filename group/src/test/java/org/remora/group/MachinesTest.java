@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.crash.log.Configuration;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.MachineList;
+import org.remora.group.config.Seat;
 import org.remora.memory.ProcessSet;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
@@ -180,6 +181,16 @@ class MachinesTest {
     fleet.remove(5, 1);
     fleet.await("the end of the rival", admitted::isDone);
     fleet.awaitWhole();
+  }
+
+  @Test
+  void aRepeatedAdditionFindsThePlaceOfAReusedNumber() {
+    Seat whole = new Seat(1, 0, 0, false, Map.of("listen", "tcp:a:7200", "memory", "tcp:a:7100"));
+    Seat lone = new Seat(2, 1, 1, true, Map.of("listen", "tcp:b:8001"));
+    Seat first = Seat.vacancy(List.of(whole, lone), false, Location.of("c"));
+    Seat second = Seat.vacancy(List.of(whole, first), false, Location.of("c"));
+    assertThat(first.number()).isEqualTo(2);
+    assertThat(second.addresses()).isEqualTo(first.addresses()).containsOnlyKeys("listen");
   }
 
   @Test

@@ -132,8 +132,13 @@ public final class LogIdentity {
 
   /** Counts the processes and memories up to this number, after a machine was added. */
   public void growTo(int number) {
-    processes = Math.max(processes, number);
-    memories = Math.max(memories, number);
+    growTo(number, number);
+  }
+
+  /** As above, for a group that may have added only one of them. */
+  public void growTo(int processCount, int memoryCount) {
+    processes = Math.max(processes, processCount);
+    memories = Math.max(memories, memoryCount);
   }
 
   /** Calls a listener after each change of {@link #value}, or of what another member names. */

@@ -124,6 +124,7 @@ final class Arrival {
     parent.print(
         object -> {
           object.writeNumberField("machine", number);
+          object.writeStringField("name", machine);
           object.writeFieldName("files");
           object.writeArray(files.toArray(String[]::new), 0, files.size());
           object.writeStringField("command", command);

@@ -62,6 +62,7 @@ final class MachineAction implements Runnable {
                 for (Seat seat : seats) {
                   object.writeStartObject();
                   object.writeNumberField("machine", seat.number());
+                  object.writeStringField("name", seat.name());
                   JsonText.write(seat.addresses(), object);
                   object.writeEndObject();
                 }
@@ -130,14 +131,12 @@ final class MachineAction implements Runnable {
   }
 
   /** The {@link Seat#name} that an argument means. */
-  private static String nameOf(Group group, String given) {
+  private static String nameOf(String given) {
     if (!given.matches("(?i)(memory-)?[+-]?[0-9]{1,9}")) {
       throw new BadInputException("NUMBER must be as 'machine list' prints it, not " + given);
     }
     int number = numberIn(given);
-    boolean isMemory =
-        Character.isLetter(given.charAt(0))
-            || (number > group.replicas().size() && number <= group.memories().size());
+    boolean isMemory = Character.isLetter(given.charAt(0));
     return isMemory ? Seat.nameOfMemory(number) : Integer.toString(number);
   }
 
@@ -147,7 +146,7 @@ final class MachineAction implements Runnable {
 
   private int relocate(String given, String host, Arrival arrival, Arrival.Kind kind) {
     Group group = parent.newest();
-    String machine = nameOf(group, given);
+    String machine = nameOf(given);
     int number = numberIn(machine);
     boolean isMemory = machine.startsWith("memory");
     Location location = arrival.location(spec, group, !isMemory, host);
@@ -188,7 +187,7 @@ final class MachineAction implements Runnable {
       @Parameters(paramLabel = "NUMBER", description = NAME) String given,
       @Mixin Revocation certificates) {
     Group group = parent.newest();
-    String machine = nameOf(group, given);
+    String machine = nameOf(given);
     certificates.within(spec);
     certificates.check(group);
     if (!machine.startsWith("memory")) {
@@ -200,7 +199,10 @@ final class MachineAction implements Runnable {
           client.remove(machine);
           MachineFiles.saveOrWarn(client.group(), parent.err());
           return parent.print(
-              object -> object.writeNumberField("removed", numberIn(machine)),
+              object -> {
+                object.writeNumberField("removed", numberIn(machine));
+                object.writeStringField("name", machine);
+              },
               "Machine " + machine + " is removed. Switch it off.");
         });
   }

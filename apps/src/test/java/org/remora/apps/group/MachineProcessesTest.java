@@ -202,6 +202,11 @@ class MachineProcessesTest {
       // Only the new memories are left.
       shop.cluster.kill(former, shop.hosts.get(-1), shop.hosts.get(-3), shop.hosts.get(1));
       load.goesOn("the loss of memory 3");
+      shop.cluster.kill(shop.hosts.get(2));
+      assertThat(shop.client("machine replace 3 " + shop.nextHost() + " --patience 5").err())
+          .contains("2 replicas", "nothing was changed");
+      shop.start(shop.hosts.get(2), "");
+      load.goesOn("the restart of replica 2");
       assertThat(shop.succeed("machine list"))
           .doesNotContain("memory-1")
           .hasLineCount(6)
@@ -219,10 +224,17 @@ class MachineProcessesTest {
       shop.cluster.kill(shop.hosts.get(-4));
       assertThat(shop.client("machine replace 2 " + shop.nextHost() + " --patience 5").err())
           .contains("2 replicas with 3 memories");
-      shop.change("machine replace 4 x.example");
+      assertThat(shop.client("machine replace 4 " + shop.nextHost()).err())
+          .contains("no machine 4, but memory-4");
+      shop.change("machine replace memory-4 x.example");
       assertThat(shop.client("machine remove memory-4").err()).contains("fewer than 4 memories");
       shop.change(manual("machine add --memory"));
-      shop.succeed("machine remove 5");
+      shop.succeed("machine remove memory-5");
+      shop.change(manual("machine add"));
+      // The shipped service unit does not know that this number has got a replica elsewhere.
+      shop.cluster.kill(shop.hosts.get(-4));
+      shop.start(shop.hosts.get(-4), "replica --group group.yaml --number 4 --auto-memory", "");
+      shop.succeed("machine remove 4");
       shop.change(manual("machine replace"));
       shop.cluster.kill(shop.hosts.get(1));
       load.goesOn("the loss of machine 1");

@@ -149,7 +149,10 @@ final class Shop implements AutoCloseable {
   }
 
   void start(String host, String options) throws IOException {
-    String command = commands.get(host);
+    start(host, commands.get(host), options);
+  }
+
+  void start(String host, String command, String options) throws IOException {
     String ending = command.startsWith("memory ") ? "" : " --until-input-ends";
     ProcessBuilder program =
         classes != null

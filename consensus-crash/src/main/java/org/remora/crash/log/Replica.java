@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.Configuration.Change;
 import org.remora.crash.log.format.Addresses;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Membership;
@@ -186,16 +187,24 @@ public final class Replica
 
   @Override
   public CompletableFuture<Boolean> publish(long version, Value addresses, int leaving) {
-    return publish(new Addresses(version, addresses), leaving);
+    return publish(
+        new Addresses(version, addresses), new Change(Change.Kind.REMOVE_MEMORY, leaving));
   }
 
   /** As {@link #publish}, but without effect if the members change between its check and entry. */
   public CompletableFuture<Boolean> publishAlone(long version, Value addresses, int leaving) {
+    return publishAlone(version, addresses, new Change(Change.Kind.REMOVE_MEMORY, leaving));
+  }
+
+  /**
+   * As above. The log must be able to go on while the member that {@code leaving} removes is away.
+   */
+  public CompletableFuture<Boolean> publishAlone(long version, Value addresses, Change leaving) {
     return this.<Long>ask(index -> index.complete(core.configuration().index()))
         .thenCompose(index -> publish(new Addresses(version, addresses, index), leaving));
   }
 
-  private CompletableFuture<Boolean> publish(Addresses addresses, int leaving) {
+  private CompletableFuture<Boolean> publish(Addresses addresses, Change leaving) {
     Value command = addresses.encode();
     Arguments.checkCommand(command, commandBytes());
     return this.<Value>ask(
@@ -213,6 +222,11 @@ public final class Replica
     addresses.stopsBy(why -> core.refuse(why, "Its stores are kept"));
     process.execute(() -> addresses.removed().stream().forEach(core.founding::answered));
     process.execute(() -> inquireLater(addresses));
+  }
+
+  /** Takes note of added replicas or memories. */
+  void hasGrown() {
+    core.state.identity().growTo(process.processes(), process.memories());
   }
 
   private void inquireLater(AddressBook.Follower addresses) {
@@ -234,7 +248,7 @@ public final class Replica
 
   /** Counts an added machine, and returns the present region, which its memory needs. */
   Region growTo(int machine) {
-    core.state.identity().growTo(machine);
+
     core.admission().growTo(machine);
     return core.layout().region;
   }

@@ -211,7 +211,12 @@ public final class ReplicaStarter {
         addresses,
         content -> {
           int known = node.memories();
+          int replicas = node.processes();
           String why = addresses.follow(content);
+          if (node.memories() > known || node.processes() > replicas) {
+            replica.hasGrown();
+            node.defineEverywhere(HeartbeatOmega.everybody());
+          }
           for (int memory = known + 1; memory <= node.memories(); memory++) {
             prepareAdded(replica, memory, regions);
           }
@@ -222,7 +227,6 @@ public final class ReplicaStarter {
   /** Does for an added machine what the start does for all. */
   private void prepareAdded(Replica replica, int memory, List<Region> regions) {
 
-    node.defineEverywhere(HeartbeatOmega.everybody());
     node.define(memory, replica.growTo(memory));
     var unused =
         defineAt(memory, regions)

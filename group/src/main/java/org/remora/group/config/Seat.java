@@ -108,7 +108,10 @@ public record Seat(
         throw new IllegalArgumentException(name + " is part of machine " + seat.name());
       }
     }
-    throw new IllegalArgumentException("the group has no machine " + name);
+    boolean isMemory =
+        seats.stream().anyMatch(seat -> !seat.isRemoved && seat.name().equals("memory-" + name));
+    throw new IllegalArgumentException(
+        "the group has no machine " + name + (isMemory ? ", but memory-" + name : ""));
   }
 
   /** Whether each machine has a replica and a memory. */
@@ -134,10 +137,14 @@ public record Seat(
             .filter(seat -> seat.isRemoved && seat.hasReplica() != isMemory)
             .findFirst()
             .orElse(null);
-    Seat like = free == null || free.hasMemory() == kind.get(0).hasMemory() ? kind.get(0) : free;
-    Map<String, String> addresses = like.addressesOn(place.host(), place.card(), place.firstPort());
-    if (isMemory || (free == null && !areWhole(seats))) {
+    // The ports must not depend on the free seat: a repeated command has to find the same place.
+    Map<String, String> addresses =
+        kind.get(0).addressesOn(place.host(), place.card(), place.firstPort());
+    if (isMemory || !(free == null ? areWhole(seats) : free.hasMemory())) {
       addresses.keySet().removeIf(key -> key.equals("memory") != isMemory);
+    } else if (free != null) {
+      free.addressesOn(place.host(), place.card(), place.firstPort())
+          .forEach(addresses::putIfAbsent);
     }
     return free == null
         ? new Seat(kind.size() + 1, 1, 1, false, addresses)

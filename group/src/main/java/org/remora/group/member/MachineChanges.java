@@ -133,7 +133,7 @@ public final class MachineChanges implements Machines {
           require(
               added.number() <= MACHINES_MAX,
               "a group grows to at most " + MACHINES_MAX + " machines");
-          return publish(machineList, added, 0);
+          return publish(machineList, added, false);
         })
         .thenApply(changed -> number.get());
   }
@@ -203,9 +203,7 @@ public final class MachineChanges implements Machines {
                   keepsStores || !keeper.rules.barsReplacedStores());
           boolean isThere =
               old.addresses().keySet().stream().allMatch(key -> old.at(key).equals(next.at(key)));
-          return isThere
-              ? null
-              : without(old, members, publish(machineList, next, old.hasMemory() ? number : 0));
+          return isThere ? null : without(old, members, publish(machineList, next, true));
         });
   }
 
@@ -227,7 +225,7 @@ public final class MachineChanges implements Machines {
     // This refuses a list that the members could not follow, before the first step.
     var unused = machineList.with(old.removed()).seats(keeper.group);
     if (!old.isRemoved() && !keeper.rules.removesAddressLast()) {
-      return without(old, members, publish(machineList, old.removed(), 0));
+      return without(old, members, publish(machineList, old.removed(), false));
     } else if (old.hasMemory() && members.memories().contains(number)) {
       require(members.memories().size() > 1, "machine " + name + " has the last memory");
       return without(old, members, change(Change.Kind.REMOVE_MEMORY, number, members));
@@ -235,7 +233,9 @@ public final class MachineChanges implements Machines {
       return without(old, members, change(Change.Kind.REMOVE_REPLICA, number, members));
     }
     // The address goes last: nobody may stop calling a memory that still counts.
-    return old.isRemoved() ? null : without(old, members, publish(machineList, old.removed(), 0));
+    return old.isRemoved()
+        ? null
+        : without(old, members, publish(machineList, old.removed(), false));
   }
 
   /** Appends one entry. That has no effect if the state for which it was planned has changed. */
@@ -271,7 +271,7 @@ public final class MachineChanges implements Machines {
             });
   }
 
-  private Step publish(MachineList before, Seat seat, int leaving) {
+  private Step publish(MachineList before, Seat seat, boolean isAway) {
     if (!seat.isRemoved()) {
       seat.requireOwnAddress(before.seats(keeper.group));
     }
@@ -280,9 +280,14 @@ public final class MachineChanges implements Machines {
         next.text().length() + 2 * Long.BYTES + Integer.BYTES <= replica.commandBytes(),
         "the list of machines outgrows an entry: run 'remora client resize --entry-bytes' first");
     Value text = Value.of(next.text());
-    return leaving != 0 && keeper.rules.takesOneMachineAway()
+    Change leaving =
+        new Change(
+            seat.hasMemory() ? Change.Kind.REMOVE_MEMORY : Change.Kind.REMOVE_REPLICA,
+            seat.number());
+    return isAway && keeper.rules.takesOneMachineAway()
         ? () -> replica.publishAlone(next.version(), text, leaving)
-        : () -> replica.publish(next.version(), text, leaving);
+        : () ->
+            replica.publish(next.version(), text, isAway && seat.hasMemory() ? seat.number() : 0);
   }
 
   private Step change(Change.Kind kind, int number, Configuration members) {

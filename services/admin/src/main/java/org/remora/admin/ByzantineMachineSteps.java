@@ -67,7 +67,8 @@ final class ByzantineMachineSteps extends MachineSteps {
       throw new AdminException(
           "machine "
               + machine
-              + " is removed, but the others do not answer yet: "
+              + " is removed, but the others do not answer yet"
+              + (isWhole() ? ": " : " (memories on release 0.4 need an upgrade first): ")
               + e.getMessage());
     }
   }
@@ -149,8 +150,10 @@ final class ByzantineMachineSteps extends MachineSteps {
     Group next = Successions.after(group, change);
     int memories = Succession.quorum(next);
     boolean isWhole = isWhole();
-    // The replica of a whole machine stands for its memory.
-    int needed = isWhole ? memories : Succession.faults(next) + 1;
+    // Checkpoints, and the note that could undo this change, need n − f replicas. The replica of a
+    // whole machine stands for its memory.
+    int correct = next.replicas().size() - next.removed().size() - Succession.faults(next);
+    int needed = isWhole ? Math.max(memories, correct) : correct;
     long end = Platform.current().nanoTime() + admin.patience.toNanos();
     while (true) {
       List<Optional<String>> statuses = admin.statuses();

@@ -54,9 +54,8 @@ public final class ChangeGuard {
     enqueue(new Check(request, result, append, false));
   }
 
-  /** As {@link #check}, for a memory that is away for a while, and still counts in the majority. */
-  public void checkAbsence(int memory, CompletableFuture<Value> result, Runnable append) {
-    Change change = new Change(Change.Kind.REMOVE_MEMORY, memory);
+  /** As {@link #check}, for a member that is away for a while, and still counts in the majority. */
+  public void checkAbsence(Change change, CompletableFuture<Value> result, Runnable append) {
     enqueue(
         new Check(new Membership.Request(change, Membership.Request.ANY), result, append, true));
   }
@@ -221,11 +220,11 @@ public final class ChangeGuard {
     }
 
     private int needed() {
-      if (isAbsence) {
-        return core.rules().quorum(core.configuration().deciding().size());
-      }
       if (ofReplica) {
-        return core.isKeptByMajority() ? core.rules().stores(remaining().size()) : 1;
+        int replicas = (isAbsence ? core.configuration().replicas() : remaining()).size();
+        return core.isKeptByMajority() ? core.rules().stores(replicas) : 1;
+      } else if (isAbsence) {
+        return core.rules().quorum(core.configuration().deciding().size());
       }
       return remaining().isEmpty() ? 1 : core.rules().quorum(remaining().size());
     }
@@ -234,9 +233,12 @@ public final class ChangeGuard {
       List<Integer> silent = remaining().without(live).stream().boxed().toList();
       if (isAbsence) {
         return String.format(
-            "cannot do without machine %d: the log needs %d memories, but only %s of the others"
+            "cannot do without machine %d: the log needs %d %s, but only %s of the others"
                 + " answer. Start or add another machine first; nothing was changed",
-            change.number(), needed(), answering().stream().boxed().toList());
+            change.number(),
+            needed(),
+            ofReplica ? "replicas" : "memories",
+            answering().stream().boxed().toList());
       }
       if (ofReplica && needed() == 1) {
         return String.format(
