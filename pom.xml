@@ -30,6 +30,7 @@
     <module>bench/harness</module>
     <module>bench/subjects</module>
     <module>services/admin</module>
+    <module>campaign</module>
     <module>services/store</module>
     <module>services/coordination</module>
     <module>services/ordering</module>

@@ -70,6 +70,11 @@
       </dependency>
       <dependency>
         <groupId>org.remora</groupId>
+        <artifactId>remora-campaign</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.remora</groupId>
         <artifactId>remora-store</artifactId>
         <version>${project.version}</version>
       </dependency>

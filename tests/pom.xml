@@ -118,6 +118,12 @@
     </dependency>
     <dependency>
       <groupId>org.remora</groupId>
+      <artifactId>remora-campaign</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.remora</groupId>
       <artifactId>remora-store</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

@@ -88,6 +88,7 @@ public final class MemberStarter {
         MachineListFiles.ownNumber(
             group, "the number of the member", number, group.replicas().size());
     withMemory = group.hasMemoryBeside(self);
+    forTests = group.isForTests();
     heartbeatNanos = group.heartbeats().periodNanos();
   }
 

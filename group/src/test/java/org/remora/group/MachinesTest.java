@@ -7,11 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.crash.log.Configuration;
@@ -22,13 +18,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
-/**
- * Machines are added, replaced and removed under load, and no other member restarts.
- *
- * <p>Machines crash after any event of a change, or in the middle of a write to the disk, and the
- * change is repeated at any member. Old machines return with or without the new list, and must
- * stop. The campaign fails unless a crash has met each state between two entries of a change.
- */
+/** Machines are added, replaced and removed under load, and no other member restarts. */
 class MachinesTest {
   @ParameterizedTest
   @MethodSource("org.remora.group.Site#seeds")
@@ -54,43 +44,6 @@ class MachinesTest {
     fleet.machine(fleet.get(Site.replica(fleet.members.get(4)).leader())).powerCut();
     fleet.write(3);
     assertThat(atChanges).isLessThan(fleet.longestWait).isLessThan(Duration.ofMillis(130));
-  }
-
-  @Search
-  @ParameterizedTest
-  @MethodSource("org.remora.group.Site#seeds")
-  void killsAtAnyStepLoseNothing(long seed) throws Exception {
-    new MachineRun(seed).play();
-  }
-
-  @Search
-  @Test
-  @Timeout(value = 3, unit = TimeUnit.HOURS)
-  void campaign() throws Exception {
-    // Each state between two entries of a change, in which no crash has happened yet.
-    Set<String> missing =
-        new TreeSet<>(
-            List.of(
-                "lead",
-                "add",
-                "add address",
-                "admit",
-                "admit replica",
-                "admit replica memory",
-                "replace",
-                "replace address",
-                "move",
-                "move address",
-                "remove",
-                "remove memory",
-                "remove replica memory"));
-    int runs = Integer.getInteger("remora.campaign.schedules", 10_000) / 10;
-    for (int run = 0; run < runs || (run < 200 && !missing.isEmpty()); run++) {
-      MachineRun next = new MachineRun(Seeds.SEED + run);
-      next.play();
-      missing.removeAll(next.interrupted);
-    }
-    assertThat(missing).isEmpty();
   }
 
   @Search

@@ -57,6 +57,7 @@ public final class GroupFile implements Group {
   private final Bindings bindings;
   private Successions.@Nullable Step step;
   private MachineList machineList;
+  private boolean isForTests;
 
   /** Read once, because checking the public keys is slow. */
   private volatile @Nullable ByzantineGroup byzantine;
@@ -223,7 +224,20 @@ public final class GroupFile implements Group {
     GroupFile copy = new GroupFile(text, transport, credentials, data);
     copy.step = from;
     copy.machineList = machineList;
+    copy.isForTests = isForTests;
     return copy;
+  }
+
+  /** This group, whose members take frequent snapshots and start quickly. */
+  public GroupFile forTests() {
+    GroupFile copy = copy(top, directory, step);
+    copy.isForTests = true;
+    return copy;
+  }
+
+  /** Whether the group is one of {@link #forTests}. */
+  public boolean isForTests() {
+    return isForTests;
   }
 
   /** The machines that differ from the file. */

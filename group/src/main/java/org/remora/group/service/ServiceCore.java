@@ -377,4 +377,9 @@ public final class ServiceCore {
     var unused = limit.restore(next.limitVotes);
     limit.setSize(next.size.bytes);
   }
+
+  /** The application's state, for a test that checks it between two commands. */
+  public Object state() {
+    return state.get();
+  }
 }

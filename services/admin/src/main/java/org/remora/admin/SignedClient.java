@@ -16,11 +16,9 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -85,8 +83,7 @@ public final class SignedClient implements AutoCloseable {
   private final int commandBytes;
   private volatile List<HttpClient> http;
 
-  /** For each replica, the exchanges that have not ended. */
-  private final List<Set<CompletableFuture<?>>> exchanges = new ArrayList<>();
+  private final List<ExchangeWindow> exchanges = new ArrayList<>();
 
   /**
    * By replica, the requests that are under way, each with the step after its failure. Keys are
@@ -154,11 +151,11 @@ public final class SignedClient implements AutoCloseable {
     this.patience = patience;
     this.security = security;
     answerBytesMax = Math.max(log.entryBytes(), log.chunkBytes() + CHUNK_HEADER_BYTES_MAX);
-    http = security.connections(replicas.size(), ANSWER_MAX);
+    http = security.connections(replicas.size(), ExchangeWindow.PATIENT);
     first = log;
     commandBytes = log.clientBytes() - signer.key().length(); // a request may carry the key
     while (exchanges.size() < Math.max(replicas.size(), ByzantineLog.PROCESSES_MAX)) {
-      exchanges.add(ConcurrentHashMap.newKeySet()); // A successor may have more replicas.
+      exchanges.add(new ExchangeWindow(thread)); // A successor may have more replicas.
     }
     SessionSeed seed = new SessionSeed(platform.random().nextLong(), platform.currentTimeMillis());
     client = new ByzantineClient(log, number, signer, seed, thread, this::ask);
@@ -213,7 +210,7 @@ public final class SignedClient implements AutoCloseable {
         ByzantineGroup keys = ByzantineGroup.of(next);
         Signer signer = keys.ofClient(number);
         // Replies are not signed, so only the revocation keeps a replaced replica from answering.
-        http = Access.ofClient(next).connections(next.replicas().size(), ANSWER_MAX);
+        http = Access.ofClient(next).connections(next.replicas().size(), ExchangeWindow.PATIENT);
         thread.execute(() -> continueIn(keys.log(), signer, Follower.ports(next)));
         return;
       }
@@ -387,11 +384,7 @@ public final class SignedClient implements AutoCloseable {
                 thread);
   }
 
-  /**
-   * The body of one replica's answer. A Byzantine replica may never finish its answers, while the
-   * others let the client go on at full speed. So the open exchanges are limited in number, too.
-   */
-  @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
+  /** The body of one replica's answer. */
   private CompletableFuture<Value> exchange(int replica, String path, HttpRequest.Builder request) {
     try {
       String authority = AdminClient.forUri(replicas.get(replica - 1));
@@ -399,15 +392,11 @@ public final class SignedClient implements AutoCloseable {
     } catch (UnknownHostException e) {
       return CompletableFuture.failedFuture(e);
     }
-    Set<CompletableFuture<?>> open = exchanges.get(replica - 1);
-    if (open.size() >= EXCHANGES_MAX) {
-      return CompletableFuture.failedFuture(
-          new IOException("it has not answered " + EXCHANGES_MAX + " requests"));
-    }
-    CompletableFuture<HttpResponse<byte[]>> answer =
-        BoundedBody.exchange(http.get(replica - 1), request, answerBytesMax, ANSWER_MAX);
-    open.add(answer);
-    return answer.whenComplete((whole, failure) -> open.remove(answer)).thenApply(this::body);
+    HttpClient connections = http.get(replica - 1);
+    return exchanges
+        .get(replica - 1)
+        .send(timeout -> BoundedBody.exchange(connections, request, answerBytesMax, timeout))
+        .thenApply(this::body);
   }
 
   private Value body(HttpResponse<byte[]> answer) {
@@ -502,6 +491,6 @@ public final class SignedClient implements AutoCloseable {
   public void close() {
     thread.close();
     following.close();
-    exchanges.forEach(open -> open.forEach(exchange -> exchange.cancel(true)));
+    exchanges.forEach(ExchangeWindow::close);
   }
 }

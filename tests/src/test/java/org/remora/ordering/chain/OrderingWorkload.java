@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.hyperledger.fabric.protos.common.Block;
+import org.remora.campaign.Workload;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
 import org.remora.ordering.chain.Commands.Cut;
 import org.remora.ordering.chain.Commands.Frame;
 import org.remora.ordering.chain.Commands.Stamp;
 import org.remora.ordering.config.Blocks;
-import org.remora.tests.members.Workload;
 
 /** Each member joins one channel, and then sends envelopes and votes to cut blocks. */
 public final class OrderingWorkload implements Workload {

@@ -12,12 +12,12 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.remora.campaign.internal.Damage;
 import org.remora.group.StoreReport;
 import org.remora.memory.files.JournalNote;
 import org.remora.sim.disk.SimDisk.Operation;
 import org.remora.socket.Durability.Policy;
 import org.remora.socket.host.JournalStore;
-import org.remora.tests.disk.Damage;
 import org.remora.tests.disk.Trial;
 import org.remora.tests.support.Seeds;
 

@@ -12,7 +12,9 @@ final class KeptLogs {
   private KeptLogs() {}
 
   static void keep(Path directory, String name) throws IOException {
-    Path to = Files.createDirectories(Path.of("target", "logs", name));
+    Path to =
+        Files.createDirectories(
+            Path.of(System.getProperty("remora.test.logs", "target/logs"), name));
     try (Stream<Path> files = Files.list(directory)) {
       List<Path> logs = files.filter(file -> file.toString().endsWith(".log")).toList();
       for (Path log : logs) {

@@ -3,9 +3,14 @@ package org.remora.tests.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,6 +21,7 @@ import org.remora.group.TestGroup;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.memory.Value;
+import org.remora.sim.cluster.SimMachine;
 import org.remora.sim.disk.SimDisk;
 import org.remora.tests.log.Sum;
 import org.remora.tests.support.Search;
@@ -80,11 +86,21 @@ class KeptEntriesTest {
     /** The leader's disk is lost, and the others restart with what they have stored. */
     void loseLeader() throws IOException {
       List.of(leader, second, third).forEach(group::kill);
-      Copies.wipe(group.simulation().machine(leader).disk(), leader);
+      wipe(leader);
       for (int number : List.of(second, third)) {
         repairStore(number);
         group.restart(number);
       }
+    }
+
+    void wipe(int number) throws IOException {
+      SimDisk disk = group.simulation().machine(number).disk();
+      try (Stream<Path> files = Files.walk(disk.path("/data/member-" + number))) {
+        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(file);
+        }
+      }
+      disk.sync();
     }
 
     long sumAt(int number) {
@@ -189,7 +205,7 @@ class KeptEntriesTest {
       three.breakStore(three.third);
       assertThat(three.appendsMany()).isTrue();
       three.group.kill(three.second);
-      Copies.wipe(three.group.simulation().machine(three.second).disk(), three.second);
+      three.wipe(three.second);
       three.group.simulation().runFor(Duration.ofMillis(10));
       long before = three.answered;
       assertThat(three.appendsMany()).isFalse();
@@ -254,6 +270,28 @@ class KeptEntriesTest {
         assertThat(three.group.member(number).log().append(ONE).join().word())
             .isEqualTo(MANY + 1 + number);
       }
+    }
+  }
+
+  /** The log is idle from the failure on, so no later entry brings another snapshot. */
+  @Test
+  void aMemberIsHealthyAgainAfterAFailedSnapshot() throws Exception {
+    try (TestGroup<Member> group = TestGroup.of(1, Sum::new).seed(Seeds.SEED).start()) {
+      Log log = group.member(1).log();
+      SimMachine machine = group.simulation().machine(1);
+      machine.onDisk(
+          (operation, path) -> {
+            if (operation == SimDisk.Operation.WRITE && path.toString().contains("snapshot")) {
+              throw new IOException("No space left on device");
+            }
+          });
+      for (int i = 0; i < 100 && log.summary().join().health().serves(); i++) {
+        log.append(Value.ofWord(1)).join();
+        group.simulation().runFor(Duration.ofMillis(200));
+      }
+      assertThat(log.summary().join().health()).isEqualTo(LogStatus.Health.DISK_FAILS);
+      machine.onDisk((operation, path) -> {});
+      group.await("a healthy member", () -> log.summary().join().health().serves());
     }
   }
 }

@@ -104,9 +104,9 @@ class StalledAnswersTest {
           assertThat(client.set("key", "value " + i).done()).isTrue();
         }
         assertThat(client.get("key")).contains("value " + (puts - 1));
-        // Each exchange keeps its place until its time is over, so a slow machine permits more.
+        // Two connections at first, and then one at a time: a slow replica could not take more.
         long periods = 1 + (System.nanoTime() - start) / SignedClient.ANSWER_MAX.toNanos();
-        assertThat((long) accepted.get()).isBetween(1L, periods * SignedClient.EXCHANGES_MAX);
+        assertThat((long) accepted.get()).isBetween(1L, periods + 1);
         await("the end of all exchanges").until(() -> closed.get() >= accepted.get());
       }
     } finally {

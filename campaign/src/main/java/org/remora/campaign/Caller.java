@@ -1,0 +1,125 @@
+package org.remora.campaign;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.ClosedReplicaException;
+import org.remora.group.Group;
+import org.remora.group.Member;
+import org.remora.log.LogStatus;
+import org.remora.log.internal.ReleaseExchange;
+import org.remora.memory.release.Release;
+import org.remora.sim.cluster.SimMachine;
+
+/** A client, a learner, or the program in which a member runs. */
+final class Caller {
+  /** Null unless a replica runs in this program. */
+  final @Nullable Machine machine;
+
+  final List<Call> open = new ArrayList<>();
+  private final CampaignRun run;
+  private final String name;
+  private Application.@Nullable Requests requests;
+  private @Nullable Member member;
+
+  /** A request, and the member's health just before it. */
+  record Call(Duration at, CompletableFuture<?> answer, CompletableFuture<LogStatus> health) {}
+
+  Caller(CampaignRun run, Machine machine) {
+    this.run = run;
+    this.machine = machine;
+    name = "member " + machine;
+  }
+
+  /** Starts a client or a learner on a machine of its own. */
+  Caller(CampaignRun run, int key, boolean isLearner) throws IOException {
+    this.run = run;
+    machine = null;
+    name = (isLearner ? "learner " : "client ") + key;
+    SimMachine host = run.group.install(Deployment.OPERATOR + key);
+    Group known = Deployment.groupAt(host);
+    requests = host.run(() -> run.application.remote(this, known, key, isLearner));
+  }
+
+  /** Follows the restarts of a member. Returns whether the caller runs, on a correct machine. */
+  boolean runs() {
+    Member now = machine == null || machine.isFaulty ? null : machine.member().orElse(null);
+    if (machine != null && !Objects.equals(now, member)) {
+      member = now;
+      open.clear();
+      requests = now == null ? null : run.application.at(this, now);
+    }
+    open.removeIf(call -> call.answer.isDone());
+    return requests != null;
+  }
+
+  /** The requests of a caller that {@link #runs}. */
+  Application.Requests requests() {
+    return Objects.requireNonNull(requests);
+  }
+
+  CompletableFuture<?> command() {
+    Duration start = run.now();
+    return watch(requests().command().thenRun(() -> answered(start)), "a command");
+  }
+
+  private void answered(Duration calledAt) {
+    run.latencies.add(run.now().minus(calledAt));
+    if (member != null
+        && member
+            .log()
+            .feature(ReleaseExchange.class)
+            .filter(each -> !each.features().isOn(Release.LIMITS))
+            .isPresent()) {
+      run.situations.add(Coverage.LATE_FEATURE);
+      run.isFullBeforeLimit |= run.latencies.size() > 50;
+    }
+  }
+
+  /** Whether these are the requests of its present process. */
+  boolean uses(Application.Requests some) {
+    return some.equals(requests);
+  }
+
+  CompletableFuture<?> read() {
+    return watch(requests().read(), "a read");
+  }
+
+  /** Counts a request as open, and checks its failure. */
+  <T> CompletableFuture<T> watch(CompletableFuture<T> answer, String what) {
+    var health = member == null ? new CompletableFuture<LogStatus>() : member.log().summary();
+    var unused =
+        health.thenAccept(
+            status -> {
+              run.situations.add(status.health().name());
+              run.require(
+                  status.health() == LogStatus.Health.UP || !status.detail().isEmpty(),
+                  Oracle.HEALTH,
+                  () -> name + " is " + status.health() + " without a cause");
+            });
+    open.add(new Call(run.now(), answer, health));
+    return answer.whenComplete((result, why) -> check(why, what));
+  }
+
+  void check(@Nullable Throwable thrown, String what) {
+    Throwable why = cause(thrown);
+    run.require(
+        why == null || (machine != null && why instanceof ClosedReplicaException),
+        Oracle.ANSWERS,
+        () -> what + " at " + name + " has failed: " + why);
+  }
+
+  static @Nullable Throwable cause(@Nullable Throwable thrown) {
+    return thrown instanceof CompletionException ? thrown.getCause() : thrown;
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

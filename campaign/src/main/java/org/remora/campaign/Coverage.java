@@ -1,0 +1,103 @@
+package org.remora.campaign;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.remora.byzantine.log.Liar;
+import org.remora.memory.Names;
+
+/** Counts what the runs have reached: situations, and each pair of features. */
+final class Coverage {
+  // What a run must meet now and then, and cannot draw.
+  static final String CRASH_WITHIN_A_WRITE = "CRASH_WITHIN_A_WRITE";
+  static final String STOP_FOR_A_BAD_DISK = "STOP_FOR_A_BAD_DISK";
+  static final String REFUSED_CHANGE_OF_MACHINES = "REFUSED_CHANGE_OF_MACHINES";
+  static final String MIGRATION = "MIGRATION";
+  static final String BACKUP = "FINISHED_BACKUP";
+  static final String FULL_STATE = "FULL_STATE";
+  static final String LATE_FEATURE = "COMMANDS_BEFORE_A_FEATURE";
+  static final String NO_FAULT_AT_ALL = "NO_FAULT_AT_ALL";
+
+  /** Each state between two entries of a change of a crash log's machines. */
+  private static final String CHANGES =
+      "add,add address,admit,admit replica,admit replica memory,replace,replace address,move,"
+          + "move address,remove,remove memory,remove replica memory";
+
+  private static final String PAIR = " with ";
+
+  private final Map<String, Integer> counts = new TreeMap<>();
+
+  Coverage(List<Subject> subjects) {
+    Stream.of(
+            Stream.of(
+                CRASH_WITHIN_A_WRITE,
+                STOP_FOR_A_BAD_DISK,
+                REFUSED_CHANGE_OF_MACHINES,
+                MIGRATION,
+                BACKUP,
+                FULL_STATE,
+                LATE_FEATURE,
+                NO_FAULT_AT_ALL),
+            Stream.of("DEGRADED", "BEHIND", "NO_LEADER", "CUT_OFF", "DISK_FAILS"),
+            Stream.of(CHANGES.split(",", -1)).map(Coverage::interrupted),
+            Names.all(Liar.class).stream().map(Coverage::lie))
+        .flatMap(names -> names)
+        .forEach(this::expect);
+    for (Subject subject : subjects) {
+      for (Layout layout : Layout.values()) {
+        pairs(
+                subject,
+                layout,
+                Stream.of(Feature.values()).filter(each -> subject.fits(each, layout)).toList())
+            .forEach(this::expect);
+      }
+    }
+  }
+
+  static String interrupted(String change) {
+    return "crash after " + change;
+  }
+
+  static String lie(String behaviour) {
+    return "lie " + behaviour;
+  }
+
+  void expect(String situation) {
+    counts.putIfAbsent(situation, 0);
+  }
+
+  private static Stream<String> pairs(
+      Subject subject, Layout layout, Collection<Feature> features) {
+    Stream<String> ofFeatures =
+        features.stream()
+            .flatMap(
+                first ->
+                    Stream.concat(
+                            Stream.of(subject.name(), layout),
+                            features.stream().filter(other -> other.compareTo(first) > 0))
+                        .map(second -> first + PAIR + second));
+    return Stream.concat(Stream.of(subject.name() + PAIR + layout), ofFeatures);
+  }
+
+  void add(CampaignRun run) {
+    Stream.concat(pairs(run.plan.subject(), run.plan.layout(), run.used), run.situations.stream())
+        .forEach(name -> counts.merge(name, 1, Integer::sum));
+  }
+
+  List<String> unreached() {
+    return counts.entrySet().stream()
+        .filter(each -> each.getValue() == 0)
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** The counts of all but the pairs, and the number of all that were not reached. */
+  @Override
+  public String toString() {
+    Map<String, Integer> single = new TreeMap<>(counts);
+    single.keySet().removeIf(name -> name.contains(PAIR));
+    return single + "; " + unreached().size() + " of " + counts.size() + " were not reached";
+  }
+}

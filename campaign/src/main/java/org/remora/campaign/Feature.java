@@ -1,0 +1,123 @@
+package org.remora.campaign;
+
+import java.util.EnumSet;
+import java.util.List;
+
+/** What a run may use. Each seed switches on its own subset. */
+enum Feature {
+  // The settings and the pace.
+  /** Faults and pauses last seconds at most, and requests come every few milliseconds. */
+  BRISK,
+  SMALL_RING,
+  /** A store takes a snapshot every few commands. */
+  FREQUENT_SNAPSHOTS,
+  /** The faults and the callers do not wait for the founding. */
+  EARLY_START,
+  /** The run ends with a time without commands. */
+  IDLE,
+
+  // The application. These need the support of its Subject.
+  CLIENTS,
+  LEARNER,
+  SUBSCRIBERS,
+  TIMERS,
+  REFUSALS,
+  LARGE_COMMANDS,
+  EVENT_BURSTS,
+  /** The commands fill the smallest limit. */
+  STATE_LIMIT,
+  /** A replica of a Byzantine log gives the very first command, and is silent for a minute. */
+  EARLY_LIAR,
+
+  // Steps that need that support too.
+  /** All clocks are a day ahead for some seconds. */
+  CLOCK_SLIP,
+  UPGRADE,
+  /** One member runs the former program for a while. */
+  GO_BACK,
+  BACKUP,
+  /** A bug changes the state of one replica, perhaps while another one is down. */
+  DIVERGENCE,
+  /** A disk has less free room than the commands will take. */
+  SHORT_OF_DISK,
+  /** A liar delays the commands while it leads, and otherwise loses its memory again and again. */
+  SLOW_LEADER,
+  SLOW_SNAPSHOT,
+
+  // Faults that may overlap.
+  POWER_CUT,
+  KILL,
+  STOP,
+  POWER_CUT_AT_DISK,
+  KILL_AT_DISK,
+  ISOLATION,
+  FIREWALL,
+  THIN_LINK,
+  /** The machine restarts with another address under its name. */
+  NEW_ADDRESS,
+  SLOW_DISK,
+  HANGING_DISK,
+  /** The replica's store hangs, and the memory's journal works. */
+  HANGING_STORE,
+  FULL_DISK,
+  FAILING_DISK,
+  PAUSE,
+  NO_THREADS,
+  WRONG_CLOCK,
+
+  // Other steps.
+  /** All stores but one hang. Single faults rarely leave so many behind for long. */
+  LAGGING_STORES,
+  /** One fault in a whole group, for up to thousands of timeouts. */
+  LASTING_FAULT,
+  LOST_DISK,
+  /** As many machines as the group tolerates are lost, and the others must go on alone. */
+  LOST_MACHINES,
+  DAMAGED_FILE,
+  /** A cleaner deletes files of running members. */
+  DELETED_FILES,
+  /** The machines restart with each other's data for a while. */
+  SWAPPED_VOLUMES,
+  /** A replica lies in any of the known ways, until the operator replaces it. */
+  LIAR,
+  LEAD,
+  REPLACE,
+  MOVE,
+  /** Adds a machine, or removes one if the group has grown. */
+  RESIZE;
+
+  static final List<Feature> FAULTS = List.copyOf(EnumSet.range(SLOW_SNAPSHOT, WRONG_CLOCK));
+
+  boolean isStep() {
+    return isAmong(CLOCK_SLIP, RESIZE);
+  }
+
+  boolean needsSupport() {
+    return isAmong(CLIENTS, SLOW_SNAPSHOT);
+  }
+
+  boolean isAmong(Feature first, Feature last) {
+    return compareTo(first) >= 0 && compareTo(last) <= 0;
+  }
+
+  /** In how many runs of 24 it is on. The rare ones are slow, or end in a known fault. */
+  int share() {
+    return switch (this) {
+      case SLOW_LEADER, SHORT_OF_DISK -> 1;
+      case EARLY_LIAR, CLOCK_SLIP, STATE_LIMIT -> 2;
+      case IDLE, LASTING_FAULT, SWAPPED_VOLUMES, NEW_ADDRESS -> 6;
+      case BRISK -> 20;
+      case FREQUENT_SNAPSHOTS -> 16;
+      default -> 12;
+    };
+  }
+
+  boolean fits(Layout layout) {
+    return switch (this) {
+      case EARLY_LIAR, LEARNER, LIAR -> layout.byzantine;
+      case SLOW_LEADER -> layout == Layout.BYZANTINE_FOUR;
+      case DIVERGENCE, SHORT_OF_DISK -> layout.tolerated() > 0;
+      default -> !isAmong(LAGGING_STORES, RESIZE) || layout.tolerated() > 0;
+    };
+  }
+}

@@ -1,0 +1,105 @@
+package org.remora.campaign;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.remora.group.Member;
+import org.remora.group.StateLimit;
+import org.remora.log.FaultStatus;
+
+/** The oracles that look at a whole group, and not at an answer. */
+final class FinalChecks {
+  /** What an idle machine may receive in a second. */
+  private static final long IDLE_BYTES_MAX = 50_000;
+
+  private final CampaignRun run;
+  private final Deployment group;
+
+  FinalChecks(CampaignRun run) {
+    this.run = run;
+    group = run.group;
+  }
+
+  /** Checks a group that has just become whole. */
+  void checkWhole() throws IOException {
+    for (Machine machine : group.machines) {
+      List<String> aside =
+          machine.files().stream()
+              .filter(name -> name.matches(".*(damaged|diverged|barred).*"))
+              .toList();
+      run.require(
+          aside.isEmpty() || run.faults.badDisks.contains(machine.host),
+          Oracle.NO_BLAME,
+          () -> machine + " has set aside " + aside);
+      Member member = machine.member().orElse(null);
+      if (member != null) {
+        checkLiars(machine, member);
+        member.stateLimit().ifPresent(limit -> checkSize(machine, limit));
+      }
+    }
+  }
+
+  private void checkLiars(Machine machine, Member member) {
+    member
+        .log()
+        .feature(FaultStatus.class)
+        .ifPresent(
+            status -> {
+              var unused =
+                  status
+                      .report()
+                      .thenAccept(
+                          report ->
+                              run.require(
+                                  run.liars.numbers.containsAll(report.liars()),
+                                  Oracle.NO_BLAME,
+                                  () -> machine + " says that " + report.lies()));
+            });
+  }
+
+  /** A typed state can pass its limit by an eighth. */
+  private void checkSize(Machine machine, StateLimit limit) {
+    long bytes = limit.bytes().orElse(Long.MAX_VALUE / 2);
+    if (limit.size() > bytes - bytes / 8) {
+      run.situations.add(Coverage.FULL_STATE);
+    }
+    run.require(
+        limit.size() <= bytes + bytes / 8 + 65_536 || run.isFullBeforeLimit,
+        Oracle.COST,
+        () ->
+            "the state at "
+                + machine
+                + " has "
+                + limit.size()
+                + " bytes, and its limit is "
+                + bytes);
+  }
+
+  /** An idle group writes nothing, and sends little. The crash log's reads write nothing either. */
+  void checkIdle() throws IOException {
+    run.pause(Duration.ofSeconds(12));
+    long writes = run.writes;
+    List<Long> before =
+        group.machines.stream().map(machine -> machine.host.bytesReceived()).toList();
+    run.pause(Duration.ofSeconds(2));
+    for (int i = 0; i < before.size(); i++) {
+      Machine machine = group.machines.get(i);
+      long rate = (machine.host.bytesReceived() - before.get(i)) / 2;
+      run.require(
+          rate <= IDLE_BYTES_MAX,
+          Oracle.COST,
+          () -> machine + " is idle, and receives " + rate + " bytes a second");
+    }
+    for (Caller caller : group.layout.byzantine ? List.<Caller>of() : run.callers) {
+      run.await(run.deadline(), Oracle.RECOVERS, "a read at " + caller, caller.read());
+    }
+    run.require(
+        run.writes == writes || (group.layout.byzantine && run.application.hasClock()),
+        Oracle.COST,
+        () ->
+            "an idle group has made "
+                + (run.writes - writes)
+                + " changes on its disks; the last one is "
+                + run.lastWrite);
+  }
+}

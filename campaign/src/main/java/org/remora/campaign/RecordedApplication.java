@@ -1,0 +1,166 @@
+package org.remora.campaign;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.admin.ServiceHost;
+import org.remora.crash.log.ClosedReplicaException;
+import org.remora.crash.log.Replica;
+import org.remora.crash.log.StateMachine;
+import org.remora.group.Member;
+import org.remora.group.MemberStarter;
+import org.remora.memory.Value;
+import org.remora.sim.cluster.SimMachine;
+import org.remora.sim.disk.SimDisk;
+
+/** Any state machine in a {@link ServiceHost}. Its answers are judged by a {@link History}. */
+abstract class RecordedApplication extends Application {
+  /** Each write costs time for each counted command. */
+  private static final int COUNTED_MAX = 300;
+
+  final History history;
+
+  /** The state machine of each replica's last start. */
+  final Map<Machine, History.Replica> replicas = new HashMap<>();
+
+  private final Map<SimMachine, Copies> copies = new HashMap<>();
+  private final List<History.Applied> counted = new ArrayList<>();
+
+  RecordedApplication(CampaignRun run) {
+    super(run);
+    history = new History(run);
+  }
+
+  /** A state machine in its initial state. */
+  abstract StateMachine machine();
+
+  /** Runs at a correct replica. */
+  void afterCommand(History.Replica replica) {}
+
+  @Override
+  final AutoCloseable start(Machine machine, MemberStarter starter) throws IOException {
+    Machine recorded = machine.isFaulty ? null : machine;
+    copies.remove(machine.host); // The process has ended, and may have lost its last writes.
+    return ServiceHost.start(
+        starter,
+        group -> {
+          History.Replica made = history.new Replica(machine(), recorded, this::afterCommand);
+          replicas.put(machine, made);
+          return made;
+        });
+  }
+
+  @Override
+  final StateMachine twin() {
+    return history.new Replica(machine(), null, replica -> {});
+  }
+
+  @Override
+  final long positionOf(Iterator<Value> parts) {
+    return parts.next().word();
+  }
+
+  /** Sends a command. A refusal by the service is an answer too. */
+  final CompletableFuture<?> track(
+      Caller caller, Value command, Supplier<CompletableFuture<?>> send) {
+    long before = answered;
+    history.send(command);
+    return send.get()
+        .handle(
+            (result, thrown) -> {
+              Throwable why = Caller.cause(thrown);
+              int position =
+                  why instanceof ClosedReplicaException ? 0 : history.claim(command, before);
+              if (why != null && position == 0) {
+                throw new CompletionException(why);
+              }
+              saw(caller, position, before + 1);
+              if (position > 0) {
+                answered(history.applied.get(position - 1), result);
+              }
+              return true;
+            });
+  }
+
+  private void answered(History.Applied applied, @Nullable Object result) {
+    run.require(
+        !(result instanceof Value bytes) || bytes.equals(applied.result()),
+        Oracle.ONE_HISTORY,
+        () -> "the command of entry " + applied.index() + " has got the answer of another");
+    if (counted.size() < COUNTED_MAX) {
+      counted.add(applied);
+    }
+    countCopies();
+  }
+
+  /** Reads the position at a member. */
+  final CompletableFuture<?> readPosition(Caller caller, Member member) {
+    long before = answered;
+    return member
+        .log()
+        .read(History.POSITION)
+        .thenAccept(position -> saw(caller, position.word(), before));
+  }
+
+  @Override
+  final void beforeWrite(SimMachine host, SimDisk.Operation operation, Path path) {
+    countCopies();
+    Copies known = copies.get(host);
+    if (known != null) {
+      known.changed(operation, path);
+    }
+  }
+
+  /** Only an answer and a change of a disk can make the copies too few. */
+  private void countCopies() {
+    // A successor numbers its entries anew.
+    if (run.losses.count > 0 || (plan.layout().byzantine && run.operator.hasChanged)) {
+      copies.clear();
+      return;
+    }
+    for (History.Applied command : counted) {
+      // The cheapest evidence comes first.
+      boolean isSafe =
+          hasEnough(disk -> disk.isKnownToStore(command))
+              || (plan.layout().isApart()
+                  ? hasEnough(disk -> disk.hasInRegister(command))
+                      || hasEnough(disk -> disk.stores(command))
+                  : hasEnough(disk -> disk.isKnownToStore(command) || disk.hasInRegister(command))
+                      || hasEnough(disk -> disk.hasInRegister(command) || disk.stores(command)));
+      run.require(
+          isSafe,
+          Oracle.COPIES,
+          () -> "a tolerated loss would take all copies of entry " + command.index());
+    }
+  }
+
+  private boolean hasEnough(Predicate<Copies> holds) {
+    int missing = plan.layout().tolerated() + 1;
+    for (Machine machine : run.group.machines) {
+      Copies disk =
+          copies.computeIfAbsent(
+              machine.host,
+              host -> new Copies(host.disk(), machine.data().toString(), plan.layout().byzantine));
+      if (holds.test(disk) && --missing == 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  void checkState() throws IOException {
+    for (Caller caller : run.callers) {
+      run.await(run.deadline(), Oracle.RECOVERS, "a read at " + caller, caller.read());
+    }
+  }
+}

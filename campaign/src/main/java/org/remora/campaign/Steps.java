@@ -1,0 +1,120 @@
+package org.remora.campaign;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import org.remora.group.Member;
+import org.remora.memory.disk.StateFile;
+import org.remora.sim.disk.SimDisk;
+
+/** Takes each step of a {@link Plan}. */
+final class Steps {
+  /** For a request beside one faulty machine that does not lie. */
+  private static final Duration SERVED_BESIDE_FAULT = Duration.ofSeconds(5);
+
+  private final CampaignRun run;
+  private final Deployment group;
+
+  Steps(CampaignRun run) {
+    this.run = run;
+    group = run.group;
+  }
+
+  void take(Feature kind, Random own) throws IOException {
+    switch (kind) {
+      case CLOCK_SLIP ->
+          group.machines.forEach(
+              each -> run.faults.inject(kind, each, Duration.ofSeconds(10), own));
+      case UPGRADE, GO_BACK, DIVERGENCE, SHORT_OF_DISK -> run.application.take(kind, own);
+      case BACKUP -> backUp(own);
+      case SLOW_LEADER -> run.liars.leadSlowly(own);
+      case LIAR -> run.liars.begin(own);
+      case LAGGING_STORES -> {
+        Machine fast =
+            own.nextBoolean()
+                ? run.leader().orElse(group.machines.get(0))
+                : Plan.any(group.replicas(), own);
+        Duration time = run.plan.upTo(60_000, own);
+        group.replicas().stream()
+            .filter(each -> !each.equals(fast))
+            .forEach(each -> run.faults.inject(Feature.HANGING_STORE, each, time, own));
+      }
+      case LASTING_FAULT -> lastingFault(own);
+      case LOST_DISK -> run.losses.loseDisk(own);
+      case LOST_MACHINES -> run.losses.loseMachines(own);
+      case DAMAGED_FILE -> run.losses.damageFile(own);
+      case DELETED_FILES -> run.losses.deleteFiles(own);
+      case SWAPPED_VOLUMES -> run.losses.swapVolumes(own);
+      case LEAD -> {
+        Machine replica = Plan.any(group.replicas(), own);
+        run.note("lead " + replica);
+        // The others may choose another leader, so only the effect on the callers counts.
+        var unused = group.operate((client, admin) -> client.lead(replica.number));
+      }
+      case REPLACE, MOVE, RESIZE -> {
+        run.losses.allow(group.layout.tolerated());
+        run.operator.change(kind, own);
+      }
+      default -> {
+        boolean hitsMany = own.nextInt(3) == 0;
+        Duration time = run.plan.upTo(60_000, own);
+        Machine first = leaderOrAny(own.nextInt(3) == 0, own);
+        for (Machine each : group.machines) {
+          if (each.equals(first) || (hitsMany && own.nextInt(4) > 0)) {
+            run.faults.inject(kind, each, time, own);
+          }
+        }
+      }
+    }
+  }
+
+  private Machine leaderOrAny(boolean isLeader, Random own) {
+    Machine any = Plan.any(group.machines, own);
+    return isLeader ? run.leader().orElse(any) : any;
+  }
+
+  private void lastingFault(Random own) throws IOException {
+    run.recover();
+    long seconds = run.plan.has(Feature.BRISK) ? 8 : own.nextInt(5) == 0 ? 600 : 40;
+    Machine faulty = leaderOrAny(own.nextBoolean(), own);
+    // A group without host names cannot follow a new address.
+    List<Feature> kinds =
+        Feature.FAULTS.stream()
+            .filter(kind -> run.plan.subject().fits(kind, group.layout))
+            .filter(kind -> kind != Feature.NEW_ADDRESS || run.plan.has(kind))
+            .toList();
+    run.faults.inject(Plan.any(kinds, own), faulty, Duration.ofSeconds(seconds), own);
+    long half = seconds * 500;
+    run.serveBeside(faulty, Duration.ofMillis(half), SERVED_BESIDE_FAULT);
+    if (own.nextInt(3) == 0) {
+      run.faults.inject(Feature.KILL, faulty, Duration.ZERO, own);
+    }
+    run.serveBeside(faulty, Duration.ofMillis(half), SERVED_BESIDE_FAULT);
+  }
+
+  /** A backup that succeeds must have all that was answered before. Faults may make it fail. */
+  private void backUp(Random own) {
+    Machine machine = Plan.any(group.replicas(), own);
+    Member member = machine.isFaulty ? null : machine.member().orElse(null);
+    if (member != null) {
+      run.note("a backup at " + machine);
+      long before = run.application.answered;
+      Path file = new SimDisk(0).path("/backup");
+      var unused =
+          Deployment.spawn(
+              machine.host,
+              () -> {
+                member.backup(file);
+                try (StateFile.Parts parts = StateFile.open(file).parts()) {
+                  run.application.saw("a backup", run.application.positionOf(parts), before);
+                  run.situations.add(Coverage.BACKUP);
+                } catch (IOException | RuntimeException e) {
+                  run.require(false, Oracle.ONE_HISTORY, () -> "a backup cannot be read: " + e);
+                }
+                return true;
+              });
+    }
+  }
+}

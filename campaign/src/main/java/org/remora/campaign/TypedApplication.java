@@ -1,0 +1,109 @@
+package org.remora.campaign;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.remora.crash.log.StateMachine;
+import org.remora.group.Command;
+import org.remora.group.Group;
+import org.remora.group.Member;
+import org.remora.group.Replicated;
+import org.remora.group.Service;
+import org.remora.group.ServiceAccess;
+import org.remora.group.service.ServiceCore;
+import org.remora.memory.Value;
+
+/** An application's own service, with its generator of commands and its invariant. */
+final class TypedApplication<S> extends RecordedApplication {
+  private final Service<S> service;
+  private final Function<Random, ? extends Command<S, ?>> commands;
+  private final Predicate<? super S> invariant;
+
+  TypedApplication(
+      CampaignRun run,
+      Service<S> service,
+      Function<Random, ? extends Command<S, ?>> commands,
+      Predicate<? super S> invariant) {
+    super(run);
+    this.service = service;
+    this.commands = commands;
+    this.invariant = invariant;
+  }
+
+  @Override
+  StateMachine machine() {
+    return service.machine();
+  }
+
+  @Override
+  boolean hasClock() {
+    return true;
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // It is the state of the service.
+  void afterCommand(History.Replica replica) {
+    S state = (S) ServiceCore.of(replica.service).orElseThrow().state();
+    String broken;
+    try {
+      broken = invariant.test(state) ? "" : "is false";
+    } catch (RuntimeException | AssertionError thrown) {
+      broken = "has thrown " + thrown;
+    }
+    String what = broken;
+    run.require(
+        what.isEmpty(),
+        Oracle.INVARIANT,
+        () ->
+            "the invariant "
+                + what
+                + " after the command at position "
+                + replica.position
+                + describe(replica.position));
+  }
+
+  private String describe(int position) {
+    Command<S, ?> last = sent.get(history.applied.get(position - 1).command());
+    return last == null ? "" : ", " + last;
+  }
+
+  private final Map<Value, Command<S, ?>> sent = new HashMap<>();
+
+  @Override
+  Requests at(Caller caller, Member member) {
+    return requests(caller, Replicated.of(member, service), () -> readPosition(caller, member));
+  }
+
+  @Override
+  Requests remote(Caller caller, Group group, int key, boolean isLearner) throws IOException {
+    // The campaign knows no query of this service, so a client only sends commands.
+    return requests(
+        caller,
+        group.client(service, key).withTimeout(Duration.ofHours(1)),
+        () -> CompletableFuture.completedFuture(true));
+  }
+
+  private Requests requests(
+      Caller caller, ServiceAccess<S> access, Supplier<CompletableFuture<?>> read) {
+    return new Requests() {
+      @Override
+      public CompletableFuture<?> command() {
+        Command<S, ?> command = commands.apply(random);
+        Value bytes = service.encode(command);
+        sent.put(bytes, command);
+        return track(caller, bytes, () -> access.submit(command));
+      }
+
+      @Override
+      public CompletableFuture<?> read() {
+        return read.get();
+      }
+    };
+  }
+}

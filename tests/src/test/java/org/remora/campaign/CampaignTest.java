@@ -1,0 +1,115 @@
+package org.remora.campaign;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.remora.apps.Main;
+import org.remora.group.Command;
+import org.remora.group.Service;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
+
+/** The campaign as an application uses it. */
+class CampaignTest {
+  /** Forgets its total at each restore. */
+  static final class Till {
+    static final Service<Till> SERVICE = Service.of(Till::new, Pay.class);
+
+    final List<Integer> payments = new ArrayList<>();
+    transient int total;
+
+    record Pay(int amount) implements Command<Till, Integer> {
+      @Override
+      public Integer applyTo(Till till) {
+        till.payments.add(amount);
+        till.total += amount;
+        return till.payments.size();
+      }
+    }
+  }
+
+  private static final Campaign<Till> TILL =
+      Campaign.of(Till.SERVICE, random -> new Till.Pay(1 + random.nextInt(9)))
+          .withInvariant(till -> till.total == till.payments.stream().mapToInt(each -> each).sum());
+
+  @Search
+  @Test
+  void aCorrectServicePassesOnBothLogs() {
+    Campaign<Jobs> jobs = Campaign.of(Jobs.SERVICE, Jobs::command).withInvariant(Jobs::addsUp);
+    assertThat(catchThrowable(() -> jobs.run(Seeds.SEED, 2))).isNull();
+    assertThat(catchThrowable(() -> jobs.byzantine().run(Seeds.SEED, 1))).isNull();
+  }
+
+  @Search
+  @Test
+  void aFailureNamesTheCommandAndTheCallThatRepeatsIt() {
+    Throwable found = catchThrowable(() -> TILL.run(Seeds.SEED, 50));
+    assertThat(found).hasMessageContainingAll("the invariant is false", "Pay[amount=");
+    Matcher call = Pattern.compile("repeat\\((-?\\d+), \"(.*)\"\\)").matcher(found.getMessage());
+    assertThat(call.find()).isTrue();
+    assertThatThrownBy(() -> TILL.repeat(Long.parseLong(call.group(1)), call.group(2)))
+        .hasMessageContaining("the invariant is false");
+  }
+
+  @Test
+  void mistakesAreRefused() {
+    assertThatThrownBy(() -> TILL.run(1, 0)).hasMessageContaining("at least one run");
+    assertThatThrownBy(() -> TILL.repeat(1, "BRISQ")).hasMessageContaining("not BRISQ");
+  }
+
+  @Integration
+  @ParameterizedTest
+  @EnumSource
+  void eachLayoutHasTheFileOfInit(Layout layout, @TempDir Path directory) throws IOException {
+    boolean isTrial = layout == Layout.BYZANTINE_TRIAL;
+    String options =
+        isTrial
+            ? ""
+            : layout.isApart()
+                ? " --hosts "
+                    + hosts(1, layout.replicas)
+                    + " --memory-hosts "
+                    + hosts(layout.replicas + 1, layout.machines)
+                : " --hosts "
+                    + hosts(1, layout.machines)
+                    + (layout.replicas < layout.machines ? " --replicas " + layout.replicas : "");
+    StringWriter printed = new StringWriter();
+    PrintWriter out = new PrintWriter(printed, true);
+    String command = "init " + directory + (layout.byzantine ? " --byzantine" : "") + options;
+    assertThat(Main.run(out, out, command.split(" ", -1))).as("%s", printed).isZero();
+    assertThat(settings(layout.file(number -> hosts(number, number)), isTrial))
+        .isEqualTo(settings(Files.readString(directory.resolve("group.yaml")), isTrial));
+  }
+
+  /** The lines without comments, credentials, and the name and port of the service. */
+  private static List<String> settings(String file, boolean withoutAddresses) {
+    return file.lines()
+        .map(line -> line.replaceFirst(" *#.*", "").replace("keys/members", "members"))
+        .map(line -> withoutAddresses ? line.replaceFirst("tcp:.*", "") : line)
+        .filter(line -> !line.matches("|(id|service|key-file|tls| +stores| +clients):.*"))
+        .toList();
+  }
+
+  private static String hosts(int first, int last) {
+    return IntStream.rangeClosed(first, last)
+        .mapToObj(number -> "192.0.2." + number)
+        .collect(Collectors.joining(","));
+  }
+}

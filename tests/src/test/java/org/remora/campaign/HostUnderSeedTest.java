@@ -1,0 +1,69 @@
+package org.remora.campaign;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.remora.group.Member;
+import org.remora.tests.support.Seeds;
+
+/** The entrance of a program, with its admin port and its successors, in the simulator. */
+class HostUnderSeedTest {
+  private static CampaignRun begin(Layout layout) throws IOException {
+    return new CampaignRun(
+        Subjects.fixed(Seeds.SEED, Subjects.LEDGER, layout, Feature.BRISK), file -> file);
+  }
+
+  private static <T> T operate(CampaignRun run, Deployment.Action<T> action) throws IOException {
+    return run.await(run.deadline(), Oracle.RECOVERS, "a command", run.group.operate(action));
+  }
+
+  private static List<String> play(Layout layout) throws IOException {
+    List<String> trace = new ArrayList<>();
+    CampaignRun run = begin(layout);
+    run.group.cluster.trace(trace::add);
+    Deployment.Edit steps =
+        () -> {
+          Optional<Member> first = run.group.machines.get(0).member();
+          Machine last = run.group.machines.get(layout.machines - 1);
+          run.faults.hold(Feature.POWER_CUT, last);
+          run.operator.replace(last, false);
+          run.recover();
+          operate(run, (client, admin) -> client.lead(2));
+          run.serve(run.callers.get(0), "under the new leader");
+          assertThat(run.group.machines.get(0).member()).isEqualTo(first);
+          assertThat(operate(run, (client, admin) -> admin.status(2)).orElseThrow())
+              .contains("\"leads\":true");
+        };
+    assertThat(run.play(steps)).isEmpty();
+    return trace;
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"ONE", "BYZANTINE_SIX", "BYZANTINE_SEVEN"})
+  void aMemberOutlivesAReplacementAndEachRunIsTheSame(Layout layout) throws IOException {
+    assertIterableEquals(play(layout), play(layout));
+  }
+
+  @Test
+  void aReplicaThatLagsInTheFormerLogIsNotTakenForALiar() throws IOException {
+    CampaignRun run = begin(Layout.BYZANTINE_TRUSTED_MEMORIES);
+    Deployment.Edit steps =
+        () -> {
+          run.faults.inject(
+              Feature.ISOLATION, run.group.machines.get(0), Duration.ofSeconds(30), run.random);
+          var unused = run.callers.get(0).requests().read();
+          run.operator.replace(run.group.machines.get(5), false);
+        };
+    assertThat(run.play(steps)).isEmpty();
+  }
+}

@@ -1,0 +1,398 @@
+package org.remora.campaign;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.remora.crash.log.CommandFailedException;
+import org.remora.crash.log.StateMachine;
+import org.remora.group.Client;
+import org.remora.group.DatabaseMember;
+import org.remora.group.Group;
+import org.remora.group.Member;
+import org.remora.group.MemberStarter;
+import org.remora.group.Query;
+import org.remora.group.Replicated;
+import org.remora.group.ServiceAccess;
+import org.remora.group.StateLimit;
+import org.remora.group.Subscription;
+import org.remora.memory.Value;
+import org.remora.sim.cluster.SimMachine;
+
+/**
+ * The {@link Ledger}, started as README's program is: its callers, and the checks of their answers.
+ */
+final class LedgerApplication extends Application {
+  private static final long TIMER_MILLIS_MAX = 20_000;
+
+  /** The manual's 2 s, and one period of the clocks' reports. */
+  private static final long TIME_LAG_MILLIS = 3_000;
+
+  /** By host, the commits of its database; null for a state on the heap. */
+  private final Map<SimMachine, Deque<StoredLedger.Commit>> databases;
+
+  /** By id, the answered commands; and the delays of those that set a timer. */
+  private final Map<Long, Ledger.Receipt> receipts = new TreeMap<>();
+
+  private final Map<Long, Long> delays = new TreeMap<>();
+  private final Set<Long> refused = new HashSet<>();
+  private final Map<Long, Ledger.Noted> events = new HashMap<>();
+
+  /** By caller, the position of its last event. It outlives a restart. */
+  private final Map<Caller, Long> heard = new HashMap<>();
+
+  private long lastId;
+
+  private LedgerApplication(
+      CampaignRun run, Map<SimMachine, Deque<StoredLedger.Commit>> databases) {
+    super(run);
+    this.databases = databases;
+  }
+
+  static LedgerApplication onHeap(CampaignRun run) {
+    return new LedgerApplication(run, null);
+  }
+
+  static LedgerApplication inDatabase(CampaignRun run) {
+    return new LedgerApplication(run, new HashMap<>());
+  }
+
+  @Override
+  AutoCloseable start(Machine machine, MemberStarter starter) throws IOException {
+    if (databases == null) {
+      return starter.start(Ledger.program(machine.version));
+    }
+    // The database is on the member's disk, and is lost with it.
+    if (machine.files().isEmpty()) {
+      databases.remove(machine.host);
+    }
+    var commits = databases.computeIfAbsent(machine.host, host -> new ArrayDeque<>());
+    return starter.start(
+        Ledger.inDatabase(machine.version), new StoredLedger(commits, random.nextInt(4)));
+  }
+
+  @Override
+  StateMachine twin() {
+    return Ledger.program(1).machine();
+  }
+
+  @Override
+  boolean hasClock() {
+    return true;
+  }
+
+  @Override
+  long positionOf(Iterator<Value> parts) {
+    StateMachine machine = Ledger.program(2).machine();
+    machine.restore(parts);
+    Ledger.Count count = new Ledger.Count();
+    return Ledger.program(2).result(count, machine.query(Ledger.program(2).encode(count)));
+  }
+
+  @Override
+  Requests at(Caller caller, Member member) {
+    return new Session(caller, ofLedger(member), caller.machine.runningVersion);
+  }
+
+  @Override
+  Requests remote(Caller caller, Group group, int key, boolean isLearner) throws IOException {
+    int version = isLearner && (plan.has(Feature.UPGRADE) || plan.has(Feature.GO_BACK)) ? 2 : 1;
+    if (isLearner) {
+      return new Session(caller, group.learner(key).start(Ledger.program(version)), version);
+    }
+    Client<?> client =
+        databases == null
+            ? group.client(Ledger.program(1), key)
+            : group.client(Ledger.inDatabase(1), key);
+    return new Session(caller, ofLedger(client.withTimeout(Duration.ofHours(1))), 1);
+  }
+
+  @SuppressWarnings("unchecked") // The requests are for the ledger, also if that is a database.
+  private static ServiceAccess<Ledger> ofLedger(Object access) {
+    return (ServiceAccess<Ledger>) access;
+  }
+
+  private final class Session implements Requests, Subscription.Listener<Ledger.Noted> {
+    private final Caller caller;
+    private final ServiceAccess<Ledger> service;
+    private final int version;
+
+    Session(Caller caller, ServiceAccess<Ledger> service, int version) {
+      this.caller = caller;
+      this.service = service;
+      this.version = version;
+      if (plan.has(Feature.SUBSCRIBERS)) {
+        var unused =
+            service
+                .subscribe(Ledger.Noted.class, heard.getOrDefault(caller, 0L), this)
+                .ended()
+                .whenComplete((none, why) -> caller.check(why, "a subscription"));
+      }
+    }
+
+    @Override
+    public CompletableFuture<?> command() {
+      return plan.has(Feature.REFUSALS) && random.nextInt(7) == 0 ? refuse() : note();
+    }
+
+    private CompletableFuture<?> note() {
+      long id = ++lastId;
+      long delay =
+          plan.has(Feature.TIMERS) && random.nextInt(3) == 0
+              ? plan.upTo(TIMER_MILLIS_MAX, random).toMillis()
+              : -1;
+      boolean fills = plan.has(Feature.STATE_LIMIT);
+      boolean isLarge = fills || (plan.has(Feature.LARGE_COMMANDS) && random.nextInt(10) == 0);
+      int burst = plan.has(Feature.EVENT_BURSTS) && random.nextInt(100) == 0 ? 3_000 : 0;
+      String filler = "x".repeat(burst > 0 ? 1_000 : isLarge ? random.nextInt(15_000) : 0);
+      long before = answered;
+      long calledAt = run.trueTime().toEpochMilli();
+      if (delay >= 0) {
+        delays.put(id, delay);
+      }
+      return service
+          .submit(new Ledger.Note(id, delay, burst, filler, fills))
+          .thenAccept(
+              receipt -> {
+                receipts.put(id, receipt);
+                saw(caller, receipt.position(), before + 1);
+                checkTime(calledAt, receipt.millis());
+              })
+          .exceptionally(
+              thrown -> {
+                if (!fills || !(Caller.cause(thrown) instanceof StateLimit.FullException)) {
+                  throw new CompletionException(Caller.cause(thrown));
+                }
+                refused.add(id);
+                return null;
+              });
+    }
+
+    private void checkTime(long calledAt, long seen) {
+      boolean mayDiffer = !run.faults.areClocksRight;
+      run.require(
+          mayDiffer || calledAt - seen <= TIME_LAG_MILLIS,
+          Oracle.TIME,
+          () ->
+              "a command at "
+                  + caller
+                  + " saw a time "
+                  + (calledAt - seen)
+                  + " ms before its call");
+      run.require(
+          mayDiffer || seen <= run.trueTime().toEpochMilli() + TIME_LAG_MILLIS,
+          Oracle.TIME,
+          () -> "a command at " + caller + " saw a time after its answer");
+    }
+
+    private CompletableFuture<?> refuse() {
+      return service
+          .submit(version == 1 ? new Ledger.Refuse() : new Ledger.RefuseTyped())
+          .handle(
+              (none, thrown) -> {
+                Throwable why = Caller.cause(thrown);
+                if (!(why instanceof CommandFailedException
+                    || why instanceof Ledger.Refusal
+                    || why instanceof StateLimit.FullException)) {
+                  throw new CompletionException(
+                      why == null ? new AssertionError("no refusal") : why);
+                }
+                return true;
+              });
+    }
+
+    @Override
+    public CompletableFuture<?> read() {
+      long before = answered;
+      return service.read(new Ledger.Count()).thenAccept(count -> saw(caller, count, before));
+    }
+
+    /** A member that is stopping has a successor in this caller. */
+    private boolean isCurrent() {
+      return caller.machine == null || caller.uses(this);
+    }
+
+    @Override
+    public void onEvent(long position, Ledger.Noted event) {
+      if (isCurrent()) {
+        long last = heard.getOrDefault(caller, 0L);
+        run.require(
+            position == last + 1,
+            Oracle.EVENTS,
+            () -> caller + " got event " + position + " after " + last);
+        heard.put(caller, position);
+        Ledger.Noted first = event.id() == 0 ? null : events.putIfAbsent(position, event);
+        run.require(
+            first == null || first.equals(event), Oracle.EVENTS, () -> "two events at " + position);
+      }
+    }
+
+    @Override
+    public void onGap(long first, long last) {
+      if (isCurrent()) {
+        run.require(
+            false, Oracle.EVENTS, () -> caller + " has a gap from " + first + " to " + last);
+        heard.put(caller, last);
+      }
+    }
+  }
+
+  @Override
+  void take(Feature kind, Random own) throws IOException {
+    Machine any = Plan.any(run.group.replicas(), own);
+    switch (kind) {
+      case EARLY_LIAR -> {
+        run.group.cluster.runUntil(any::hasStarted, CampaignRun.SERVED);
+        Value command = Ledger.program(1).encode(new Ledger.Plain());
+        run.group.cluster.runUntil(
+            any.member().orElseThrow().log().append(command)::isDone, CampaignRun.SERVED);
+        run.faults.inject(Feature.KILL, any, Duration.ofMinutes(1), own);
+        run.serveBeside(any, Duration.ofMinutes(1), CampaignRun.SERVED);
+      }
+      case UPGRADE -> {
+        for (Machine each : run.group.replicas()) {
+          if (each.version == 1 && own.nextInt(4) > 0) {
+            restart(each, 2, own);
+          }
+        }
+      }
+      case GO_BACK -> {
+        // Only a member that goes back too late may stop.
+        run.faults.expectStop(any, "upgrade this member", () -> any.version = 2);
+        restart(any, 1, own);
+        restart(any, 2, own);
+      }
+      default -> {
+        if (!plan.has(Feature.STATE_LIMIT)) { // A full state has no results that could differ.
+          diverge(own);
+        }
+      }
+    }
+  }
+
+  private void restart(Machine machine, int version, Random own) throws IOException {
+    machine.version = version;
+    run.faults.inject(Feature.STOP, machine, plan.upTo(5_000, own), own);
+    run.work(plan.upTo(20_000, own));
+  }
+
+  /** The replica's results differ from now on. It must stop, and no other one. */
+  @SuppressWarnings("unchecked") // Each kind of member of this service has that type.
+  private void diverge(Random own) throws IOException {
+    run.losses.allowAll();
+    Machine wrong = Plan.any(run.group.replicas(), own);
+    Machine other = Plan.any(run.group.replicas(), own);
+    // With a small ring, the absent one would fetch either state, and could make the wrong one win.
+    if (!other.equals(wrong) && !plan.has(Feature.SMALL_RING) && !plan.layout().byzantine) {
+      run.faults.inject(Feature.KILL, other, plan.upTo(60_000, own), own);
+    }
+    run.note("a bug changes the state at " + wrong);
+    Ledger.Bug bug = new Ledger.Bug();
+    Member member = wrong.member().orElseThrow();
+    run.await(
+        run.deadline(),
+        Oracle.ANSWERS,
+        "the bug",
+        member instanceof Replicated<?> typed
+            ? ((Replicated<Ledger>) typed).readStale(bug)
+            : ((DatabaseMember<StoredLedger>) member)
+                .readStale((Query<StoredLedger, Integer>) (Query<?, ?>) bug));
+    wrong.isFaulty = true;
+    run.faults.badDisks.add(wrong.host);
+    run.faults.expectStop(
+        wrong,
+        "",
+        () -> {
+          wrong.wipe(".*");
+          wrong.isFaulty = false;
+        });
+    Duration end = run.deadline();
+    while (wrong.isFaulty) {
+      if (run.now().compareTo(end) > 0) {
+        run.fail(Oracle.STOPS, wrong + " differs, and goes on");
+      }
+      run.work(Duration.ofMillis(100));
+    }
+    run.faults.expectNoStop(wrong);
+  }
+
+  private static ServiceAccess<Ledger> serviceOf(Caller caller) {
+    return ((Session) caller.requests()).service;
+  }
+
+  private Ledger.Contents contents(Caller caller, Duration end) throws IOException {
+    return run.await(
+        end,
+        Oracle.RECOVERS,
+        "a read at " + caller,
+        caller.watch(serviceOf(caller).read(new Ledger.Notes()), "the last read"));
+  }
+
+  @Override
+  void checkState() throws IOException {
+    Duration end = run.now().plus(CampaignRun.SERVED.multipliedBy(2));
+    Caller first = run.callers.get(0);
+    while (true) {
+      Set<Long> noted = Set.copyOf(contents(first, end.plus(CampaignRun.SERVED)).notes());
+      List<Long> timers =
+          delays.keySet().stream()
+              .filter(id -> noted.contains(id) && !noted.contains(-id))
+              .toList();
+      if (timers.isEmpty()) {
+        break;
+      } else if (run.now().compareTo(end) > 0) {
+        run.fail(Oracle.TIMERS, "the timers of the commands " + timers + " have not fired");
+      }
+      run.pause(Duration.ofSeconds(1));
+    }
+    Duration last = run.now().plus(CampaignRun.SERVED);
+    long newest = run.await(last, Oracle.RECOVERS, "the last event", serviceOf(first).lastEvent());
+    for (Caller caller : run.callers) {
+      run.await(
+          last,
+          Oracle.EVENTS,
+          "the events at " + caller,
+          () -> !plan.has(Feature.SUBSCRIBERS) || heard.getOrDefault(caller, 0L) >= newest);
+      check(contents(caller, last));
+    }
+  }
+
+  /** Compares a member's state with all answers and events. */
+  private void check(Ledger.Contents contents) {
+    List<Long> notes = contents.notes();
+    run.require(
+        Set.copyOf(notes).size() == notes.size(), Oracle.ONE_HISTORY, () -> "a command ran twice");
+    run.require(
+        notes.stream().noneMatch(refused::contains),
+        Oracle.ONE_HISTORY,
+        () -> "a refused command has run");
+    run.require(contents.migrations() <= 1, Oracle.ONE_HISTORY, () -> "the migration ran twice");
+    if (contents.migrations() > 0) {
+      run.situations.add(Coverage.MIGRATION);
+    }
+    receipts.forEach(
+        (id, receipt) ->
+            run.require(
+                receipt.position() <= notes.size()
+                    && notes.get((int) receipt.position() - 1).equals(id),
+                Oracle.ONE_HISTORY,
+                () -> "the answered command " + id + " is not at position " + receipt.position()));
+    for (Ledger.Noted event : events.values()) {
+      Ledger.Receipt set = receipts.get(-event.id());
+      run.require(
+          set == null || event.millis() >= set.millis() + delays.get(-event.id()),
+          Oracle.TIMERS,
+          () -> "the timer of command " + -event.id() + " has fired early");
+    }
+  }
+}

@@ -1,0 +1,181 @@
+package org.remora.campaign;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
+
+/** Random lives of whole groups. A failure is shrunk, and prints the line that repeats it. */
+class ProductCampaignTest {
+  private static final String PARTS = "remora.campaign.parts";
+
+  /** So many runs must reach everything that {@link Coverage} counts. */
+  private static final int RUNS_FOR_COVERAGE = 50_000;
+
+  /** Plays a run with the members' log. A known fault is only counted. */
+  @SuppressWarnings("try") // The log only has to be open.
+  static Optional<Oracle.Violation> play(CampaignRun run) {
+    run.isFatal =
+        found -> {
+          KnownFault fault = KnownFault.of(run.plan, found).orElse(null);
+          if (fault != null && run.situations.add(fault.name())) {
+            run.note(fault + ": " + found.what());
+          }
+          return fault == null || fault.endsRun;
+        };
+    try (MemberLog log = new MemberLog(line -> logged(run, line))) {
+      return run.play().filter(found -> KnownFault.of(run.plan, found).isEmpty());
+    }
+  }
+
+  private static void logged(CampaignRun run, String line) {
+    run.note("    " + line);
+    // An exception that the service has not declared is a fault of the application.
+    boolean isQuiet =
+        line.startsWith("INFO")
+            || line.contains("the state machine threw")
+            || line.contains("for trials only");
+    run.require(
+        isQuiet
+            || !run.plan.steps().isEmpty()
+            || run.plan.has(Feature.EARLY_LIAR)
+            || run.plan.has(Feature.STATE_LIMIT),
+        Oracle.QUIET,
+        () -> line);
+  }
+
+  private static CampaignRun check(Plan plan, List<String> parts) {
+    return new Shrinker(ProductCampaignTest::play)
+        .check(
+            plan,
+            parts,
+            needed ->
+                "-Dtest=ProductCampaignTest#oneSeed -D%s=%d -D%s=%s"
+                    .formatted(Seeds.PROPERTY, plan.seed(), PARTS, needed));
+  }
+
+  @Test
+  void oneSeed() {
+    Plan plan = Subjects.plan(Seeds.SEED);
+    String parts = System.getProperty(PARTS);
+    assertThat(check(plan, parts == null ? plan.parts() : List.of(parts.split(",", -1))).latencies)
+        .isNotEmpty();
+  }
+
+  @Search
+  @Test
+  @Timeout(value = 2, unit = TimeUnit.DAYS)
+  void manySeeds() {
+    int runs =
+        Integer.getInteger(
+            "remora.campaign.runs", Integer.getInteger("remora.campaign.schedules", 10_000) / 2);
+    Coverage coverage = new Coverage(Subjects.ALL);
+    Stream.of(KnownFault.values()).map(KnownFault::name).forEach(coverage::expect);
+    for (long seed = Seeds.SEED; seed < Seeds.SEED + runs; seed++) {
+      Plan plan = Subjects.plan(seed);
+      coverage.add(check(plan, plan.parts()));
+    }
+    System.out.println(runs + " runs: " + coverage);
+    if (runs >= RUNS_FOR_COVERAGE) {
+      assertThat(coverage.unreached()).isEmpty();
+    }
+  }
+
+  private interface Attempt {
+    boolean finds(Plan plan) throws IOException;
+  }
+
+  private static void assertFound(Predicate<Plan> mayFind, Attempt attempt) throws IOException {
+    boolean isFound = false;
+    for (long seed = Seeds.SEED; !isFound && seed < Seeds.SEED + 50_000; seed++) {
+      Plan plan = Subjects.plan(seed);
+      isFound = mayFind.test(plan) && attempt.finds(plan);
+    }
+    assertThat(isFound).isTrue();
+  }
+
+  /** This test fails when a fault is mended: then remove that fault. */
+  @Search
+  @ParameterizedTest
+  @EnumSource
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
+  void eachKnownFaultIsFound(KnownFault fault) throws IOException {
+    assertFound(
+        fault::mayOccurIn,
+        plan -> {
+          CampaignRun run = new CampaignRun(plan, file -> file);
+          var unused = play(run);
+          return run.situations.contains(fault.name());
+        });
+  }
+
+  /** Without this test, the runs could pass because no power cut ever meets an answered command. */
+  @Search
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void disksThatIgnoreForcedWritesAreFound(boolean byzantine) throws IOException {
+    assertFound(
+        plan ->
+            plan.layout().byzantine == byzantine
+                && plan.subject().equals(Subjects.LEDGER)
+                && plan.has(Feature.POWER_CUT),
+        plan -> {
+          CampaignRun run = new CampaignRun(plan, file -> file);
+          run.group.machines.forEach(machine -> machine.host.disk().ignoreForces(() -> true));
+          return play(run).filter(found -> found.oracle() == Oracle.ONE_HISTORY).isPresent();
+        });
+  }
+
+  /** Without this test, the runs could pass because the stores never lag behind a ring. */
+  @Search
+  @Test
+  void entriesThatOnlyTheLeaderKeepsAreFound() throws IOException {
+    assertFound(
+        plan ->
+            !plan.layout().byzantine
+                && plan.subject().equals(Subjects.STORE)
+                && plan.has(Feature.SMALL_RING),
+        plan ->
+            play(new CampaignRun(
+                    plan, file -> file.replace("kept-by: majority", "kept-by: leader")))
+                .filter(found -> found.oracle() == Oracle.COPIES)
+                .isPresent());
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"THREE", "BYZANTINE_TRIAL"})
+  void aSeedGivesTheSameTraceTwice(Layout layout) throws IOException {
+    List<String> first = trace(Seeds.SEED, layout);
+    assertIterableEquals(first, trace(Seeds.SEED, layout));
+    assertThat(first.equals(trace(Seeds.SEED + 1, layout))).isFalse();
+  }
+
+  private static List<String> trace(long seed, Layout layout) throws IOException {
+    List<Plan.Step> steps =
+        Stream.of(Feature.POWER_CUT_AT_DISK, Feature.STOP, Feature.LOST_DISK)
+            .map(kind -> new Plan.Step(kind, seed))
+            .toList();
+    Plan plan =
+        new Plan(
+            seed, Subjects.STORE, layout, Set.of(Feature.BRISK, Feature.FREQUENT_SNAPSHOTS), steps);
+    List<String> lines = new ArrayList<>();
+    CampaignRun run = new CampaignRun(plan, file -> file);
+    run.group.cluster.trace(lines::add);
+    assertThat(play(run)).isEmpty();
+    return lines;
+  }
+}

@@ -1,0 +1,79 @@
+package org.remora.campaign;
+
+import static org.remora.campaign.Feature.BACKUP;
+import static org.remora.campaign.Feature.SHORT_OF_DISK;
+import static org.remora.campaign.Feature.SLOW_SNAPSHOT;
+import static org.remora.campaign.Feature.STATE_LIMIT;
+
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
+import org.remora.ordering.chain.OrderingWorkload;
+
+/** The services of Remora's own campaign. */
+final class Subjects {
+  static final Subject LEDGER =
+      new Subject(
+          "ledger",
+          6,
+          ofLedger(BACKUP, Feature.EARLY_LIAR, Feature.LEARNER),
+          LedgerApplication::onHeap);
+  static final Subject DATABASE =
+      new Subject("database", 3, ofLedger(), LedgerApplication::inDatabase);
+
+  static final Subject STORE =
+      new Subject(
+          "store",
+          5,
+          Set.of(BACKUP, SLOW_SNAPSHOT, STATE_LIMIT, SHORT_OF_DISK),
+          run -> new WorkloadApplication(run, new StoreWorkload(run.plan.has(STATE_LIMIT))));
+
+  /** Ordering is rare, because it checks signatures. */
+  static final List<Subject> ALL =
+      List.of(
+          LEDGER,
+          DATABASE,
+          STORE,
+          ready("coordination", 3, CoordinationWorkload::new),
+          ready("ordering", 1, OrderingWorkload::new),
+          Campaign.of(Jobs.SERVICE, Jobs::command).withInvariant(Jobs::addsUp).subject());
+
+  private Subjects() {}
+
+  private static Set<Feature> ofLedger(Feature... further) {
+    Set<Feature> all = EnumSet.range(Feature.SUBSCRIBERS, STATE_LIMIT);
+    Collections.addAll(
+        all,
+        Feature.CLIENTS,
+        Feature.CLOCK_SLIP,
+        Feature.UPGRADE,
+        Feature.GO_BACK,
+        Feature.DIVERGENCE,
+        Feature.SLOW_LEADER);
+    Collections.addAll(all, further);
+    return all;
+  }
+
+  private static Subject ready(
+      String name, int weight, BiFunction<Integer, Boolean, Workload> workload) {
+    return new Subject(
+        name,
+        weight,
+        Set.of(BACKUP, SLOW_SNAPSHOT),
+        run ->
+            new WorkloadApplication(
+                run, workload.apply(run.plan.layout().replicas, run.plan.layout().byzantine)));
+  }
+
+  /** The plan of a seed. */
+  static Plan plan(long seed) {
+    return Plan.draw(seed, ALL, List.of(Layout.values()));
+  }
+
+  /** A plan without steps. */
+  static Plan fixed(long seed, Subject subject, Layout layout, Feature... features) {
+    return new Plan(seed, subject, layout, Set.of(features), List.of());
+  }
+}
