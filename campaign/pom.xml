@@ -49,4 +49,36 @@
       <version>${project.version}</version>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>arrows</id>
+            <configuration>
+              <rules>
+                <bannedDependencies>
+                  <excludes>
+                    <exclude>org.remora:*:*:*:compile</exclude>
+                    <exclude>org.remora:*:*:*:runtime</exclude>
+                  </excludes>
+                  <includes>
+                    <include>org.remora:remora-memory-model</include>
+                    <include>org.remora:remora-consensus-crash</include>
+                    <include>org.remora:remora-consensus-byzantine</include>
+                    <include>org.remora:remora-sim-backend</include>
+                    <include>org.remora:remora-socket-backend</include>
+                    <include>org.remora:remora-group</include>
+                    <include>org.remora:remora-admin</include>
+                  </includes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>
