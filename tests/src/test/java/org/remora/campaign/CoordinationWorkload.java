@@ -26,7 +26,7 @@ import org.remora.log.Origin;
 import org.remora.memory.Value;
 
 /** Opens and ends sessions, and writes nodes of all kinds. Large batches have several fragments. */
-final class CoordinationWorkload implements Workload {
+public final class CoordinationWorkload implements Workload {
   private static final Origin ADMINISTRATOR = Origin.client(1);
   private static final int COMMAND_BYTES = 2_000;
   private static final int CONTAINER = 4;
@@ -40,7 +40,7 @@ final class CoordinationWorkload implements Workload {
 
   private long batches;
 
-  CoordinationWorkload(int size, boolean byzantine) {
+  public CoordinationWorkload(int size, boolean byzantine) {
     trust = byzantine ? new Trust(size, ADMINISTRATOR.number(), 0, null) : Trust.FULL;
   }
 

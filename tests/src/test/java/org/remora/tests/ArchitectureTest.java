@@ -67,7 +67,8 @@ class ArchitectureTest {
     BENCH("bench/harness"),
     SUBJECTS("bench/subjects", "memory", "crash", "byzantine", "socket", "group", "bench"),
     ADMIN("services/admin", "memory", "crash", "byzantine", "group"),
-    CAMPAIGN("campaign", "memory", "crash", "byzantine", "sim", "socket", "group", "admin"), STORE("services/store", "memory", "crash", "byzantine", "socket", "group", "admin"),
+    CAMPAIGN("campaign", "memory", "crash", "byzantine", "sim", "socket", "group", "admin"),
+    STORE("services/store", "memory", "crash", "byzantine", "socket", "group", "admin"),
     COORDINATION("services/coordination", "memory", "crash", "socket", "group"),
     ORDERING("services/ordering", "memory", "crash", "byzantine", "socket", "group", "admin"),
     APPS(

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.campaign.CoordinationWorkload;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.CoordinationState;
 import org.remora.coordination.Migration;
