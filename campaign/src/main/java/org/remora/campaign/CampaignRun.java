@@ -379,7 +379,7 @@ final class CampaignRun {
 
   /** Lets all faults end. Then {@code status --wait-ready} must pass, and all callers be served. */
   void recover() throws IOException {
-    if (now().equals(wholeAt) && faults.changedAt.compareTo(wholeAt) < 0) {
+    if (now().equals(wholeAt) && faults.changedAt.compareTo(wholeAt) < 0 && !operator.isBusy()) {
       return;
     }
     work(faults.end().minus(now()));

@@ -65,10 +65,15 @@ final class Copies {
 
   /** Whether the store had a command when it was last read, and cannot have lost it since. */
   boolean isKnownToStore(History.Applied command) {
+    return hasEntriesUpTo(command) || signed.contains(beginning(command));
+  }
+
+  /** The same for a command with all earlier ones. */
+  boolean hasEntriesUpTo(History.Applied command) {
     if (storeMayHaveLess) {
       readStore();
     }
-    return command.index() <= lastEntry || signed.contains(beginning(command));
+    return command.index() <= lastEntry;
   }
 
   boolean stores(History.Applied command) {

@@ -25,7 +25,7 @@ final class FinalChecks {
     for (Machine machine : group.machines) {
       List<String> aside =
           machine.files().stream()
-              .filter(name -> name.matches(".*(damaged|diverged|barred).*"))
+              .filter(name -> name.matches(".*(damaged|/diverged|barred).*"))
               .toList();
       run.require(
           aside.isEmpty() || run.faults.badDisks.contains(machine.host),

@@ -7,11 +7,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
+import org.remora.log.internal.PausingMachine;
+import org.remora.memory.Archive;
 import org.remora.memory.Value;
 
 /** The one order of commands that all correct replicas of a run must apply, in all their lives. */
@@ -29,6 +33,9 @@ final class History {
   private final Map<Value, Integer> times = new HashMap<>();
 
   private final Map<Value, NavigableSet<Integer>> unanswered = new HashMap<>();
+
+  /** By the hash of a snapshot, the positions at which it was made. */
+  private final Map<Long, NavigableSet<Integer>> snapshots = new HashMap<>();
 
   /** The result of a command that threw is the name of the exception's class. */
   record Applied(Origin origin, long index, Value command, Value result) {}
@@ -74,12 +81,59 @@ final class History {
     }
   }
 
-  /** Wraps the service at one replica. Its snapshots begin with the position. */
-  final class Replica implements StateMachine {
+  /** Hashes the bytes of a snapshot while they pass, wherever its parts were cut. */
+  private static class Hashed implements Iterator<Value> {
+    private final Iterator<Value> parts;
+    private final CRC32C sum = new CRC32C();
+    private long bytes;
+
+    Hashed(Iterator<Value> parts) {
+      this.parts = parts;
+    }
+
+    @Override
+    public boolean hasNext() {
+      return parts.hasNext();
+    }
+
+    @Override
+    public Value next() {
+      Value part = parts.next();
+      sum.update(part.asBuffer());
+      bytes += part.length();
+      return part;
+    }
+
+    long hash() {
+      return bytes << Integer.SIZE | sum.getValue();
+    }
+  }
+
+  /** The last position with this snapshot. */
+  int positionOf(Iterator<Value> parts) {
+    Hashed all = new Hashed(parts);
+    all.forEachRemaining(part -> {});
+    return positionsOf(all).last();
+  }
+
+  private NavigableSet<Integer> positionsOf(Hashed snapshot) {
+    NavigableSet<Integer> positions = snapshots.get(snapshot.hash());
+    run.require(
+        positions != null,
+        Oracle.ONE_HISTORY,
+        () -> "no correct replica has made a snapshot that is used");
+    return positions == null ? new TreeSet<>(Set.of(0)) : positions;
+  }
+
+  /** Watches the service at one replica. It changes nothing, so it may forward the features. */
+  final class Replica implements StateMachine, PausingMachine {
     final StateMachine service;
-    int position;
     private final @Nullable Machine machine;
     private final Consumer<Replica> afterCommand;
+    private int position;
+
+    /** The snapshot that was restored after the last command; null for none. */
+    private @Nullable Hashed restored;
 
     /** {@code machine} is null for a liar, whose commands are not recorded. */
     Replica(StateMachine service, @Nullable Machine machine, Consumer<Replica> afterCommand) {
@@ -90,7 +144,6 @@ final class History {
 
     @Override
     public Value apply(Origin origin, long index, Value command) {
-      position++;
       Value result;
       try {
         result = service.apply(origin, index, command);
@@ -104,7 +157,16 @@ final class History {
 
     private void applied(Applied mine) {
       if (machine != null) {
-        record(position, mine);
+        if (restored
+            != null) { // Commands that change nothing leave several positions with one snapshot.
+          position =
+              positionsOf(restored).stream()
+                  .filter(at -> at < applied.size() && applied.get(at).equals(mine))
+                  .findFirst()
+                  .orElse(position());
+          restored = null;
+        }
+        record(++position, mine);
         afterCommand.accept(this);
       }
     }
@@ -116,37 +178,73 @@ final class History {
 
     @Override
     public Value query(Value question) {
-      return question.equals(POSITION) ? Value.ofWord(position) : service.query(question);
+      return question.equals(POSITION) ? Value.ofWord(position()) : service.query(question);
     }
 
     @Override
     public Iterator<Value> capture() {
       takeTime();
-      // The service's parts are taken later, while it goes on.
-      Iterator<Value> parts = service.capture();
-      Value first = Value.ofWord(position);
-      return new Iterator<>() {
-        private boolean hasBegun;
-
+      int now = position();
+      // The parts are taken later, while the service goes on.
+      return new Hashed(service.capture()) {
         @Override
         public boolean hasNext() {
-          return !hasBegun || parts.hasNext();
-        }
-
-        @Override
-        public Value next() {
-          Value part = hasBegun ? parts.next() : first;
-          hasBegun = true;
-          return part;
+          if (super.hasNext()) {
+            return true;
+          } else if (machine != null) {
+            snapshots.computeIfAbsent(hash(), any -> new TreeSet<>()).add(now);
+          }
+          return false;
         }
       };
     }
 
+    int position() {
+      if (restored == null || machine == null) {
+        return position;
+      }
+      service.feature(PausingMachine.class).ifPresent(PausingMachine::awaitPause);
+      return positionsOf(restored).last();
+    }
+
     @Override
     public void restore(Iterator<Value> parts) {
+      service.restore(watch(parts));
+    }
+
+    @Override
+    public void restoreSoon(Iterator<Value> parts) {
+      pausing().restoreSoon(watch(parts));
+    }
+
+    private Hashed watch(Iterator<Value> parts) {
       takeTime();
-      position = (int) parts.next().word();
-      service.restore(parts);
+      restored = new Hashed(parts);
+      return restored;
+    }
+
+    private PausingMachine pausing() {
+      return service.feature(PausingMachine.class).orElseThrow();
+    }
+
+    @Override
+    public void allowPauses(Archive archive, Runnable ended) {
+      pausing().allowPauses(archive, ended);
+    }
+
+    @Override
+    public boolean isPaused() {
+      return pausing().isPaused();
+    }
+
+    @Override
+    public void awaitPause() {
+      pausing().awaitPause();
+    }
+
+    @Override
+    public long pausedBytes() {
+      return pausing().pausedBytes();
     }
 
     private void takeTime() {
@@ -177,7 +275,7 @@ final class History {
 
     @Override
     public <T> Optional<T> feature(Class<T> kind) {
-      return service.feature(kind);
+      return service.feature(kind).map(own -> kind == PausingMachine.class ? kind.cast(this) : own);
     }
   }
 

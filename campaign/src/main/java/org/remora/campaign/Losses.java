@@ -151,7 +151,9 @@ final class Losses {
     if (name.endsWith("identity")) {
       // Nobody knows whose store this is. The operator does as the message says.
       faults.expectStop(
-          victim, "move that file away", () -> group.byHand(victim.host, () -> Files.delete(file)));
+          victim,
+          "move that file away",
+          () -> group.byHand(victim.host, () -> Files.delete(victim.data().resolve(name))));
     }
   }
 

@@ -2,11 +2,11 @@ package org.remora.campaign;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
@@ -33,7 +33,7 @@ abstract class RecordedApplication extends Application {
   final Map<Machine, History.Replica> replicas = new HashMap<>();
 
   private final Map<SimMachine, Copies> copies = new HashMap<>();
-  private final List<History.Applied> counted = new ArrayList<>();
+  private final NavigableMap<Integer, History.Applied> counted = new TreeMap<>();
 
   RecordedApplication(CampaignRun run) {
     super(run);
@@ -66,7 +66,7 @@ abstract class RecordedApplication extends Application {
 
   @Override
   final long positionOf(Iterator<Value> parts) {
-    return parts.next().word();
+    return history.positionOf(parts);
   }
 
   /** Sends a command. A refusal by the service is an answer too. */
@@ -85,19 +85,20 @@ abstract class RecordedApplication extends Application {
               }
               saw(caller, position, before + 1);
               if (position > 0) {
-                answered(history.applied.get(position - 1), result);
+                answered(position, result);
               }
               return true;
             });
   }
 
-  private void answered(History.Applied applied, @Nullable Object result) {
+  private void answered(int position, @Nullable Object result) {
+    History.Applied applied = history.applied.get(position - 1);
     run.require(
         !(result instanceof Value bytes) || bytes.equals(applied.result()),
         Oracle.ONE_HISTORY,
         () -> "the command of entry " + applied.index() + " has got the answer of another");
     if (counted.size() < COUNTED_MAX) {
-      counted.add(applied);
+      counted.put(position, applied);
     }
     countCopies();
   }
@@ -127,15 +128,17 @@ abstract class RecordedApplication extends Application {
       copies.clear();
       return;
     }
-    for (History.Applied command : counted) {
-      // The cheapest evidence comes first.
+    // The cheapest evidence comes first. Stores that have an entry have all earlier ones.
+    for (History.Applied command : counted.descendingMap().values()) {
+      if (hasEnough(disk -> disk.hasEntriesUpTo(command))) {
+        return;
+      }
       boolean isSafe =
-          hasEnough(disk -> disk.isKnownToStore(command))
-              || (plan.layout().isApart()
-                  ? hasEnough(disk -> disk.hasInRegister(command))
-                      || hasEnough(disk -> disk.stores(command))
-                  : hasEnough(disk -> disk.isKnownToStore(command) || disk.hasInRegister(command))
-                      || hasEnough(disk -> disk.hasInRegister(command) || disk.stores(command)));
+          (plan.layout().isApart()
+              ? hasEnough(disk -> disk.hasInRegister(command))
+                  || hasEnough(disk -> disk.stores(command))
+              : hasEnough(disk -> disk.isKnownToStore(command) || disk.hasInRegister(command))
+                  || hasEnough(disk -> disk.hasInRegister(command) || disk.stores(command)));
       run.require(
           isSafe,
           Oracle.COPIES,

@@ -12,7 +12,7 @@ import org.remora.sim.disk.SimDisk;
 /** Takes each step of a {@link Plan}. */
 final class Steps {
   /** For a request beside one faulty machine that does not lie. */
-  private static final Duration SERVED_BESIDE_FAULT = Duration.ofSeconds(5);
+  private static final Duration SERVED_BESIDE_FAULT = Duration.ofSeconds(Long.getLong("bound", 5));
 
   private final CampaignRun run;
   private final Deployment group;

@@ -64,8 +64,8 @@ final class TypedApplication<S> extends RecordedApplication {
             "the invariant "
                 + what
                 + " after the command at position "
-                + replica.position
-                + describe(replica.position));
+                + replica.position()
+                + describe(replica.position()));
   }
 
   private String describe(int position) {

@@ -170,12 +170,17 @@ final class LedgerApplication extends Application {
               })
           .exceptionally(
               thrown -> {
-                if (!fills || !(Caller.cause(thrown) instanceof StateLimit.FullException)) {
+                if (!fills || !isFull(Caller.cause(thrown))) {
                   throw new CompletionException(Caller.cause(thrown));
                 }
                 refused.add(id);
                 return null;
               });
+    }
+
+    private boolean isFull(Throwable why) {
+      return why instanceof CommandFailedException
+          && why.getMessage().startsWith(StateLimit.FullException.class.getName());
     }
 
     private void checkTime(long calledAt, long seen) {
@@ -201,9 +206,7 @@ final class LedgerApplication extends Application {
           .handle(
               (none, thrown) -> {
                 Throwable why = Caller.cause(thrown);
-                if (!(why instanceof CommandFailedException
-                    || why instanceof Ledger.Refusal
-                    || why instanceof StateLimit.FullException)) {
+                if (!(why instanceof CommandFailedException || why instanceof Ledger.Refusal)) {
                   throw new CompletionException(
                       why == null ? new AssertionError("no refusal") : why);
                 }

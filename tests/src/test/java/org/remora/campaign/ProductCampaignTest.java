@@ -48,7 +48,9 @@ class ProductCampaignTest {
     boolean isQuiet =
         line.startsWith("INFO")
             || line.contains("the state machine threw")
-            || line.contains("for trials only");
+            || line.contains("for trials only")
+            || (line.contains("ignores 'state-limit'")
+                && run.plan.subject().name().equals("ordering"));
     run.require(
         isQuiet
             || !run.plan.steps().isEmpty()

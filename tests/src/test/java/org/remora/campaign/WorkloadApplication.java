@@ -7,6 +7,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Member;
+import org.remora.group.StateLimit;
 import org.remora.memory.Value;
 import org.remora.sim.disk.SimDisk;
 
@@ -75,10 +76,15 @@ final class WorkloadApplication extends RecordedApplication {
   @Override
   void checkState() throws IOException {
     super.checkState();
+    boolean isByzantine = plan.layout().byzantine;
+    if (isByzantine && run.operator.hasChanged) {
+      return; // A successor has other voters for the limit, which a replay cannot follow.
+    }
     for (Machine machine : run.group.replicas()) {
       History.Replica replica = replicas.get(machine);
-      StateMachine fresh = machine();
-      for (History.Applied each : history.applied.subList(0, replica.position)) {
+      StateMachine fresh =
+          isByzantine ? StateLimit.amongLiars(machine(), plan.layout().replicas) : machine();
+      for (History.Applied each : history.applied.subList(0, replica.position())) {
         Value result;
         try {
           result = fresh.apply(each.origin(), each.index(), each.command());

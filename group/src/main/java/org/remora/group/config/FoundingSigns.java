@@ -4,9 +4,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.IoErrors;
+import org.remora.socket.JournalCheck;
 
 /**
  * Finds the signs that a group has had a log, for a member that starts empty. A sign never keeps
@@ -28,12 +31,31 @@ public final class FoundingSigns {
         return store + " may hold this group's log (" + e.getMessage() + ")";
       }
     }
+    for (int memory = 1; memory <= file.memories().size(); memory++) {
+      Path journal = file.journalOf(memory);
+      boolean isElsewhere =
+          !Objects.equals(
+              file.memories().get(memory - 1).host(), file.replicas().get(self - 1).host());
+      if (isElsewhere && journal != null && logOf(journal).startsWith(ofGroup)) {
+        return besideStore(journal);
+      }
+    }
     if (file.id() == 0) {
       return "";
     }
     return Files.exists(note(file))
         ? note(file) + " shows that the group was founded before"
         : unwritableFolder(file, "replica-" + self);
+  }
+
+  /** The log that a journal belongs to; empty if there is none, or its memory runs. */
+  private static String logOf(Path journal) {
+    try {
+      long log = Files.exists(journal) ? JournalCheck.of(journal, (region, value) -> {}).log() : 0;
+      return LogIdentity.isLog(log) ? LogIdentity.text(log) : "";
+    } catch (IOException inUse) {
+      return ""; // A running memory refuses a second log by itself.
+    }
   }
 
   /** It is next to the group file, so that it outlives the loss of the data's disk. */

@@ -649,7 +649,7 @@ public final class GroupFile implements Group {
     }
     requireModule("byzantine", "org.remora.byzantine.log.ByzantineLog", "consensus-byzantine");
     YamlMap part = top.map("byzantine", FileSection.BYZANTINE);
-    ByzantineGroup predecessor = step == null ? null : step.before().byzantine(successors);
+    ByzantineGroup predecessor = step == null ? null : step.before().byzantine();
     if (step == null && part.has("succeeds")) {
       if (successors == SUCCESSIONS_MAX) {
         throw part.mistake(

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.remora.memory.platform.Platform;
 
 /**
  * Frees large files in small steps. A disk that frees a gigabyte at once serves nobody else for a
@@ -28,6 +29,8 @@ public final class LargeFiles {
     }
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       Files.delete(file);
+      // Otherwise a power cut could bring back the name with part of the contents, as if damaged.
+      DurableFiles.forceName(file.toAbsolutePath());
       empty(channel);
     }
   }
@@ -56,6 +59,8 @@ public final class LargeFiles {
 
   /** Leaves the disk to others after a step of background work, for as long as the step took. */
   public static void giveWay(long beganNanos) {
-    LockSupport.parkNanos(Math.min(System.nanoTime() - beganNanos, PAUSE_NANOS_MAX));
+    if (!Platform.current().isSimulated()) {
+      LockSupport.parkNanos(Math.min(System.nanoTime() - beganNanos, PAUSE_NANOS_MAX));
+    }
   }
 }
