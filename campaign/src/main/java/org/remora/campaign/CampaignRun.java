@@ -186,7 +186,8 @@ final class CampaignRun {
     }
     // Only a host lets a learner follow a change of machines, and that has no typed form.
     if (plan.has(Feature.LEARNER)
-        && Stream.of(Feature.LIAR, Feature.REPLACE, Feature.MOVE, Feature.RESIZE)
+        && Stream.of(
+                Feature.LIAR, Feature.DIVERGENCE, Feature.REPLACE, Feature.MOVE, Feature.RESIZE)
             .noneMatch(plan::has)) {
       callers.add(new Caller(this, 4, true));
     }
@@ -395,6 +396,7 @@ final class CampaignRun {
         "the starts",
         () -> group.machines.stream().allMatch(Machine::hasStarted));
     operator.awaitReady();
+    new FinalChecks(this).checkLiars();
     await(end, Oracle.RECOVERS, "a whole group", () -> !operator.isBusy());
     for (Caller caller : callers) {
       serve(caller, "in a whole group");

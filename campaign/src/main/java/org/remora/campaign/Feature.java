@@ -15,6 +15,8 @@ enum Feature {
   EARLY_START,
   /** The run ends with a time without commands. */
   IDLE,
+  /** The copies of the first commands are counted before each write. That takes much time. */
+  COUNTED_COPIES,
 
   // The application. These need the support of its Subject.
   CLIENTS,
@@ -105,7 +107,7 @@ enum Feature {
     return switch (this) {
       case SLOW_LEADER, SHORT_OF_DISK -> 1;
       case EARLY_LIAR, CLOCK_SLIP, STATE_LIMIT -> 2;
-      case IDLE, LASTING_FAULT, SWAPPED_VOLUMES, NEW_ADDRESS -> 6;
+      case IDLE, COUNTED_COPIES, LASTING_FAULT, SWAPPED_VOLUMES, NEW_ADDRESS -> 6;
       case BRISK -> 20;
       case FREQUENT_SNAPSHOTS -> 16;
       default -> 12;
@@ -116,7 +118,8 @@ enum Feature {
     return switch (this) {
       case EARLY_LIAR, LEARNER, LIAR -> layout.byzantine;
       case SLOW_LEADER -> layout == Layout.BYZANTINE_FOUR;
-      case DIVERGENCE, SHORT_OF_DISK -> layout.tolerated() > 0;
+      case DIVERGENCE -> layout.tolerated() > 0;
+      case SHORT_OF_DISK -> layout.isApart(); // A journal needs hundreds of MiB.
       default -> !isAmong(LAGGING_STORES, RESIZE) || layout.tolerated() > 0;
     };
   }

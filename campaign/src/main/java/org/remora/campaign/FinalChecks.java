@@ -9,8 +9,8 @@ import org.remora.log.FaultStatus;
 
 /** The oracles that look at a whole group, and not at an answer. */
 final class FinalChecks {
-  /** What an idle machine may receive in a second. */
-  private static final long IDLE_BYTES_MAX = 50_000;
+  /** What an idle machine may receive in a second, from each other one. */
+  private static final long IDLE_BYTES_MAX = 20_000;
 
   private final CampaignRun run;
   private final Deployment group;
@@ -22,6 +22,7 @@ final class FinalChecks {
 
   /** Checks a group that has just become whole. */
   void checkWhole() throws IOException {
+    checkLiars();
     for (Machine machine : group.machines) {
       List<String> aside =
           machine.files().stream()
@@ -33,10 +34,15 @@ final class FinalChecks {
           () -> machine + " has set aside " + aside);
       Member member = machine.member().orElse(null);
       if (member != null) {
-        checkLiars(machine, member);
         member.stateLimit().ifPresent(limit -> checkSize(machine, limit));
       }
     }
+  }
+
+  /** A group in which a correct replica is called a liar would never be whole. */
+  void checkLiars() {
+    group.machines.forEach(
+        machine -> machine.member().ifPresent(member -> checkLiars(machine, member)));
   }
 
   private void checkLiars(Machine machine, Member member) {
@@ -86,15 +92,19 @@ final class FinalChecks {
       Machine machine = group.machines.get(i);
       long rate = (machine.host.bytesReceived() - before.get(i)) / 2;
       run.require(
-          rate <= IDLE_BYTES_MAX,
+          rate <= IDLE_BYTES_MAX * (before.size() - 1),
           Oracle.COST,
           () -> machine + " is idle, and receives " + rate + " bytes a second");
     }
     for (Caller caller : group.layout.byzantine ? List.<Caller>of() : run.callers) {
       run.await(run.deadline(), Oracle.RECOVERS, "a read at " + caller, caller.read());
     }
+    // A pending migration needs a recent time, so the clocks go on.
+    boolean isUpgrading =
+        group.replicas().stream().map(machine -> machine.version).distinct().count() > 1;
     run.require(
-        run.writes == writes || (group.layout.byzantine && run.application.hasClock()),
+        run.writes == writes
+            || (run.application.hasClock() && (group.layout.byzantine || isUpgrading)),
         Oracle.COST,
         () ->
             "an idle group has made "

@@ -25,7 +25,7 @@ import org.remora.sim.disk.SimDisk;
 /** Any state machine in a {@link ServiceHost}. Its answers are judged by a {@link History}. */
 abstract class RecordedApplication extends Application {
   /** Each write costs time for each counted command. */
-  private static final int COUNTED_MAX = 300;
+  private static final int COUNTED_MAX = 150;
 
   final History history;
 
@@ -97,7 +97,7 @@ abstract class RecordedApplication extends Application {
         !(result instanceof Value bytes) || bytes.equals(applied.result()),
         Oracle.ONE_HISTORY,
         () -> "the command of entry " + applied.index() + " has got the answer of another");
-    if (counted.size() < COUNTED_MAX) {
+    if (plan.has(Feature.COUNTED_COPIES) && counted.size() < COUNTED_MAX) {
       counted.put(position, applied);
     }
     countCopies();

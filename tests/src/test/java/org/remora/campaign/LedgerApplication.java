@@ -276,7 +276,10 @@ final class LedgerApplication extends Application {
         restart(any, 2, own);
       }
       default -> {
-        if (!plan.has(Feature.STATE_LIMIT)) { // A full state has no results that could differ.
+        // A full state has no results that could differ, and a usual checkpoint takes 1,024
+        // entries.
+        if (!plan.has(Feature.STATE_LIMIT)
+            && (!plan.layout().byzantine || plan.has(Feature.SMALL_RING))) {
           diverge(own);
         }
       }
@@ -312,21 +315,23 @@ final class LedgerApplication extends Application {
                 .readStale((Query<StoredLedger, Integer>) (Query<?, ?>) bug));
     wrong.isFaulty = true;
     run.faults.badDisks.add(wrong.host);
-    run.faults.expectStop(
-        wrong,
-        "",
-        () -> {
-          wrong.wipe(".*");
-          wrong.isFaulty = false;
-        });
+    run.liars.numbers.add(wrong.number);
+    run.faults.expectStop(wrong, "", () -> run.faults.held.add(wrong));
     Duration end = run.deadline();
-    while (wrong.isFaulty) {
+    while (!run.faults.held.contains(wrong)) {
       if (run.now().compareTo(end) > 0) {
         run.fail(Oracle.STOPS, wrong + " differs, and goes on");
       }
       run.work(Duration.ofMillis(100));
     }
     run.faults.expectNoStop(wrong);
+    if (plan.layout().byzantine) { // The others call it a liar until its next checkpoint.
+      run.operator.replace(wrong, false);
+    } else {
+      wrong.wipe(".*");
+      wrong.isFaulty = false;
+      run.faults.held.remove(wrong);
+    }
   }
 
   private static ServiceAccess<Ledger> serviceOf(Caller caller) {

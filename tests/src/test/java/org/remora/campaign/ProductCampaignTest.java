@@ -150,7 +150,8 @@ class ProductCampaignTest {
         plan ->
             !plan.layout().byzantine
                 && plan.subject().equals(Subjects.STORE)
-                && plan.has(Feature.SMALL_RING),
+                && plan.has(Feature.SMALL_RING)
+                && plan.has(Feature.COUNTED_COPIES),
         plan ->
             play(new CampaignRun(
                     plan, file -> file.replace("kept-by: majority", "kept-by: leader")))
