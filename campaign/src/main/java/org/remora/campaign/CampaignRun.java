@@ -82,7 +82,7 @@ final class CampaignRun {
   /** When the group was last whole. */
   private Duration wholeAt = Duration.ofNanos(-1);
 
-  private static final class Violated extends RuntimeException {
+  private static final class Ended extends RuntimeException {
     private static final long serialVersionUID = 1;
   }
 
@@ -163,8 +163,8 @@ final class CampaignRun {
         situations.add(Coverage.NO_FAULT_AT_ALL);
       }
       tick();
-    } catch (Violated ended) {
-      note(String.valueOf(violation));
+    } catch (Ended early) {
+      note(violation == null ? "the run ends" : violation.toString());
     } catch (IOException | RuntimeException | AssertionError thrown) {
       StringWriter trace = new StringWriter();
       thrown.printStackTrace(new PrintWriter(trace));
@@ -208,7 +208,12 @@ final class CampaignRun {
 
   void fail(Oracle oracle, String what) {
     require(false, oracle, () -> what);
-    throw new Violated();
+    end();
+  }
+
+  /** Ends the run without further checks. */
+  void end() {
+    throw new Ended();
   }
 
   Duration now() {
@@ -278,7 +283,7 @@ final class CampaignRun {
     faults.supervise();
     checkHealth();
     if (violation != null) {
-      throw new Violated();
+      throw new Ended();
     }
   }
 

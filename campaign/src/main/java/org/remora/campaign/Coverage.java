@@ -14,6 +14,7 @@ final class Coverage {
   static final String CRASH_WITHIN_A_WRITE = "CRASH_WITHIN_A_WRITE";
   static final String STOP_FOR_A_BAD_DISK = "STOP_FOR_A_BAD_DISK";
   static final String REFUSED_CHANGE_OF_MACHINES = "REFUSED_CHANGE_OF_MACHINES";
+  static final String BARRED_STORE = "BARRED_STORE";
   static final String MIGRATION = "MIGRATION";
   static final String BACKUP = "FINISHED_BACKUP";
   static final String FULL_STATE = "FULL_STATE";
@@ -35,6 +36,7 @@ final class Coverage {
                 CRASH_WITHIN_A_WRITE,
                 STOP_FOR_A_BAD_DISK,
                 REFUSED_CHANGE_OF_MACHINES,
+                BARRED_STORE,
                 MIGRATION,
                 BACKUP,
                 FULL_STATE,

@@ -76,6 +76,8 @@ enum Feature {
   /** As many machines as the group tolerates are lost, and the others must go on alone. */
   LOST_MACHINES,
   DAMAGED_FILE,
+  /** A whole machine returns from an older copy. That is beyond the bounds, so it ends the run. */
+  RESTORED_MACHINE,
   /** A cleaner deletes files of running members. */
   DELETED_FILES,
   /** The machines restart with each other's data for a while. */
@@ -106,7 +108,7 @@ enum Feature {
   int share() {
     return switch (this) {
       case SLOW_LEADER, SHORT_OF_DISK -> 1;
-      case EARLY_LIAR, CLOCK_SLIP, STATE_LIMIT -> 2;
+      case EARLY_LIAR, CLOCK_SLIP, RESTORED_MACHINE, STATE_LIMIT -> 2;
       case IDLE, COUNTED_COPIES, LASTING_FAULT, SWAPPED_VOLUMES, NEW_ADDRESS -> 6;
       case BRISK -> 20;
       case FREQUENT_SNAPSHOTS -> 16;
@@ -117,6 +119,7 @@ enum Feature {
   boolean fits(Layout layout) {
     return switch (this) {
       case EARLY_LIAR, LEARNER, LIAR -> layout.byzantine;
+      case RESTORED_MACHINE -> layout == Layout.THREE;
       case SLOW_LEADER -> layout == Layout.BYZANTINE_FOUR;
       case DIVERGENCE -> layout.tolerated() > 0;
       case SHORT_OF_DISK -> layout.isApart(); // A journal needs hundreds of MiB.

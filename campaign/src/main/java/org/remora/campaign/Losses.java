@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.remora.campaign.internal.Damage;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.sim.disk.SimDisk;
@@ -108,6 +109,53 @@ final class Losses {
    * end at once, and the victim is among them. The absent one and the victim start first.
    */
   void damage(Feature end, Random own, Vandal vandal) throws IOException {
+    Machine victim = damageAndRestartTwo(end, own, vandal);
+    faults.held.clear();
+    run.recover();
+    faults.expectNoStop(victim);
+  }
+
+  /** The log may fork. Then only a store that a majority contradicts may be barred. */
+  void restoreMachine(Random own) throws IOException {
+    Predicate<Oracle.Violation> usual = run.isFatal;
+    Machine victim =
+        damageAndRestartTwo(
+            Feature.KILL,
+            own,
+            (machine, older) -> {
+              run.note(machine + " returns from an older copy");
+              run.isFatal = found -> false;
+              Deployment.delete(machine.data());
+              for (Map.Entry<String, byte[]> file : older.entrySet()) {
+                Path path = machine.data().resolve(file.getKey());
+                Files.createDirectories(path.resolveSibling(""));
+                Files.write(path, file.getValue());
+              }
+            });
+    faults.inject(
+        Feature.KILL,
+        own.nextBoolean() ? victim : Plan.any(group.machines, own),
+        Duration.ofSeconds(own.nextInt(5)),
+        own);
+    faults.held.clear();
+    run.work(Duration.ofSeconds(8));
+    run.isFatal = usual;
+    List<Machine> barred =
+        group.machines.stream()
+            .filter(machine -> Files.exists(machine.data().resolve("replica/barred")))
+            .toList();
+    if (!barred.isEmpty()) {
+      run.situations.add(Coverage.BARRED_STORE);
+    }
+    run.require(
+        2 * barred.size() < group.machines.size(),
+        Oracle.NO_BLAME,
+        () -> "the stores of " + barred + " are barred");
+    run.end();
+  }
+
+  /** Returns the victim. The machines that had answered beside it are still down. */
+  private Machine damageAndRestartTwo(Feature end, Random own, Vandal vandal) throws IOException {
     allowAll();
     List<Machine> all = new ArrayList<>(group.machines);
     Collections.shuffle(all, own);
@@ -137,9 +185,7 @@ final class Losses {
     run.pause(Duration.ofMillis(own.nextInt(2_000)));
     faults.held.remove(victim);
     run.work(Duration.ofMillis(own.nextInt(5_000)));
-    faults.held.clear();
-    run.recover();
-    faults.expectNoStop(victim);
+    return victim;
   }
 
   /** Damages one file of a machine that is off. */
@@ -154,6 +200,17 @@ final class Losses {
           victim,
           "move that file away",
           () -> group.byHand(victim.host, () -> Files.delete(victim.data().resolve(name))));
+    } else if (name.endsWith(".machines")) {
+      faults.expectStop(
+          victim,
+          "by the copy of another machine",
+          () ->
+              group.byHand(
+                  victim.host,
+                  () ->
+                      Deployment.copy(
+                          victim.host.disk().path("/group.machines"),
+                          victim.data().resolve(name))));
     }
   }
 

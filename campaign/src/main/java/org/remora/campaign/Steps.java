@@ -12,7 +12,10 @@ import org.remora.sim.disk.SimDisk;
 /** Takes each step of a {@link Plan}. */
 final class Steps {
   /** For a request beside one faulty machine that does not lie. */
-  private static final Duration SERVED_BESIDE_FAULT = Duration.ofSeconds(Long.getLong("bound", 5));
+  private static final Duration SERVED_BESIDE_FAULT = Duration.ofSeconds(5);
+
+  /** A silent connection ends after 5 s, and a leader is deposed 2 s after that. */
+  private static final Duration SERVED_BESIDE_FIREWALL = Duration.ofSeconds(10);
 
   private final CampaignRun run;
   private final Deployment group;
@@ -45,6 +48,7 @@ final class Steps {
       case LOST_DISK -> run.losses.loseDisk(own);
       case LOST_MACHINES -> run.losses.loseMachines(own);
       case DAMAGED_FILE -> run.losses.damageFile(own);
+      case RESTORED_MACHINE -> run.losses.restoreMachine(own);
       case DELETED_FILES -> run.losses.deleteFiles(own);
       case SWAPPED_VOLUMES -> run.losses.swapVolumes(own);
       case LEAD -> {
@@ -77,21 +81,25 @@ final class Steps {
 
   private void lastingFault(Random own) throws IOException {
     run.recover();
-    long seconds = run.plan.has(Feature.BRISK) ? 8 : own.nextInt(5) == 0 ? 600 : 40;
+
     Machine faulty = leaderOrAny(own.nextBoolean(), own);
     // A group without host names cannot follow a new address.
     List<Feature> kinds =
         Feature.FAULTS.stream()
-            .filter(kind -> run.plan.subject().fits(kind, group.layout))
-            .filter(kind -> kind != Feature.NEW_ADDRESS || run.plan.has(kind))
+            .filter(each -> run.plan.subject().fits(each, group.layout))
+            .filter(each -> each != Feature.NEW_ADDRESS || run.plan.has(each))
             .toList();
-    run.faults.inject(Plan.any(kinds, own), faulty, Duration.ofSeconds(seconds), own);
+    Feature kind = Plan.any(kinds, own);
+    Duration bound = kind == Feature.FIREWALL ? SERVED_BESIDE_FIREWALL : SERVED_BESIDE_FAULT;
+    long seconds =
+        run.plan.has(Feature.BRISK) ? bound.toSeconds() + 2 : own.nextInt(5) == 0 ? 600 : 40;
+    run.faults.inject(kind, faulty, Duration.ofSeconds(seconds), own);
     long half = seconds * 500;
-    run.serveBeside(faulty, Duration.ofMillis(half), SERVED_BESIDE_FAULT);
+    run.serveBeside(faulty, Duration.ofMillis(half), bound);
     if (own.nextInt(3) == 0) {
       run.faults.inject(Feature.KILL, faulty, Duration.ZERO, own);
     }
-    run.serveBeside(faulty, Duration.ofMillis(half), SERVED_BESIDE_FAULT);
+    run.serveBeside(faulty, Duration.ofMillis(half), bound);
   }
 
   /** A backup that succeeds must have all that was answered before. Faults may make it fail. */

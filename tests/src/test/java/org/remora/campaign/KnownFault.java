@@ -26,6 +26,10 @@ enum KnownFault {
               && plan.has(Feature.REFUSALS)
               && (plan.has(Feature.UPGRADE) || plan.has(Feature.GO_BACK))),
 
+  /** The same fault, seen by the other replicas. */
+  NEW_REFUSAL_MAKES_LIARS(
+      true, Oracle.NO_BLAME, "false-step", NEW_REFUSAL_STOPS_MEMBERS::mayOccurIn),
+
   /** The agreed time never comes back from the future. */
   CLOCK_SLIP_FREEZES_TIMERS(
       true,
