@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.remora.campaign.internal.Damage;
+import org.remora.log.LogStatus;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.sim.disk.SimDisk;
 
@@ -97,11 +98,14 @@ final class Losses {
         own,
         (victim, older) ->
             inflict(
-                victim,
-                Plan.any(victim.files(), own),
-                Plan.any(List.of(Damage.values()), own),
-                older,
-                own));
+                victim, anyFile(victim, own), Plan.any(List.of(Damage.values()), own), older, own));
+  }
+
+  /** The journal and the records have the answered commands, so they are drawn more often. */
+  private static String anyFile(Machine victim, Random own) throws IOException {
+    String names = Plan.any(List.of("memory(-[0-9]+)?", ".*records.*", ".*"), own);
+    List<String> some = victim.files().stream().filter(name -> name.matches(names)).toList();
+    return Plan.any(some.isEmpty() ? victim.files() : some, own);
   }
 
   /**
@@ -140,10 +144,14 @@ final class Losses {
     faults.held.clear();
     run.work(Duration.ofSeconds(8));
     run.isFatal = usual;
-    List<Machine> barred =
-        group.machines.stream()
-            .filter(machine -> Files.exists(machine.data().resolve("replica/barred")))
-            .toList();
+    List<Machine> barred = new ArrayList<>();
+    for (Machine machine : group.machines) {
+      Path bar = machine.data().resolve("replica/barred");
+      // Different results bar both sides of a tie, until a third replica has voted.
+      if (Files.exists(bar) && !Files.readString(bar).startsWith("diverged\n")) {
+        barred.add(machine);
+      }
+    }
     if (!barred.isEmpty()) {
       run.situations.add(Coverage.BARRED_STORE);
     }
@@ -224,7 +232,7 @@ final class Losses {
         () -> machines.stream().noneMatch(machine -> machine.host.isRunning()));
   }
 
-  /** The members' heaps may have the only copies then, so nothing kills them. */
+  /** The members' heaps may have the only copies for a while. */
   void deleteFiles(Random own) throws IOException {
     allowAll();
     String names = Plan.any(List.of("snapshot", "records-", "/"), own);
@@ -244,13 +252,24 @@ final class Losses {
             }
           });
     }
-    run.work(run.plan.upTo(30_000, own));
     if (own.nextBoolean()) {
-      halt(Feature.STOP, group.machines);
-      faults.held.clear();
-    } else {
+      run.work(run.plan.upTo(30_000, own));
+    }
+    boolean waits = own.nextBoolean();
+    if (waits) {
       run.pause(Duration.ofSeconds(2)); // A member checks its files every second.
     }
+    // A member that is UP must survive any end.
+    boolean areUp =
+        waits
+            && machines.stream()
+                .allMatch(
+                    machine ->
+                        run.status(machine)
+                            .filter(now -> now.health() == LogStatus.Health.UP)
+                            .isPresent());
+    halt(areUp ? Plan.any(ENDS, own) : Feature.STOP, group.machines);
+    faults.held.clear();
     run.recover();
   }
 

@@ -68,7 +68,7 @@ final class WorkloadApplication extends RecordedApplication {
     }
     fillsDisk = false;
     run.faults.inject(Feature.KILL, machine, Duration.ZERO, own);
-    run.recover();
+    run.serve(caller, "after a restart on a small disk");
     disk.capacity(Long.MAX_VALUE);
   }
 
