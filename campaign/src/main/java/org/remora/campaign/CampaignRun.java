@@ -213,6 +213,7 @@ final class CampaignRun {
 
   /** Ends the run without further checks. */
   void end() {
+    isFatal = found -> false; // The open requests fail when the machines end.
     throw new Ended();
   }
 

@@ -69,6 +69,11 @@ final class WorkloadApplication extends RecordedApplication {
     fillsDisk = false;
     run.faults.inject(Feature.KILL, machine, Duration.ZERO, own);
     run.serve(caller, "after a restart on a small disk");
+    run.await(
+        run.deadline(),
+        Oracle.COST,
+        "a working store on a small disk",
+        () -> run.status(machine).filter(now -> now.health().serves()).isPresent());
     disk.capacity(Long.MAX_VALUE);
   }
 
