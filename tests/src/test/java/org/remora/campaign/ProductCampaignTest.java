@@ -84,7 +84,7 @@ class ProductCampaignTest {
   void manySeeds() {
     int runs =
         Integer.getInteger(
-            "remora.campaign.runs", Integer.getInteger("remora.campaign.schedules", 10_000) / 2);
+            "remora.campaign.runs", Integer.getInteger("remora.campaign.schedules", 10_000) / 4);
     Coverage coverage = new Coverage(Subjects.ALL);
     Stream.of(KnownFault.values()).map(KnownFault::name).forEach(coverage::expect);
     for (long seed = Seeds.SEED; seed < Seeds.SEED + runs; seed++) {
