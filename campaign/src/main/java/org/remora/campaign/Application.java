@@ -44,9 +44,14 @@ abstract class Application {
 
   abstract Requests at(Caller caller, Member member);
 
-  /** Starts a caller that is no replica. Runs on its machine. */
-  Requests remote(Caller caller, Group group, int key, boolean isLearner) throws IOException {
+  /** Starts a client. Runs on its machine. */
+  Requests client(Caller caller, Group group, int key) throws IOException {
     throw new UnsupportedOperationException(plan.subject().name() + " has no clients");
+  }
+
+  /** The state machine of a learner. */
+  StateMachine ofLearner() {
+    throw new UnsupportedOperationException(plan.subject().name() + " has no learners");
   }
 
   /** The position of a backup. */

@@ -5,9 +5,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.ServiceHost;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.group.Group;
 import org.remora.group.Member;
@@ -24,6 +27,10 @@ final class Caller {
   final List<Call> open = new ArrayList<>();
   private final CampaignRun run;
   private final String name;
+
+  /** Gives the present member; null for a client. */
+  private final @Nullable Supplier<Optional<Member>> running;
+
   private Application.@Nullable Requests requests;
   private @Nullable Member member;
 
@@ -34,6 +41,7 @@ final class Caller {
     this.run = run;
     this.machine = machine;
     name = "member " + machine;
+    running = () -> machine.isFaulty ? Optional.empty() : machine.member();
   }
 
   /** Starts a client or a learner on a machine of its own. */
@@ -43,13 +51,34 @@ final class Caller {
     name = (isLearner ? "learner " : "client ") + key;
     SimMachine host = run.group.install(Deployment.OPERATOR + key);
     Group known = Deployment.groupAt(host);
-    requests = host.run(() -> run.application.remote(this, known, key, isLearner));
+    if (isLearner) {
+      CompletableFuture<ServiceHost> start =
+          Deployment.spawn(
+              host,
+              () ->
+                  ServiceHost.start(
+                      known.learner(key), "" + key, group -> run.application.ofLearner()));
+      var unused =
+          start
+              .thenCompose(ServiceHost::ended)
+              .whenComplete(
+                  (none, why) ->
+                      run.require(false, Oracle.NO_STOP, () -> name + " has ended: " + why));
+      running =
+          () ->
+              start.isDone() && !start.isCompletedExceptionally()
+                  ? start.join().member()
+                  : Optional.empty();
+    } else {
+      running = null;
+      requests = host.run(() -> run.application.client(this, known, key));
+    }
   }
 
   /** Follows the restarts of a member. Returns whether the caller runs, on a correct machine. */
   boolean runs() {
-    Member now = machine == null || machine.isFaulty ? null : machine.member().orElse(null);
-    if (machine != null && !Objects.equals(now, member)) {
+    Member now = running == null ? null : running.get().orElse(null);
+    if (running != null && !Objects.equals(now, member)) {
       member = now;
       open.clear();
       requests = now == null ? null : run.application.at(this, now);
@@ -83,7 +112,7 @@ final class Caller {
 
   /** Whether these are the requests of its present process. */
   boolean uses(Application.Requests some) {
-    return some.equals(requests);
+    return running == null || some.equals(requests);
   }
 
   CompletableFuture<?> read() {
@@ -109,7 +138,7 @@ final class Caller {
   void check(@Nullable Throwable thrown, String what) {
     Throwable why = cause(thrown);
     run.require(
-        why == null || (machine != null && why instanceof ClosedReplicaException),
+        why == null || (running != null && why instanceof ClosedReplicaException),
         Oracle.ANSWERS,
         () -> what + " at " + name + " has failed: " + why);
   }

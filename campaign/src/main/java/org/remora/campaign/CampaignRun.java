@@ -19,8 +19,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.config.GroupFile;
 import org.remora.log.LogStatus;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.sim.disk.SimDisk;
@@ -163,6 +163,7 @@ final class CampaignRun {
         situations.add(Coverage.NO_FAULT_AT_ALL);
       }
       tick();
+      isFatal = found -> false; // All processes end now.
     } catch (Ended early) {
       note(violation == null ? "the run ends" : violation.toString());
     } catch (IOException | RuntimeException | AssertionError thrown) {
@@ -174,6 +175,9 @@ final class CampaignRun {
   }
 
   private void begin() throws IOException {
+    if (plan.has(Feature.NEW_RELEASE)) {
+      Plan.any(group.replicas(), random).options.add(GroupFile.TestOption.NO_FEATURES);
+    }
     faults.supervise();
     if (plan.has(Feature.EARLY_LIAR)) {
       application.take(Feature.EARLY_LIAR, random);
@@ -184,11 +188,7 @@ final class CampaignRun {
     for (int key = 2; key <= 3 && plan.has(Feature.CLIENTS); key++) {
       callers.add(new Caller(this, key, false));
     }
-    // Only a host lets a learner follow a change of machines, and that has no typed form.
-    if (plan.has(Feature.LEARNER)
-        && Stream.of(
-                Feature.LIAR, Feature.DIVERGENCE, Feature.REPLACE, Feature.MOVE, Feature.RESIZE)
-            .noneMatch(plan::has)) {
+    if (plan.has(Feature.LEARNER)) {
       callers.add(new Caller(this, 4, true));
     }
     work(plan.upTo(10_000, random));
@@ -315,7 +315,7 @@ final class CampaignRun {
       work(Duration.ofNanos(1));
       for (Caller caller : callers) {
         // A client or learner may have called the faulty machine, and must first give up on it.
-        Duration own = caller.machine == null ? SERVED : bound;
+        Duration own = caller.machine == null && SERVED.compareTo(bound) > 0 ? SERVED : bound;
         if (!faulty.equals(caller.machine)
             && caller.runs()
             && caller.open.stream().anyMatch(call -> isLate(call, own))) {

@@ -34,6 +34,8 @@ enum Feature {
   // Steps that need that support too.
   /** All clocks are a day ahead for some seconds. */
   CLOCK_SLIP,
+  /** One replica has claimed no feature so far, and is upgraded. */
+  NEW_RELEASE,
   UPGRADE,
   /** One member runs the former program for a while. */
   GO_BACK,

@@ -88,11 +88,13 @@ final class FinalChecks {
     List<Long> before =
         group.machines.stream().map(machine -> machine.host.bytesReceived()).toList();
     run.pause(Duration.ofSeconds(2));
+    long others =
+        before.size() - 1 + run.callers.stream().filter(each -> each.machine == null).count();
     for (int i = 0; i < before.size(); i++) {
       Machine machine = group.machines.get(i);
       long rate = (machine.host.bytesReceived() - before.get(i)) / 2;
       run.require(
-          rate <= IDLE_BYTES_MAX * (before.size() - 1),
+          rate <= IDLE_BYTES_MAX * others,
           Oracle.COST,
           () -> machine + " is idle, and receives " + rate + " bytes a second");
     }

@@ -6,8 +6,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,9 @@ final class Machine {
   int version = 1;
 
   int runningVersion;
+
+  /** Those of the next starts. */
+  final Set<GroupFile.TestOption> options = EnumSet.noneOf(GroupFile.TestOption.class);
 
   /** Whether it lies, or has a wrong state. Nothing is expected of it then. */
   boolean isFaulty;
@@ -59,6 +64,9 @@ final class Machine {
     this.seat = seat;
     this.host = host;
     number = seat.number();
+    if (group.hasFrequentSnapshots) {
+      options.add(GroupFile.TestOption.FREQUENT_SNAPSHOTS);
+    }
   }
 
   /** Starts the process in the background, since a member may have to wait for the others. */
@@ -83,8 +91,7 @@ final class Machine {
 
   private AutoCloseable startReplica() throws IOException {
     Application application = group.application.get();
-    MemberStarter starter =
-        (group.hasFrequentSnapshots ? GroupFile.of(read()).forTests() : read()).member(number);
+    MemberStarter starter = GroupFile.of(read()).with(options).member(number);
     if (ownsMemory) {
       starter.withMemory(false);
     }

@@ -27,6 +27,11 @@ abstract class RecordedApplication extends Application {
   /** Each write costs time for each counted command. */
   private static final int COUNTED_MAX = 150;
 
+  /** What an entry and a read may cost beside the command, and what a second may cost. */
+  private static final long ENTRY_BYTES = 2_000;
+
+  private static final long BUSY_BYTES = 100_000;
+
   final History history;
 
   /** The state machine of each replica's last start. */
@@ -164,6 +169,23 @@ abstract class RecordedApplication extends Application {
   void checkState() throws IOException {
     for (Caller caller : run.callers) {
       run.await(run.deadline(), Oracle.RECOVERS, "a read at " + caller, caller.read());
+    }
+    if (plan.steps().isEmpty()) {
+      checkTraffic();
+    }
+  }
+
+  /** Without faults, the bytes between the machines follow those of the commands. */
+  private void checkTraffic() {
+    long work =
+        history.applied.stream().mapToLong(each -> each.command().length() + ENTRY_BYTES).sum();
+    long most = run.group.machines.size() * (2 * work + BUSY_BYTES * (1 + run.now().toSeconds()));
+    for (Machine machine : run.group.machines) {
+      long received = machine.host.bytesReceived();
+      run.require(
+          received <= most,
+          Oracle.COST,
+          () -> machine + " has received " + received + " bytes, and " + most + " would do");
     }
   }
 }

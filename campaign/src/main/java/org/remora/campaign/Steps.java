@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.remora.group.Member;
+import org.remora.group.config.GroupFile;
 import org.remora.memory.disk.StateFile;
 import org.remora.sim.disk.SimDisk;
 
@@ -31,6 +32,11 @@ final class Steps {
           group.machines.forEach(
               each -> run.faults.inject(kind, each, Duration.ofSeconds(10), own));
       case UPGRADE, GO_BACK, DIVERGENCE, SHORT_OF_DISK -> run.application.take(kind, own);
+      case NEW_RELEASE ->
+          group.replicas().stream()
+              .filter(each -> each.options.remove(GroupFile.TestOption.NO_FEATURES))
+              .forEach(
+                  each -> run.faults.inject(Feature.STOP, each, run.plan.upTo(5_000, own), own));
       case BACKUP -> backUp(own);
       case SLOW_LEADER -> run.liars.leadSlowly(own);
       case LIAR -> run.liars.begin(own);
@@ -90,9 +96,10 @@ final class Steps {
             .filter(each -> each != Feature.NEW_ADDRESS || run.plan.has(each))
             .toList();
     Feature kind = Plan.any(kinds, own);
-    Duration bound = kind == Feature.FIREWALL ? SERVED_BESIDE_FIREWALL : SERVED_BESIDE_FAULT;
+    Duration bound = kind == Feature.FIREWALL ? prepareFirewall(own) : SERVED_BESIDE_FAULT;
+    long least = bound.toSeconds() + 2;
     long seconds =
-        run.plan.has(Feature.BRISK) ? bound.toSeconds() + 2 : own.nextInt(5) == 0 ? 600 : 40;
+        run.plan.has(Feature.BRISK) ? least : own.nextInt(5) == 0 ? 600 : Math.max(40, 2 * least);
     run.faults.inject(kind, faulty, Duration.ofSeconds(seconds), own);
     long half = seconds * 500;
     run.serveBeside(faulty, Duration.ofMillis(half), bound);
@@ -100,6 +107,18 @@ final class Steps {
       run.faults.inject(Feature.KILL, faulty, Duration.ZERO, own);
     }
     run.serveBeside(faulty, Duration.ofMillis(half), bound);
+  }
+
+  /**
+   * Returns the bound. Only a link's timeout reveals a firewall. Earlier faults may have raised it
+   * from 5 s to 40 s, and each calm minute halves it.
+   */
+  private Duration prepareFirewall(Random own) throws IOException {
+    if (!run.plan.has(Feature.BRISK) && own.nextBoolean()) {
+      return SERVED_BESIDE_FIREWALL.plusSeconds(35);
+    }
+    run.pause(Duration.ofMinutes(3));
+    return SERVED_BESIDE_FIREWALL;
   }
 
   /** A backup that succeeds must have all that was answered before. Faults may make it fail. */

@@ -81,7 +81,7 @@ final class TypedApplication<S> extends RecordedApplication {
   }
 
   @Override
-  Requests remote(Caller caller, Group group, int key, boolean isLearner) throws IOException {
+  Requests client(Caller caller, Group group, int key) throws IOException {
     // The campaign knows no query of this service, so a client only sends commands.
     return requests(
         caller,

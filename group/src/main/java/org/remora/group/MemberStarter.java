@@ -88,7 +88,7 @@ public final class MemberStarter {
         MachineListFiles.ownNumber(
             group, "the number of the member", number, group.replicas().size());
     withMemory = group.hasMemoryBeside(self);
-    forTests = group.isForTests();
+    forTests = group.has(GroupFile.TestOption.FREQUENT_SNAPSHOTS);
     heartbeatNanos = group.heartbeats().periodNanos();
   }
 
@@ -347,7 +347,9 @@ public final class MemberStarter {
       MemberParts parts =
           byzantine == null ? startCrash(machine, held) : startByzantine(byzantine, machine, held);
       parts.start(restored, heapBytes);
-      parts.log.feature(ReleaseExchange.class).ifPresent(each -> parts.node.execute(each::start));
+      if (!group.has(GroupFile.TestOption.NO_FEATURES)) {
+        parts.log.feature(ReleaseExchange.class).ifPresent(each -> parts.node.execute(each::start));
+      }
       started = true;
       return parts;
     } finally {

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.memory.Host;
 import org.remora.memory.Value;
 import org.remora.sim.disk.SimDisk;
 import org.remora.tests.support.OneThread;
@@ -34,6 +35,7 @@ import org.remora.tests.support.Search;
 class FoundingTest {
   private final Site site;
   private final List<Member> members = new ArrayList<>();
+  private final List<Host> memories = new ArrayList<>();
   private int volumes;
 
   /** Describes the group as one machine sees it. */
@@ -49,6 +51,8 @@ class FoundingTest {
   @AfterEach
   void stopAll() {
     members.forEach(Member::close);
+    memories.forEach(Host::close);
+    memories.clear();
     members.clear();
   }
 
@@ -57,6 +61,35 @@ class FoundingTest {
       members.add(site.start(group.at(n).member(n)));
     }
     return members.get(0);
+  }
+
+  /** Replica N runs on machine N, and memory N on machine N + 3. */
+  private Member startApart() throws IOException {
+    for (int n = 1; n <= 3; n++) {
+      int number = n;
+      Group group = apart(n + 3);
+      memories.add(site.cluster.machine(n + 3).run(() -> group.startMemory(number)));
+    }
+    return startAll(this::apart);
+  }
+
+  private Group apart(int machine) {
+    GroupBuilder group = Group.builder().key(new byte[32]).directory(volume(machine));
+    for (int n = 1; n <= 3; n++) {
+      group.replica(site.address(n, 7200)).memory(site.address(n + 3, 7100));
+    }
+    return group.build(volume(machine).getFileSystem());
+  }
+
+  private void swapVolumesApart() throws IOException {
+    stopAll();
+    String before = "volume-" + ++volumes;
+    for (int n = 1; n <= 6; n++) {
+      Files.move(volume(n), site.path(n, before));
+    }
+    for (int n = 1; n <= 6; n++) {
+      Site.copy(site.path((n + 2) % 6 + 1, before), volume(n));
+    }
   }
 
   private Path volume(int machine) {
@@ -137,6 +170,18 @@ class FoundingTest {
     changeVolumes(false);
     changeVolumes(false);
     assertThat(count(startAll(group))).isEqualTo(5);
+  }
+
+  /** Each replica gets the volume of a memory, and each memory that of a replica. */
+  @Test
+  void noLogBeginsBesideTheJournalOfAnotherMachine() throws Exception {
+    add(startApart(), 5);
+    swapVolumesApart();
+
+    assertNoLogBegins(startApart(), "holds this group's");
+
+    swapVolumesApart();
+    assertThat(count(startApart())).isEqualTo(5);
   }
 
   @Test

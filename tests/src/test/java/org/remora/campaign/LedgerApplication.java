@@ -101,15 +101,23 @@ final class LedgerApplication extends Application {
 
   @Override
   Requests at(Caller caller, Member member) {
-    return new Session(caller, ofLedger(member), caller.machine.runningVersion);
+    return caller.machine == null
+        ? new Session(caller, Replicated.of(member, Ledger.program(newest())), newest())
+        : new Session(caller, ofLedger(member), caller.machine.runningVersion);
+  }
+
+  /** A learner must be upgraded before the replicas. */
+  private int newest() {
+    return plan.has(Feature.UPGRADE) || plan.has(Feature.GO_BACK) ? 2 : 1;
   }
 
   @Override
-  Requests remote(Caller caller, Group group, int key, boolean isLearner) throws IOException {
-    int version = isLearner && (plan.has(Feature.UPGRADE) || plan.has(Feature.GO_BACK)) ? 2 : 1;
-    if (isLearner) {
-      return new Session(caller, group.learner(key).start(Ledger.program(version)), version);
-    }
+  StateMachine ofLearner() {
+    return Ledger.program(newest()).machine();
+  }
+
+  @Override
+  Requests client(Caller caller, Group group, int key) throws IOException {
     Client<?> client =
         databases == null
             ? group.client(Ledger.program(1), key)
@@ -222,7 +230,7 @@ final class LedgerApplication extends Application {
 
     /** A member that is stopping has a successor in this caller. */
     private boolean isCurrent() {
-      return caller.machine == null || caller.uses(this);
+      return caller.uses(this);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package org.remora.campaign;
 
 import static org.remora.campaign.Feature.BACKUP;
+import static org.remora.campaign.Feature.NEW_RELEASE;
 import static org.remora.campaign.Feature.SHORT_OF_DISK;
 import static org.remora.campaign.Feature.SLOW_SNAPSHOT;
 import static org.remora.campaign.Feature.STATE_LIMIT;
@@ -18,7 +19,7 @@ final class Subjects {
       new Subject(
           "ledger",
           6,
-          ofLedger(BACKUP, Feature.EARLY_LIAR, Feature.LEARNER),
+          ofLedger(BACKUP, Feature.EARLY_LIAR, Feature.LEARNER, NEW_RELEASE),
           LedgerApplication::onHeap);
   static final Subject DATABASE =
       new Subject("database", 3, ofLedger(), LedgerApplication::inDatabase);
@@ -27,7 +28,7 @@ final class Subjects {
       new Subject(
           "store",
           5,
-          Set.of(BACKUP, SLOW_SNAPSHOT, STATE_LIMIT, SHORT_OF_DISK),
+          Set.of(BACKUP, NEW_RELEASE, SLOW_SNAPSHOT, STATE_LIMIT, SHORT_OF_DISK),
           run -> new WorkloadApplication(run, new StoreWorkload(run.plan.has(STATE_LIMIT))));
 
   /** Ordering is rare, because it checks signatures. */
@@ -61,7 +62,7 @@ final class Subjects {
     return new Subject(
         name,
         weight,
-        Set.of(BACKUP, SLOW_SNAPSHOT),
+        Set.of(BACKUP, NEW_RELEASE, SLOW_SNAPSHOT),
         run ->
             new WorkloadApplication(
                 run, workload.apply(run.plan.layout().replicas, run.plan.layout().byzantine)));

@@ -130,9 +130,9 @@ class ArchitectureTest {
       return "org.remora." + room + "..";
     }
 
-    /** Whether applications depend on this module. The others are programs and tests. */
+    /** Whether applications run with this module. The others are programs and tests. */
     boolean isLibrary() {
-      return !EnumSet.of(BENCH, SUBJECTS, APPS, TESTS).contains(this);
+      return !EnumSet.of(BENCH, SUBJECTS, CAMPAIGN, APPS, TESTS).contains(this);
     }
 
     /** Whether anything lives here yet. */
@@ -173,6 +173,19 @@ class ArchitectureTest {
           "org.remora.socket",
           "org.remora.testing",
           "org.remora.topology");
+
+  /** The campaign runs on the class path, and reads the files and states of members with these. */
+  private static final List<String> OPEN_TO_CAMPAIGN =
+      List.of(
+          "org.remora.admin.signed",
+          "org.remora.byzantine.log.disk",
+          "org.remora.group.config",
+          "org.remora.group.member",
+          "org.remora.group.service",
+          "org.remora.log.internal",
+          "org.remora.memory.platform",
+          "org.remora.memory.release",
+          "org.remora.socket.journal");
 
   private static final Pattern EXPORT =
       Pattern.compile("^ *exports\\s+([\\w.]+)(?:\\s+to\\s+([^;]+))?;", Pattern.MULTILINE);
@@ -227,6 +240,9 @@ class ArchitectureTest {
         DescribedPredicate.describe(
             "are not exported to " + room.root(),
             type -> {
+              if (room == Room.CAMPAIGN && OPEN_TO_CAMPAIGN.contains(type.getPackageName())) {
+                return false;
+              }
               List<String> to = EXPORTS.get(type.getPackageName());
               return to == null || !(to.isEmpty() || to.contains(module));
             });

@@ -57,7 +57,7 @@ public final class GroupFile implements Group {
   private final Bindings bindings;
   private Successions.@Nullable Step step;
   private MachineList machineList;
-  private boolean isForTests;
+  private Set<TestOption> testOptions = Set.of();
 
   /** Read once, because checking the public keys is slow. */
   private volatile @Nullable ByzantineGroup byzantine;
@@ -224,20 +224,28 @@ public final class GroupFile implements Group {
     GroupFile copy = new GroupFile(text, transport, credentials, data);
     copy.step = from;
     copy.machineList = machineList;
-    copy.isForTests = isForTests;
+    copy.testOptions = testOptions;
     return copy;
   }
 
-  /** This group, whose members take frequent snapshots and start quickly. */
-  public GroupFile forTests() {
+  /** What a simulated run changes about a member. */
+  public enum TestOption {
+    /** It takes frequent snapshots, and starts quickly. */
+    FREQUENT_SNAPSHOTS,
+    /** It claims no feature, as the members of earlier releases do. */
+    NO_FEATURES
+  }
+
+  /** This group with other test options. */
+  public GroupFile with(Set<TestOption> options) {
     GroupFile copy = copy(top, directory, step);
-    copy.isForTests = true;
+    copy.testOptions = Set.copyOf(options);
     return copy;
   }
 
-  /** Whether the group is one of {@link #forTests}. */
-  public boolean isForTests() {
-    return isForTests;
+  /** Whether a test has chosen this option. */
+  public boolean has(TestOption option) {
+    return testOptions.contains(option);
   }
 
   /** The machines that differ from the file. */

@@ -41,6 +41,7 @@ final class DiskFaultsTest {
         new Case("incarnation", 20, SmallFileScenarios::incarnation),
         new Case("start", 20, SmallFileScenarios::start),
         new Case("repaired note", 5, SmallFileScenarios::repairedNote),
+        new Case("deleted large file", 2, SmallFileScenarios::deletedLargeFile),
         new Case("run", 20, SmallFileScenarios::run),
         new Case("machines", 20, SmallFileScenarios::machines),
         new Case("backup", 20, SmallFileScenarios::backup),

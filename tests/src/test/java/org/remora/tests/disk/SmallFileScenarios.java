@@ -32,6 +32,7 @@ import org.remora.memory.disk.StartFile;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.KeptNotes;
+import org.remora.memory.files.LargeFiles;
 import org.remora.socket.Endpoint;
 
 /**
@@ -87,6 +88,16 @@ final class SmallFileScenarios {
     notes.check();
     trial.afterCuts(
         disk -> assertThat(Files.readString(disk.path("/data/note"))).isEqualTo("kept"));
+  }
+
+  /** It is emptied in steps. A power cut must not bring back its name with part of it. */
+  static void deletedLargeFile(Trial trial) throws Exception {
+    int bytes = 5 << 20;
+    Path file = Files.write(trial.disk.path("/large"), new byte[bytes]);
+    trial.disk.sync();
+    LargeFiles.delete(file);
+    trial.afterCuts(
+        absentOr("/large", disk -> assertThat(Files.size(disk.path("/large"))).isEqualTo(bytes)));
   }
 
   static void incarnation(Trial trial) throws Exception {
