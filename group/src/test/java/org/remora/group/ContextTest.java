@@ -118,6 +118,40 @@ class ContextTest {
     }
   }
 
+  @Search
+  @Test
+  void aCommandThatWaitsThroughAnOutageSeesTheTimeOfItsCall() throws Exception {
+    try (var group = start(ALARMS)) {
+      group.member(1).submit(new Draw()).get();
+      group.kill(2);
+      group.kill(3);
+      group.simulation().runFor(Duration.ofSeconds(20));
+      Instant called = group.simulation().machine(1).wallClock();
+      CompletableFuture<Drawn> waiting = group.member(1).submit(new Draw());
+      group.simulation().runFor(Duration.ofSeconds(8));
+      group.restart(2);
+      group.restart(3);
+
+      assertThat(waiting.get().now).isAfter(called.minusSeconds(2));
+    }
+  }
+
+  @Search
+  @Test
+  void commandsGoOnAfterMostClocksWereSetBack() throws Exception {
+    try (var group = start(ALARMS)) {
+      Instant before = group.member(1).submit(new Draw()).get().now;
+      group.simulation().machine(2).clockError(Duration.ofDays(-1));
+      group.simulation().machine(3).clockError(Duration.ofDays(-1));
+      group.simulation().runFor(Duration.ofSeconds(4));
+
+      CompletableFuture<Drawn> held = group.member(1).submit(new Draw());
+      group.simulation().runFor(Duration.ofSeconds(7));
+
+      assertThat(held).isCompletedWithValueMatching(drawn -> !drawn.now.isBefore(before));
+    }
+  }
+
   private static void assertRecent(TestGroup<Replicated<Alarms>> group) throws Exception {
     Instant agreed = group.member(1).submit(new Draw()).get().now;
     Instant real = group.simulation().machine(2).wallClock();

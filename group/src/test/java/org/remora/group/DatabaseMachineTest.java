@@ -277,6 +277,7 @@ class DatabaseMachineTest {
     DatabaseMachine machine = start(files);
     for (SQLException bad :
         List.of(
+            new SQLException("no data is available", "02000"),
             new SQLException("too long", "22001"),
             new SQLException("duplicate", "23505"),
             new SQLDataException("no number", new IOException()),
@@ -289,7 +290,7 @@ class DatabaseMachineTest {
           };
       assertThat(apply(machine, COMMANDS.get(0))).asString().contains(bad.toString());
     }
-    assertThat(machine.position()).isEqualTo(4);
+    assertThat(machine.position()).isEqualTo(5);
     assertThat(List.of(new SQLException("no connection", "08006"), new SQLException()))
         .allMatch(new Stock(files)::isFailure);
   }

@@ -327,6 +327,39 @@ class VersionsTest {
     }
   }
 
+  record Balance(long cents) {}
+
+  record Renamed(long amount) {}
+
+  record Ask() implements Query<One, Balance> {
+    @Override
+    public Balance answer(One till) {
+      return new Balance(till.sum);
+    }
+  }
+
+  @EncodedAs("Ask")
+  record AskRenamed() implements Query<One, Renamed> {
+    @Override
+    public Renamed answer(One till) {
+      return new Renamed(till.sum);
+    }
+  }
+
+  @Test
+  void aProgramThatRenamesAPartOfAnAnswerStopsAtItsStart() throws Exception {
+    Service<One> first = Service.of(One::new, One.Add.class, Ask.class);
+    Service<One> renamed = Service.of(One::new, One.Add.class, AskRenamed.class);
+    try (var group = start(first)) {
+      group.any().submit(new One.Add(500)).get();
+      for (Service<One> next : List.of(renamed, renamed.version(2))) {
+        assertThatThrownBy(() -> group.upgrade(1, next).awaitReady(Site.LIMIT))
+            .hasMessageContainingAll("lacks the group's answer Ask.cents", "@EncodedAs");
+      }
+      assertThat(group.upgrade(1, first).read(new Ask()).get().cents).isEqualTo(500);
+    }
+  }
+
   @EncodedAs("Add")
   static final class WithFee implements Command<One, One.Receipt> {
     long amount = 3;

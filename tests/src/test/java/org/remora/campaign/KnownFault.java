@@ -6,12 +6,12 @@ import java.util.stream.Stream;
 
 /** A fault of the product that is not mended yet. The campaign must find each, and tolerates it. */
 enum KnownFault {
-  /** After an outage, a command that has waited sees the time from before it. */
+  /** The commands of a Byzantine log's clients and learners do not wait for a recent time. */
   OLD_TIME_AFTER_OUTAGE(
       false,
       Oracle.TIME,
-      "before its call",
-      plan -> plan.subject().supported().contains(Feature.TIMERS)),
+      "did not wait for the time",
+      plan -> plan.layout().byzantine && plan.subject().supported().contains(Feature.TIMERS)),
 
   /** The group keeps 2 MiB of events, and nothing slows the commands that emit more. */
   GAP_AFTER_EVENT_BURST(false, Oracle.EVENTS, "has a gap", plan -> plan.has(Feature.EVENT_BURSTS)),

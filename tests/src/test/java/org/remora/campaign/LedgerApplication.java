@@ -201,7 +201,8 @@ final class LedgerApplication extends Application {
                   + caller
                   + " saw a time "
                   + (calledAt - seen)
-                  + " ms before its call");
+                  + " ms before its call"
+                  + (caller.machine == null ? ", as if it did not wait for the time" : ""));
       run.require(
           mayDiffer || seen <= run.trueTime().toEpochMilli() + TIME_LAG_MILLIS,
           Oracle.TIME,

@@ -202,7 +202,8 @@ public final class Schema {
 
   /**
    * A part of another shape that this program lacks: of its state and events, and if asked for, of
-   * its commands and queries.
+   * its commands and queries. The answers of the queries that both have always count, because the
+   * reader would take a missing part for null or 0.
    */
   public Optional<String> lacks(Shape other, boolean commands, boolean queries) {
     return shape.lacks(
@@ -210,6 +211,7 @@ public final class Schema {
         root ->
             root.equals(STATE)
                 || root.startsWith(EventCodec.ROOT)
+                || (root.startsWith(ANSWER) && shape.has(root))
                 || (!root.startsWith(WHEN_FULL)
                     && (other.has(ANSWER + root.substring(root.indexOf(' ') + 1))
                         ? queries

@@ -42,6 +42,7 @@ public final class Failures {
       String state = String.valueOf(((SQLException) thrown).getSQLState());
       return thrown instanceof SQLDataException
           || thrown instanceof SQLIntegrityConstraintViolationException
+          || state.startsWith("02") // The command has read a row that its statement did not find.
           || state.startsWith("22")
           || state.startsWith("23");
     }

@@ -35,6 +35,9 @@ public final class ServiceDriver implements AutoCloseable {
   /** How long a member waits for others that may be starting at the same time. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** So many reports show that the log goes on. */
+  private static final int REPORTS_IN_VAIN = 5;
+
   /** The time from a command to a checkpoint. It grows with the state, to bound the disk's work. */
   private static final long COMPARE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -93,6 +96,10 @@ public final class ServiceDriver implements AutoCloseable {
   private long heldSince;
 
   private long comparedAt;
+
+  /** How many reports of this member's clock were applied since {@link #heldSince}. */
+  private long reportsWhileHeld;
+
   private String logged = "";
 
   /** Prepares the keeper of a service that has joined its group. */
@@ -109,7 +116,9 @@ public final class ServiceDriver implements AutoCloseable {
     requests = new RequestGates(core, node, log, () -> node.execute(this::checkSoon));
     upgraded = new LoopFuture<>(node);
     votes = new VoteSender(node, log, thrown -> after(thrown, () -> activeAt = now()));
-    reports = new VoteSender(node, log, thrown -> after(thrown, () -> {}));
+    reports =
+        new VoteSender(
+            node, log, thrown -> after(thrown, () -> reportsWhileHeld += thrown == null ? 1 : 0));
     comparisons = new VoteSender(node, log, thrown -> after(thrown, () -> comparedAt = now()));
   }
 
@@ -406,8 +415,10 @@ public final class ServiceDriver implements AutoCloseable {
   // ---- Readiness.
 
   private void openGates() {
-    heldSince = requests.timely.holdsAny() ? heldSince : now();
-    if (now() - heldSince >= GRACE_NANOS) {
+    if (!requests.timely.holdsAny()) {
+      heldSince = now();
+      reportsWhileHeld = 0;
+    } else if (isHeldInVain()) {
       clock.acceptLag(); // Most clocks may have been set back.
     }
     if (voter != null && core.program.usesTime() && clock.hasStalled()) {
@@ -429,6 +440,16 @@ public final class ServiceDriver implements AutoCloseable {
     } else if (!core.upgrades.failure.isEmpty()) {
       upgraded.completeExceptionally(new IllegalStateException(core.upgrades.failure));
     }
+  }
+
+  /**
+   * Whether the time lags although the log goes on. While the log stands still, commands must go on
+   * waiting: they would precede the new reports, and see a time from long before their call.
+   */
+  private boolean isHeldInVain() {
+    boolean sendsNoReports = reportsWhileHeld == 0 && !reports.isBusy();
+    return now() - heldSince >= GRACE_NANOS
+        && (reportsWhileHeld >= REPORTS_IN_VAIN || sendsNoReports);
   }
 
   private boolean isGraceOver() {
