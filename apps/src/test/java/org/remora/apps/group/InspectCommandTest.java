@@ -80,14 +80,16 @@ class InspectCommandTest {
 
   @Test
   void itPrintsIdentityLastEntryAndDamageAtEveryLevel() throws Exception {
-    long last;
-    try (Member member = start("data")) {
-      last = member.log().summary().get(60, SECONDS).applied();
+    Member member = start("data");
+    try (member) {
       Ran running = Ran.of("inspect", folder.toString());
       assertThat(running.code()).isEqualTo(2);
       assertThat(running.err()).contains("is in use: stop its memory first").hasLineCount(1);
       assertThat(running.out()).contains("is in use: stop its replica first");
     }
+    // A running member may still append the entry that switches a feature on.
+    long last = member.log().summary().get(60, SECONDS).applied();
+    assertThat(last).isGreaterThanOrEqualTo(5);
     String log =
         Files.readString(folder.resolve("data/member-1/replica/identity")).split(" ", -1)[3];
     String line =

@@ -193,7 +193,6 @@ public final class MachineChanges implements Machines {
     return run(
         (machineList, members) -> {
           Seat old = Seat.named(name, machineList.seats(keeper.group));
-          int number = old.number();
           require(
               isMember(old, members),
               "machine " + name + " is no member: remove it, and add the new one");
