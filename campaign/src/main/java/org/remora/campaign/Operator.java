@@ -168,7 +168,7 @@ final class Operator {
         && others.stream().filter(Seat::hasMemory).count() >= group.layout.memories();
   }
 
-  /** Begins {@code machine replace} or {@code move}, and the steps that it prints. */
+  /** Begins {@code machine replace} or {@code machine move}, and the steps that it prints. */
   void replace(Machine machine, boolean moves) throws IOException {
     SimMachine spare = group.spare();
     Location place = group.locationOf(spare);

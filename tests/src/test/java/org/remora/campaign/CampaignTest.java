@@ -98,11 +98,16 @@ class CampaignTest {
         .isEqualTo(settings(Files.readString(directory.resolve("group.yaml")), isTrial));
   }
 
-  /** The lines without comments, credentials, and the name and port of the service. */
-  private static List<String> settings(String file, boolean withoutAddresses) {
+  /**
+   * The lines without comments, credentials, and the name and port of the service.
+   *
+   * @param isOnOneHost whether {@code init} chooses the ports. The store's port for clients is then
+   *     its admin port too.
+   */
+  private static List<String> settings(String file, boolean isOnOneHost) {
     return file.lines()
         .map(line -> line.replaceFirst(" *#.*", "").replace("keys/members", "members"))
-        .map(line -> withoutAddresses ? line.replaceFirst("tcp:.*", "") : line)
+        .map(line -> isOnOneHost ? line.replaceFirst("tcp:.*| +admin:.*", "") : line)
         .filter(line -> !line.matches("|(id|service|key-file|tls| +stores| +clients):.*"))
         .toList();
   }

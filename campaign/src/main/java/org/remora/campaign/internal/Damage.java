@@ -9,10 +9,15 @@ import org.jspecify.annotations.Nullable;
 
 /** The ways in which a file loses its newest bytes, as after a repair of the file system. */
 public enum Damage {
+  /** The file is shorter. */
   CUT,
+  /** It has no bytes. */
   EMPTIED,
+  /** It keeps its length, and ends with zeros. */
   END_ZEROED,
+  /** It is gone. */
   DELETED,
+  /** It has earlier contents. */
   OLDER;
 
   /**
