@@ -15,10 +15,10 @@ import org.remora.log.Origin;
  */
 public interface Context {
   /**
-   * The agreed time, in whole milliseconds. It never goes back, and no minority of wrong or lying
-   * clocks moves it ahead. It lags by up to the {@linkplain Service#withClockPeriod clock period},
-   * or by 2 s after a time without commands, and stands still while the log does. A {@link
-   * Service#machine} outside a group stays at 1970.
+   * The agreed time, in whole milliseconds. While the clocks are right, it is at most 3 s before
+   * the call of {@code submit}. No minority of wrong or lying clocks moves it ahead, and only
+   * {@link Member#resetTime} moves it back. If most clocks are set back, it runs on ahead of them.
+   * A {@link Service#machine} outside a group stays at 1970.
    */
   Instant now();
 
@@ -51,7 +51,8 @@ public interface Context {
    * @return the position of the event: 1 for the group's first, and 1 more for each; 0 if the call
    *     has no effect. A state that keeps it lets a reader subscribe exactly after what it has read
    * @throws IllegalArgumentException if the class is not {@linkplain Service#withEvents declared},
-   *     or the event cannot be encoded or has more than 64 KiB
+   *     the event cannot be encoded or has more than 64 KiB, or the events of this command exceed
+   *     {@link Service#withEventBytes}
    */
   default long emit(Object event) {
     throw new UnsupportedOperationException("this context has no events");

@@ -149,6 +149,11 @@ public final class DatabaseMember<D extends Database> extends Member implements 
     return typed.upgraded();
   }
 
+  /** As {@link Replicated#upgradeNow}. */
+  public CompletableFuture<@Nullable Void> upgradeNow() {
+    return typed.upgradeNow();
+  }
+
   /** As {@link Replicated#upgradeWithout}. */
   public CompletableFuture<@Nullable Void> upgradeWithout(int... members) {
     return typed.upgradeWithout(members);

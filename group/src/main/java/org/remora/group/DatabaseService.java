@@ -67,6 +67,11 @@ public final class DatabaseService<D extends Database> {
     return new DatabaseService<>(typed.withEvents(types));
   }
 
+  /** As {@link Service#withEventBytes}. */
+  public DatabaseService<D> withEventBytes(int bytes) {
+    return new DatabaseService<>(typed.withEventBytes(bytes));
+  }
+
   /** As {@link Service#withClockPeriod}. A report of a clock does not use the database. */
   public DatabaseService<D> withClockPeriod(Duration period) {
     return new DatabaseService<>(typed.withClockPeriod(period));

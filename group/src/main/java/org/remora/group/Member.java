@@ -14,6 +14,7 @@ import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.ReplicaMetrics;
 import org.remora.group.service.ServiceDriver;
+import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
@@ -35,6 +36,10 @@ import org.remora.memory.metrics.DiskMetrics;
  * fails at such a change instead.
  */
 public class Member implements AutoCloseable {
+  static {
+    Supervision.findWith(member -> member.parts().supervision());
+  }
+
   final Lifetime lifetime;
 
   Member(Lifetime lifetime) {
@@ -202,10 +207,28 @@ public class Member implements AutoCloseable {
   }
 
   /**
+   * Sets the {@linkplain Context#now agreed time} back to the clocks, as {@code remora client
+   * reset-time} does. That is needed after most clocks were ahead. Each timer keeps the time that
+   * it has left, and the times in the state stay as they are. Call it at a majority of the replicas
+   * within 10 s.
+   *
+   * @return true once the time is set, and false if it is at most 5 s ahead of this member's clock.
+   *     It fails with an {@link IllegalStateException} if too few replicas agree, and at a learner
+   */
+  public final CompletableFuture<Boolean> resetTime() {
+    return lifetime.query(
+        parts ->
+            parts.keeper == null
+                ? CompletableFuture.completedFuture(false)
+                : parts.keeper.resetTime());
+  }
+
+  /**
    * Runs a task whenever this member leads, on a thread of its own. The thread is interrupted when
    * the leadership ends: the member is deposed, cut off or closed, or it fails. The task runs once
    * in each term, even if it returns early or throws, and never before its previous run has
-   * returned. {@link #close} waits up to five seconds for it before it hands over.
+   * returned. If it throws, the admin port says DEGRADED for the rest of the term, and so does the
+   * status of a service's log. {@link #close} waits up to five seconds for it before it hands over.
    *
    * <p><b>The task can still run at two members at once</b>, because a leader learns of its
    * successor only after a delay. Use the term as a fencing token, as {@link

@@ -2,8 +2,10 @@ package org.remora.group;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -12,11 +14,13 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.ReplicaMetrics;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.config.GroupFile;
 import org.remora.group.member.LeaderThread;
 import org.remora.group.member.Resources;
 import org.remora.group.service.ServiceBackup;
 import org.remora.group.service.ServiceCore;
 import org.remora.group.service.ServiceDriver;
+import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.memory.Node;
@@ -50,6 +54,8 @@ final class MemberParts implements Lifetime {
   /** The machines of a Byzantine group; null unless a host runs this member. */
   volatile @Nullable Machines administered;
 
+  private final List<LeaderThread> tasks = new CopyOnWriteArrayList<>();
+  private @Nullable Supervision supervision;
   private volatile boolean isAborted;
   private final AtomicBoolean isWatched = new AtomicBoolean();
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
@@ -72,10 +78,14 @@ final class MemberParts implements Lifetime {
     resources.add(this::handOver);
     keeper =
         ServiceCore.of(machine)
-            .map(core -> new ServiceDriver(core, node, log, resources::failure))
+            .map(
+                core ->
+                    new ServiceDriver(
+                        core, node, log, GroupFile.of(group).holdsUpgrades(), resources::failure))
             .orElse(null);
     if (keeper != null) {
       resources.watch(keeper::failure);
+      keeper.watchTasks(this::taskTrouble);
       resources.add(keeper);
     }
   }
@@ -179,6 +189,7 @@ final class MemberParts implements Lifetime {
               + " log().watchLeadership, or a test group without a seed");
     }
     LeaderThread thread = new LeaderThread(log, task);
+    tasks.add(thread);
     thread.start();
     log.watchLeadership(resources.add(thread));
   }
@@ -189,6 +200,24 @@ final class MemberParts implements Lifetime {
       isAborted = true;
     }
     resources.close(mayWaitForClose());
+  }
+
+  /** As {@link Supervision#taskTrouble}. */
+  String taskTrouble() {
+    for (LeaderThread task : tasks) {
+      String trouble = task.trouble();
+      if (!trouble.isEmpty()) {
+        return trouble;
+      }
+    }
+    return "";
+  }
+
+  synchronized Supervision supervision() {
+    if (supervision == null) {
+      supervision = new MemberSupervision(this);
+    }
+    return supervision;
   }
 
   /** False on the threads that closing waits for. */

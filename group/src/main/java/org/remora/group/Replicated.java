@@ -101,7 +101,8 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
     Feed.Source source =
         new Feed.Source(
             position -> lifetime.query(parts -> keeper(parts).eventWaits.after(position)),
-            this::readEvents,
+            this::readPage,
+            (subscriber, position) -> keeper(parts()).mark(subscriber, position),
             node(),
             parts().resources.platform);
     return new Feed<>(source, service.schema().events(), type, after, listener);
@@ -110,6 +111,18 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
   @Override
   public CompletableFuture<Long> lastEvent() {
     return readEvents(Events.NEWEST).thenApply(page -> Events.Page.decode(page).end());
+  }
+
+  /** Events never change, so those that this replica has need no linearizable read. */
+  private CompletableFuture<Value> readPage(Value question) {
+    return lifetime
+        .query(parts -> parts.log.readStale(question))
+        .handle(
+            (page, thrown) ->
+                thrown == null && !Events.Page.decode(page).events().isEmpty()
+                    ? CompletableFuture.completedFuture(page)
+                    : readEvents(question))
+        .thenCompose(page -> page);
   }
 
   private CompletableFuture<Value> readEvents(Value question) {
@@ -133,10 +146,22 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
   }
 
   /**
+   * Lets this member vote for its program although the group has {@code hold-upgrades: true}, as
+   * {@code remora client upgrade} does. The group switches once that was called at all replicas. It
+   * holds until the next restart.
+   *
+   * @return as {@link #upgraded}
+   * @throws IllegalStateException at a learner
+   */
+  public CompletableFuture<@Nullable Void> upgradeNow() {
+    return upgradeWithout();
+  }
+
+  /**
    * Lets the group switch to this member's program without waiting for members that are dead or
    * lie. Those stop once they cannot follow, until they are upgraded. Call it at one member of a
    * crash log, and at f + 1 correct replicas of a Byzantine one. It holds until the next call or
-   * restart.
+   * restart, and includes {@link #upgradeNow}.
    *
    * @return as {@link #upgraded}
    * @throws GroupException if the group has no such member

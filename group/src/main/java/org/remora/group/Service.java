@@ -81,6 +81,7 @@ public final class Service<S> {
     @Nullable UnaryOperator<Object> decisions;
     Senders<S> senders = (sender, command, state) -> true;
     @Nullable Duration clockPeriod;
+    int eventBytes;
     boolean migratesInContext;
 
     /** The snapshot with which a new group begins; null for the initial state. */
@@ -193,7 +194,23 @@ public final class Service<S> {
   }
 
   /**
-   * This service with commands that also run when the state has reached its {@code state-limit}.
+   * This service with another size of the events that the group keeps; by default 2 MiB. That is
+   * how far a subscriber may be behind after an absence, and the most that one command may emit.
+   * Each event counts with 32 further bytes. They are part of each snapshot and backup, and a
+   * running group takes a new size at its switch.
+   *
+   * @throws IllegalArgumentException unless it is from 128 KiB to 64 MiB
+   */
+  public Service<S> withEventBytes(int bytes) {
+    if (bytes < 128 << 10 || bytes > 64 << 20) {
+      throw new IllegalArgumentException(
+          "the kept events must have from 128 KiB to 64 MiB, not " + bytes + " bytes");
+    }
+    return with(next -> next.eventBytes = bytes);
+  }
+
+  /**
+   * * This service with commands that also run when the state has reached its {@code state-limit}.
    * Name those that delete data. All others are then refused, except for timers.
    *
    * @param commands a sealed interface stands for all its subtypes
@@ -240,14 +257,15 @@ public final class Service<S> {
   /**
    * This service with a further version; the first one is 1. The group switches at one entry, once
    * all members have the same program. Until then new commands are refused, new fields are not
-   * stored, and members can go back. A command whose effect changes must ask {@link
-   * Context#version}.
+   * stored, and members can go back. The group setting {@code hold-upgrades} lets the switch wait
+   * for the operator. A new field needs a version, and so does all that is {@link Removed}. A
+   * command whose effect changes must ask {@link Context#version}.
    *
    * @param number higher than all earlier ones. Later programs keep all their versions
    * @param migration changes the state once, at the switch. It must be deterministic and have no
-   *     other effect, because each member first tries it on a copy. New fields then have their
-   *     initial values. A new group runs all migrations on its initial state. If one throws, the
-   *     group keeps its state and its version
+   *     other effect, because each member first tries it twice on a copy. New fields then have
+   *     their initial values. A new group runs all migrations on its initial state. If one throws,
+   *     the group keeps its state and its version
    * @throws IllegalArgumentException if the number is too low
    */
   public Service<S> version(int number, Consumer<? super S> migration) {
@@ -274,8 +292,8 @@ public final class Service<S> {
   /**
    * This service with a fixed period for the {@linkplain Context#now agreed time}. If the service
    * uses a context, each replica of an idle group appends up to one command per period. With a long
-   * period timers still fire on time, and a replica's {@link Replicated#submit} refreshes the time
-   * first; so do the clients of a crash log. Other senders get the old time.
+   * period timers still fire on time, and replicas and clients refresh the time before they send a
+   * command. With a period of 2 s or more, the commands of learners get the old time.
    *
    * <p>By default the period is a second, but an idle group on the crash log appends nothing.
    *
@@ -398,7 +416,8 @@ public final class Service<S> {
                   options.refusals,
                   options.events,
                   options.decisions == null ? null : DecisionTable.class,
-                  options.whenFull));
+                  options.whenFull,
+                  options.eventBytes));
       known =
           new Program(
               schema,

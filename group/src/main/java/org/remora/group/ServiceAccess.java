@@ -21,8 +21,10 @@ public interface ServiceAccess<S> extends AutoCloseable {
 
   /**
    * Delivers the {@linkplain Context#emit events} of a type, each once and in order, through any
-   * failures and restarts of the group. The group keeps about the last 2 MiB of events. A listener
-   * that needs older ones is {@linkplain Subscription.Listener#onGap notified of the gap}.
+   * failures and restarts of the group. While the subscriber is connected and its listener takes a
+   * megabyte of events in a second, commands wait before it would miss any. Otherwise it depends on
+   * the {@linkplain Service#withEventBytes kept events}, and a listener that needs older ones is
+   * {@linkplain Subscription.Listener#onGap notified of the gap}.
    *
    * @param type a class of events, or a supertype of several
    * @param after the position after which the events begin: 0 for all, {@link #lastEvent} for new

@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 /** Delivers events to a listener. Made by {@link ServiceAccess#subscribe}. Thread-safe. */
 public interface Subscription extends AutoCloseable {
   /**
-   * Gets events on the subscription's own thread, one at a time. It may block, and delays only its
-   * own events by that. An exception ends the subscription.
+   * Gets events on the subscription's own thread, one at a time. It may block. That delays its own
+   * events, and commands with megabytes of events for at most two seconds. An exception ends the
+   * subscription.
    *
    * @param <E> the type of the events
    */

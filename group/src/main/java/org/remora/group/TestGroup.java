@@ -544,7 +544,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
       throws IOException, InterruptedException {
     List<CompletableFuture<?>> switches = new ArrayList<>();
     for (int number = 1; number <= size; number++) {
-      switches.add(upgrade(number, program).upgraded());
+      switches.add(upgrade(number, program).upgradeNow());
       awaitReady();
     }
     await("the switch to the new program", () -> switches.stream().allMatch(Future::isDone));
@@ -584,10 +584,12 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
    * Ends all members, and removes the sockets and the temporary stores. No effect the second time.
    *
    * <p>For a {@link Service} it compares the members' states. It also applies their commands again,
-   * to a fresh copy and to one that is restored between them.
+   * to a fresh copy, to one that is restored between them, and to ones whose hash tables have other
+   * orders.
    *
-   * @throws IllegalStateException afterwards, if anything differs, or if a member had stopped by
-   *     itself. A test that expects this {@linkplain #kill kills} that member first
+   * @throws IllegalStateException afterwards, if anything differs, if a command has thrown after it
+   *     changed the state, or if a member had stopped by itself. A test that expects this
+   *     {@linkplain #kill kills} that member first
    */
   @Override
   public void close() {
@@ -611,7 +613,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     }
     checkFailures();
     List.copyOf(running.keySet()).forEach(this::kill);
-    rehearsal.check();
+    rehearsal.check(Service::program);
   }
 
   private void release() {

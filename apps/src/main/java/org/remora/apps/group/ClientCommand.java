@@ -137,7 +137,7 @@ public final class ClientCommand implements Runnable {
     throw new ParameterException(
         spec.commandLine(),
         "an action is missing: put, get, cas, delete, members, resize, backup, restore,"
-            + " machine, lead, accept-loss, status, clients, add-client, remove-client, rekey-client,"
+            + " machine, lead, upgrade, reset-time, accept-loss, status, clients, add-client, remove-client, rekey-client,"
             + " replace-replica, add-learner, remove-learner, allow, deny, servers, hand-over or"
             + " token; see --help");
   }
@@ -436,6 +436,38 @@ public final class ClientCommand implements Runnable {
   int lead(@Parameters(paramLabel = "REPLICA") int next) {
     Group file = newest();
     return ask(file, client -> told(new MachineClient(file, client).lead(next)));
+  }
+
+  @Command(
+      name = "upgrade",
+      description =
+          "Switches a typed service to the version that its members' programs have. With 'hold-upgrades: true' the switch waits for this. Afterwards no member can go back.",
+      footer = {"", "Examples:", "  remora client --group jobs/group.yaml upgrade 2"})
+  int upgrade(
+      @Parameters(paramLabel = "VERSION") int version,
+      @Option(
+              names = "--without",
+              split = ",",
+              paramLabel = "N",
+              description = "Replicas that are dead or lie. The switch does not wait for them.")
+          int @Nullable [] without) {
+    Group file = newest();
+    return ask(
+        file,
+        client ->
+            told(
+                new MachineClient(file, client)
+                    .upgrade(version, without == null ? new int[0] : without)));
+  }
+
+  @Command(
+      name = "reset-time",
+      description =
+          "Sets the agreed time of a typed service back to the members' clocks, after those were ahead. Each timer keeps the time that it has left.",
+      footer = {"", "Examples:", "  remora client --group jobs/group.yaml reset-time"})
+  int resetTime() {
+    Group file = newest();
+    return ask(file, client -> told(new MachineClient(file, client).resetTime()));
   }
 
   private int told(boolean changed) {

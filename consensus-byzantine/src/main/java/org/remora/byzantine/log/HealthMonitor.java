@@ -429,6 +429,10 @@ final class HealthMonitor {
       String stall = core.divergence.stall();
       return (stall.isEmpty() ? "" : stall + "; ") + new LogEndedException(successor).getMessage();
     }
+    String trouble = core.executor.machine.trouble();
+    if (!health.serves() && !trouble.isEmpty() && core.checkpoints.isAtLimit()) {
+      return "the log waits for a checkpoint, but " + trouble;
+    }
     // A liar can sign any state. That matters only if the correct replicas cannot go on alone.
     String stall = health.serves() && silent().isEmpty() ? "" : core.divergence.stall();
     if (!stall.isEmpty()) {

@@ -22,7 +22,7 @@ final class Calls {
   /** The room for the results in one answer. */
   static final int RESULT_BYTES_MAX = SocketGuest.ANSWER_BYTES_MAX - 64;
 
-  /** Asks for the program that the group runs. */
+  /** Asks for the program that the group runs. With a byte, the answer waits as a command would. */
   static final int DESCRIBE = 1;
 
   /** Has a position. The answer is the newest event's, once that is higher, or after a second. */
@@ -42,6 +42,9 @@ final class Calls {
 
   /** Has an id, the same in each repeat, and a query for the crash log. Gets its outcome. */
   static final int READ = 6;
+
+  /** Has the id and the position of a subscriber that keeps up. Release 0.4 gives no answer. */
+  static final int MARK_POSITION = 7;
 
   /** No reply of the Byzantine log begins with these two bytes. */
   static final int ANSWER = 0x30;

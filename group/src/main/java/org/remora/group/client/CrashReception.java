@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClientSessions;
@@ -21,9 +22,11 @@ import org.remora.log.LeadershipListener;
 import org.remora.log.Log;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.MalformedValueException;
+import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.platform.Platform;
 
 /** Puts the commands and queries of typed clients into the crash log. Thread-safe. */
 final class CrashReception {
@@ -33,6 +36,13 @@ final class CrashReception {
   /** About the memory of a waiting command or query, besides its bytes. */
   private static final int OVERHEAD_BYTES = 512;
 
+  /** A client repeats a read after 50 ms at the earliest, and then at least once a second. */
+  private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+
+  private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final Node node;
+  private final Platform platform = Platform.current();
   private final ClientSessions sessions;
   private final RequestGates gates;
   private final AtomicLong waitingBytes = new AtomicLong();
@@ -43,7 +53,8 @@ final class CrashReception {
   private final Set<Long> reading = ConcurrentHashMap.newKeySet();
   private volatile boolean leads;
 
-  CrashReception(Log log, RequestGates gates) {
+  CrashReception(Node node, Log log, RequestGates gates) {
+    this.node = node;
     this.gates = gates;
     sessions = log.feature(ClientSessions.class).orElseThrow();
     log.watchLeadership(
@@ -100,9 +111,21 @@ final class CrashReception {
     if (!reading.add(id)) {
       return Reception.noAnswer();
     }
+    long began = platform.nanoTime();
     return CompletableFuture.completedFuture(body.slice(Long.BYTES, body.length() - Long.BYTES))
         .thenCompose(this::read)
-        .whenComplete((result, thrown) -> reading.remove(id));
+        .whenComplete(
+            (result, thrown) -> forget(id, thrown == null ? platform.nanoTime() - began : 0));
+  }
+
+  /** The repeats of a slow query arrive after its answer, because it has blocked the event loop. */
+  private void forget(long id, long tookNanos) {
+    if (tookNanos < SLOW_NANOS) {
+      reading.remove(id);
+    } else {
+      node.execute(
+          () -> node.clock().after(Math.min(tookNanos, REPEAT_NANOS), () -> reading.remove(id)));
+    }
   }
 
   private CompletableFuture<Value> read(Value query) {

@@ -20,6 +20,7 @@ import org.remora.memory.Clock;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 import org.remora.memory.platform.Platform;
 
 /**
@@ -36,6 +37,9 @@ public final class Dispatcher implements AutoCloseable {
   private final Session session;
   private final Retries descriptions;
   private final NewestEvent newest;
+
+  /** Null if the replicas hold this client's commands themselves, or if none needs a context. */
+  private final @Nullable Permits permits;
 
   /** The requests whose futures are not complete, and their bytes. Guarded by this object. */
   private final Set<Request> open = new LinkedHashSet<>();
@@ -65,6 +69,8 @@ public final class Dispatcher implements AutoCloseable {
 
     /** The value of {@link #asked} at its arrival. */
     long askedBefore;
+
+    long arrivedAt;
 
     Clock.@Nullable Timer deadline;
 
@@ -99,6 +105,10 @@ public final class Dispatcher implements AutoCloseable {
       throw e;
     }
     descriptions = new Retries(loop.clock(), session::replicas);
+    permits =
+        session instanceof SignedSession && schema.usesContext()
+            ? new Permits(loop.clock(), session::replicas, this::passSoon)
+            : null;
     newest = new NewestEvent(loop, session::replicas);
     loop.onEnd(why -> stop("the client has failed: " + why));
   }
@@ -132,6 +142,7 @@ public final class Dispatcher implements AutoCloseable {
 
   private void arrive(Request request, long sentAt, long timeoutNanos) {
     request.askedBefore = asked;
+    request.arrivedAt = loop.clock().now();
     request.queue().add(request);
     if (timeoutNanos > 0) {
       long left = Math.max(0, timeoutNanos - (platform.nanoTime() - sentAt));
@@ -174,8 +185,11 @@ public final class Dispatcher implements AutoCloseable {
   private void pass(Set<Request> queue, boolean areCommands) {
     while (!queue.isEmpty() && session.hasRoom(areCommands) && isRunning()) {
       Request request = queue.iterator().next();
+      boolean waits = areCommands && permits != null && !permits.allow(request.arrivedAt);
       if (program == null) {
         describe();
+        return;
+      } else if (waits) {
         return;
       }
       CompletableFuture<Value> answer;
@@ -234,7 +248,19 @@ public final class Dispatcher implements AutoCloseable {
 
   /** The events of the group, for subscriptions. */
   public Feed.Source events() {
-    return new Feed.Source(newest::after, question -> send(question, false, 0), loop, platform);
+    return new Feed.Source(
+        newest::after, question -> send(question, false, 0), this::mark, loop, platform);
+  }
+
+  private void mark(long subscriber, long position) {
+    Value body = new ValueWriter().putLong(subscriber).putLong(position).toValue();
+    loop.execute(
+        () -> {
+          Replicas all = session.replicas();
+          for (int replica = 1; replica <= all.count; replica++) {
+            all.ask(replica, Calls.MARK_POSITION, body, none -> {});
+          }
+        });
   }
 
   private synchronized boolean isRunning() {

@@ -4,6 +4,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,7 @@ import org.remora.crash.log.ClosedReplicaException;
 import org.remora.group.Subscription;
 import org.remora.group.codec.EventCodec;
 import org.remora.group.service.Events;
+import org.remora.group.service.Subscribers;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
@@ -21,7 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Delivers events to one listener, on a thread of its own. It reads the next page only when the
- * listener has had the last one, so a slow listener holds one page and delays nobody else.
+ * listener has had the last one, so a slow listener holds one page. While the listener keeps up,
+ * the replicas get its position, and keep the later events for it.
  *
  * @param <E> the type of the events
  */
@@ -29,17 +32,32 @@ public final class Feed<E> implements Subscription {
   private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** The position is repeated after so much time, or so many bytes of events. */
+  private static final long MARK_NANOS = Subscribers.MARK_NANOS / 4;
+
+  private static final int MARK_BYTES = 256 << 10;
+
+  /** A listener keeps up if it takes a megabyte in a second, apart from short pauses. */
+  private static final long NANOS_PER_BYTE_MAX = 1000;
+
+  private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** A read that goes through a Byzantine log lacks the events that were kept for this one. */
+  private static final int READS_OF_A_GAP = 3;
+
   /**
    * A client or a member. Its functions are thread-safe.
    *
    * @param eventAfter as {@link org.remora.group.service.EventWaits#after}. It may also give the
    *     position itself, to have it checked
    * @param read answers an {@link Events#question} linearizably, without a deadline
+   * @param mark gets the id and the position of a subscriber that keeps up
    * @param loop the event loop, which must not wait for a subscription
    */
   public record Source(
       LongFunction<CompletableFuture<Long>> eventAfter,
       Function<Value, CompletableFuture<Value>> read,
+      BiConsumer<Long, Long> mark,
       Node loop,
       Platform platform) {}
 
@@ -62,6 +80,11 @@ public final class Feed<E> implements Subscription {
   /** Whether the group is known to have reached the position. */
   private boolean isChecked;
 
+  private final long id;
+  private long markAt;
+  private long unmarkedBytes;
+  private int gapsRead;
+
   /**
    * Starts a subscription.
    *
@@ -79,6 +102,8 @@ public final class Feed<E> implements Subscription {
     this.listener = Objects.requireNonNull(listener);
     position = after;
     isChecked = after == 0;
+    id = source.platform.random().nextLong();
+    markAt = source.platform.nanoTime();
     ended = new LoopFuture<>(source.loop);
     worker.complete(source.platform.start("remora-events-" + type.getSimpleName(), this::step));
   }
@@ -102,10 +127,17 @@ public final class Feed<E> implements Subscription {
     if (awaited != null) {
       awaited.cancel(false);
     }
+    source.mark.accept(id, Long.MAX_VALUE);
     return Worker.END;
   }
 
   private long advance() throws Exception {
+    long now = source.platform.nanoTime();
+    if (now - markAt >= 0 || unmarkedBytes >= MARK_BYTES) {
+      markAt = now + MARK_NANOS;
+      unmarkedBytes = 0;
+      source.mark.accept(id, position);
+    }
     if (page == null) {
       long after = position;
       awaited =
@@ -114,7 +146,7 @@ public final class Feed<E> implements Subscription {
       var unused = page.whenComplete((any, thrown) -> wake());
     }
     if (!page.isDone()) {
-      return Worker.IDLE;
+      return markAt - now;
     }
     CompletableFuture<Value> done = page;
     page = null;
@@ -131,8 +163,23 @@ public final class Feed<E> implements Subscription {
     boolean wasAnnounced = Objects.requireNonNull(awaited).join() > position;
     boolean hasStalled = wasAnnounced && next.events().isEmpty() && next.after() == position;
     isChecked = true;
+    gapsRead = next.after() > position ? gapsRead + 1 : 0;
+    if (gapsRead % READS_OF_A_GAP != 0) {
+      return 0;
+    }
     deliver(next);
+    judgeListener(next, source.platform.nanoTime() - now);
     return hasStalled ? RETRY_NANOS : 0;
+  }
+
+  /** A slow listener must not slow the writers, so its position is not repeated for a while. */
+  private void judgeListener(Events.Page delivered, long tookNanos) {
+    long bytes = delivered.events().stream().mapToLong(Value::length).sum();
+    unmarkedBytes += bytes;
+    if (tookNanos > PAUSE_NANOS_MAX + bytes * NANOS_PER_BYTE_MAX) {
+      unmarkedBytes = 0;
+      markAt = source.platform.nanoTime() + Math.min(tookNanos, Subscribers.MARK_NANOS);
+    }
   }
 
   private void deliver(Events.Page next) throws Exception {

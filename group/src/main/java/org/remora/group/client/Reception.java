@@ -60,7 +60,7 @@ public final class Reception {
     machineList = group::machineList;
     this.keeper = keeper;
     this.signed = signed;
-    crash = signed == null ? new CrashReception(replica, keeper.requests) : null;
+    crash = signed == null ? new CrashReception(node, replica, keeper.requests) : null;
     log = signed == null ? 0 : ByzantineGroup.of(group).log().number();
     GroupFile ended = Successions.predecessor(group).orElse(null);
     for (int number = log - 1; ended != null; number--) {
@@ -107,7 +107,11 @@ public final class Reception {
 
   private CompletableFuture<Value> serve(int kind, Value body) {
     if (kind == Calls.DESCRIBE) {
-      return keeper.requests.describe();
+      return body.length() == 0 ? keeper.requests.describe() : keeper.requests.permit();
+    } else if (kind == Calls.MARK_POSITION && body.length() == 2 * Long.BYTES) {
+      ValueReader in = new ValueReader(body);
+      keeper.mark(in.takeLong(), in.takeLong());
+      return CompletableFuture.completedFuture(Value.EMPTY);
     } else if (kind == Calls.AWAIT && body.length() == Long.BYTES) {
       return await(body.word());
     } else if (kind == Calls.SIGNED && signed != null) {

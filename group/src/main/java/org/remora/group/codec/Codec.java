@@ -45,6 +45,7 @@ public final class Codec {
   private final Nesting nesting;
   private final ObjectWriter writer;
   private final ObjectReader reader;
+  private final ObjectReader skipping;
 
   /** Null if only Jackson can code the type. */
   private final @Nullable FlatCodec flat;
@@ -56,6 +57,7 @@ public final class Codec {
     this.state = state;
     writer = mapper.writerFor(type);
     reader = mapper.readerFor(type);
+    skipping = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
   }
 
   /** Creates the codecs of one service. */
@@ -256,9 +258,18 @@ public final class Codec {
    * @throws IllegalArgumentException if the bytes are no value of the type; names the field
    */
   public @Nullable Object decode(Value bytes) {
+    return decode(bytes, reader);
+  }
+
+  /** As {@link #decode(Value)}, for a message. It skips the fields that this program lacks. */
+  @Nullable Object decodeNewer(Value bytes) {
+    return decode(bytes, skipping);
+  }
+
+  private @Nullable Object decode(Value bytes, ObjectReader ofMessages) {
     Object direct = flat == null ? FlatCodec.OTHER : flat.decode(bytes);
     return FlatCodec.OTHER.equals(direct)
-        ? decode(factory -> factory.createParser(bytes.toBytes()), false)
+        ? decode(factory -> factory.createParser(bytes.toBytes()), ofMessages, false)
         : direct;
   }
 
@@ -270,16 +281,19 @@ public final class Codec {
 
   /** As {@link #decode(Value)}. A state that is deep or has cycles opens its source repeatedly. */
   public @Nullable Object decode(Supplier<InputStream> source) {
-    return decode(factory -> factory.createParser(source.get()), false);
+    return decode(factory -> factory.createParser(source.get()), reader, false);
   }
 
-  private @Nullable Object decode(Nesting.Job<JsonParser> open, boolean discards) {
+  private @Nullable Object decode(
+      Nesting.Job<JsonParser> open, ObjectReader ofMessages, boolean discards) {
     try {
       return nesting
           .run(
               factory ->
                   Optional.ofNullable(
-                      state ? readState(factory, open, discards) : read(reader, open.run(factory))))
+                      state
+                          ? readState(factory, open, discards)
+                          : read(ofMessages, open.run(factory))))
           .orElse(null);
     } catch (IOException | RuntimeException e) {
       throw problem(e);
@@ -292,7 +306,7 @@ public final class Codec {
    * @throws IllegalArgumentException only if {@link #decode(Value)} would
    */
   public void decodeAndDiscard(Supplier<InputStream> source) {
-    var unused = decode(factory -> factory.createParser(source.get()), true);
+    var unused = decode(factory -> factory.createParser(source.get()), reader, true);
   }
 
   private @Nullable Object readState(

@@ -30,6 +30,7 @@ public final class EventCodec {
     declared.forEach(type -> Types.addSubtypes(Types.of(type), types));
     types.forEach(
         (name, type) -> {
+          Types.checkKept(type.getRawClass(), ROOT + name);
           Value header = new ValueWriter().putValue(Value.of(name)).toValue();
           Kind kind = new Kind(name, type.getRawClass(), header, codecs.message(type, name));
           byClass.put(kind.type, kind);
@@ -85,6 +86,6 @@ public final class EventCodec {
     }
     int from = kind.header.length();
     return type.cast(
-        Objects.requireNonNull(kind.fields.decode(bytes.slice(from, bytes.length() - from))));
+        Objects.requireNonNull(kind.fields.decodeNewer(bytes.slice(from, bytes.length() - from))));
   }
 }

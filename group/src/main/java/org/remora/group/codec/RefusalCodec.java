@@ -49,6 +49,7 @@ final class RefusalCodec {
       Class<? extends RuntimeException> type, Codec.Factory codecs, Map<String, JavaType> roots) {
     this.type = type;
     name = "refusal " + Types.name(type, type.getSimpleName());
+    Types.checkKept(type, name);
     text = codecs.message(Types.of(String.class), name);
     if (roots.put(name, Types.of(String.class)) != null) {
       throw new IllegalArgumentException("the " + name + " is given twice");
@@ -83,6 +84,7 @@ final class RefusalCodec {
       if (Shape.isEncoded(field)) {
         String root = name + "." + Types.name(field, field.getName());
         JavaType declared = TypeFactory.defaultInstance().constructType(field.getGenericType());
+        Types.checkKept(field, root);
         open(field);
         parts.put(root, new Part(field, declared, codecs.message(declared, root)));
       }
@@ -152,7 +154,7 @@ final class RefusalCodec {
         (root, part) ->
             values.put(
                 part.field,
-                part.codec.decode(given.getOrDefault(root, text.encode(Value.EMPTY, null)))));
+                part.codec.decodeNewer(given.getOrDefault(root, text.encode(Value.EMPTY, null)))));
     RuntimeException refusal = create(constructors.get(0), message, values);
     return constructors.size() == 1 || Objects.equals(message, refusal.getMessage())
         ? refusal

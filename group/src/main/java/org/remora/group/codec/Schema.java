@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.type.TypeFactory;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -25,12 +26,14 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Command;
 import org.remora.group.Query;
+import org.remora.group.Removed;
 import org.remora.memory.Value;
 
 /**
@@ -54,7 +57,9 @@ public final class Schema {
 
   private static final String REQUEST = "request ";
   private static final String ANSWER = "answer ";
+  private static final String RESULT = "result ";
   private static final String WHEN_FULL = "when-full ";
+  private static final String EVENT_BYTES = "event-bytes ";
 
   /** The heap that an element of a collection takes, besides its encoding. Never change it. */
   private static final int ITEM_BYTES = 96;
@@ -69,7 +74,13 @@ public final class Schema {
   private final Class<?> stateClass;
   private final String stateName;
   private final Value initial;
+  private final JavaType stateType;
+
+  /** All that this program can read, and that without its {@link Removed} parts. */
   private final Shape shape;
+
+  private final Shape current;
+  private final boolean hasRemovals;
 
   /**
    * What a program declares about its types.
@@ -77,6 +88,7 @@ public final class Schema {
    * @param states makes the initial state; null if the state is a database, which is not encoded
    * @param part a class inside the state that some requests are for; else null
    * @param whenFull the commands that also run when the state is full
+   * @param eventBytes the size of the kept events; 0 for the default
    */
   public record Declared(
       @Nullable Supplier<?> states,
@@ -86,7 +98,8 @@ public final class Schema {
       List<Class<? extends RuntimeException>> refusals,
       List<Class<?>> events,
       @Nullable Class<?> part,
-      List<Class<?>> whenFull) {}
+      List<Class<?>> whenFull,
+      int eventBytes) {}
 
   /** A class of commands or queries. */
   public record Kind(String name, Value header, Codec fields, Codec result, boolean isForPart) {}
@@ -129,15 +142,14 @@ public final class Schema {
       byClass.put(type.getRawClass(), kind);
       byHeader.put(kind.header(), kind);
       roots.put(REQUEST + name, type);
-      roots.put(
-          (type.isTypeOrSubTypeOf(Query.class) ? ANSWER : "result ") + name, stateAndResult[1]);
+      roots.put((type.isTypeOrSubTypeOf(Query.class) ? ANSWER : RESULT) + name, stateAndResult[1]);
     }
     if (declared == null) {
       throw new IllegalArgumentException("pass the classes of the commands to Service.of");
     }
     addWhenFull(roots);
     stateClass = declared.getRawClass();
-    JavaType stateType =
+    stateType =
         program.states == null
             ? Types.of(String.class)
             : declared.isContainerType() ? declared : Types.narrow(declared, first.getClass());
@@ -147,13 +159,42 @@ public final class Schema {
     refusals =
         program.refusals.stream().map(type -> new RefusalCodec(type, codecs, roots)).toList();
     events = new EventCodec(program.events, codecs, roots);
-    shape = new Shape(roots, program.comparators.keySet(), program.conversions);
+    if (program.eventBytes > 0) {
+      roots.put(EVENT_BYTES + program.eventBytes, Types.of(String.class));
+    }
+    shape = new Shape(roots, program.comparators.keySet(), program.conversions, part -> true);
+    current = withoutRemoved(roots, types);
+    hasRemovals = !current.encode().equals(shape.encode());
     // Without its added fields, the initial state need not be valid. Nobody uses it then.
     initial = modules.isEmpty() ? tested(encodeState(first)) : Value.EMPTY;
     if (modules.isEmpty() && !initial.equals(encodeState(states.get()))) {
       throw new IllegalArgumentException(
           "two initial states differ; a clock or a random number must come in a command");
     }
+  }
+
+  private Shape withoutRemoved(SortedMap<String, JavaType> roots, Map<String, JavaType> requests) {
+    SortedMap<String, JavaType> kept = new TreeMap<>(roots);
+    requests.forEach(
+        (name, type) -> {
+          if (Types.isRemoved(type.getRawClass())) {
+            Stream.of(REQUEST, RESULT, ANSWER, WHEN_FULL).forEach(kind -> kept.remove(kind + name));
+          }
+        });
+    Shape rest =
+        new Shape(
+            kept,
+            program.comparators.keySet(),
+            program.conversions,
+            part -> !Types.isRemoved(part));
+    Optional<String> read =
+        shape.fieldAddedTo(rest, root -> !root.equals(STATE) && !root.startsWith(REQUEST));
+    if (read.isPresent()) {
+      throw new IllegalArgumentException(
+          read.get()
+              + " cannot be @Removed: it is part of a result, an event or a refusal, and an older client would read it as null or 0. Remove the whole request, and add one with another name");
+    }
+    return rest;
   }
 
   /** They are part of the shape, so that all replicas begin to allow one at the same entry. */
@@ -174,14 +215,87 @@ public final class Schema {
     return known.has(WHEN_FULL + kind.name());
   }
 
+  /** The size of the kept events, if a shape sets one. */
+  public static Optional<Integer> eventBytes(Shape known) {
+    return known.roots().stream()
+        .filter(root -> root.startsWith(EVENT_BYTES))
+        .map(root -> Integer.valueOf(root.substring(EVENT_BYTES.length())))
+        .findFirst();
+  }
+
   /** The class of the state, as the requests declare it. */
   public Class<?> stateClass() {
     return stateClass;
   }
 
-  /** The names that this program knows. */
+  /** The names that this program wants its group to have. */
   public Shape shape() {
-    return shape;
+    return current;
+  }
+
+  /** Whether it can also read parts that are {@link Removed}. */
+  public boolean hasRemovals() {
+    return hasRemovals;
+  }
+
+  /** Refuses a state that holds a {@link Removed} constant or subtype. */
+  public void checkRemovals(Object value) {
+    if (hasRemovals) {
+      SimpleModule refusing = new SimpleModule().setSerializerModifier(new RemovedValues());
+      var unused =
+          new Codec.Factory(program.comparators, program.conversions, List.of(refusing))
+              .state(stateType)
+              .weigh(value, 0);
+    }
+  }
+
+  /**
+   * A difference from another shape that would make replicas differ, unless a new version keeps it
+   * from them until the switch.
+   */
+  public Optional<String> needsVersion(Shape other) {
+    return current
+        .fieldAddedTo(other, root -> !root.startsWith(REQUEST))
+        .map(field -> "adds " + field)
+        .or(
+            () ->
+                current
+                    .lacks(
+                        other,
+                        root ->
+                            shape.has(root)
+                                && (root.startsWith(RESULT)
+                                    || shape.lacks(other, root::equals).isEmpty()))
+                    .map(part -> "removes " + part));
+  }
+
+  /** This schema with the classes of another loader. Its functions stay those of this one. */
+  public Schema in(ClassLoader loader) {
+    TypeFactory types = TypeFactory.defaultInstance().withClassLoader(loader);
+    UnaryOperator<Class<?>> same =
+        type -> types.constructFromCanonical(type.getName()).getRawClass();
+    Codec first = codecs.state(types.constructFromCanonical(stateType.toCanonical()));
+    Value bytes = initial.slice(STATE_HEADER.length(), initial.length() - STATE_HEADER.length());
+    return new Schema(
+        new Declared(
+            () -> Objects.requireNonNull(first.decode(bytes)),
+            program.requests.stream().map(same).toList(),
+            program.comparators,
+            program.conversions,
+            program.refusals.stream()
+                .map(same)
+                .<Class<? extends RuntimeException>>map(
+                    type -> type.asSubclass(RuntimeException.class))
+                .toList(),
+            program.events.stream().map(same).toList(),
+            program.part,
+            program.whenFull.stream().map(same).toList(),
+            program.eventBytes));
+  }
+
+  /** The classes of the state and of the requests. */
+  public List<Class<?>> classes() {
+    return Stream.concat(program.requests.stream(), Stream.of(stateClass)).toList();
   }
 
   /** The codec of this program's events. */
@@ -213,6 +327,7 @@ public final class Schema {
                 || root.startsWith(EventCodec.ROOT)
                 || (root.startsWith(ANSWER) && shape.has(root))
                 || (!root.startsWith(WHEN_FULL)
+                    && !root.startsWith(EVENT_BYTES)
                     && (other.has(ANSWER + root.substring(root.indexOf(' ') + 1))
                         ? queries
                         : commands)));
@@ -329,7 +444,7 @@ public final class Schema {
   /** Decodes the result of a command or query, or throws its typed refusal. */
   public @Nullable Object result(Object request, Value bytes) {
     RefusalCodec.throwIfRefusal(bytes, refusals);
-    return kindOf(request).result().decode(bytes);
+    return kindOf(request).result().decodeNewer(bytes);
   }
 
   private Kind kindOf(Object request) {

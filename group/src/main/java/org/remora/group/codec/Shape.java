@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import java.io.EOFException;
 import java.io.IOException;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -54,14 +55,18 @@ public final class Shape {
 
   private final List<Node> nodes = new ArrayList<>();
 
-  /** The shape of these types, by the names of the roots. */
+  /**
+   * The shape of these types, by the names of the roots. It has only the parts that {@code has}
+   * accepts.
+   */
   Shape(
       SortedMap<String, JavaType> roots,
       Set<String> comparators,
-      Map<Class<?>, Conversion> conversions) {
+      Map<Class<?>, Conversion> conversions,
+      Predicate<AnnotatedElement> has) {
     add(Kind.FIELDS, null);
     add(Kind.SCALAR, null);
-    Builder builder = new Builder(comparators, conversions);
+    Builder builder = new Builder(comparators, conversions, has);
     roots.forEach((name, type) -> nodes.get(ROOTS).parts.put(name, builder.visit(type)));
   }
 
@@ -93,10 +98,15 @@ public final class Shape {
 
   private final class Builder {
     private final Map<JavaType, Integer> numbers = new HashMap<>();
+    private final Predicate<AnnotatedElement> has;
     private final Set<String> comparators;
     private final Map<Class<?>, Conversion> conversions;
 
-    Builder(Set<String> comparators, Map<Class<?>, Conversion> conversions) {
+    Builder(
+        Set<String> comparators,
+        Map<Class<?>, Conversion> conversions,
+        Predicate<AnnotatedElement> has) {
+      this.has = has;
       this.comparators = comparators;
       this.conversions = conversions;
     }
@@ -116,6 +126,7 @@ public final class Shape {
         addConstants(
             Stream.of(raw.getDeclaredFields())
                 .filter(Field::isEnumConstant)
+                .filter(has)
                 .map(field -> Types.name(field, field.getName())));
       } else if (Scalars.contains(raw)) {
         add(Kind.SCALAR, raw).put(raw.getSimpleName(), PLAIN);
@@ -126,8 +137,9 @@ public final class Shape {
       } else {
         boolean isSealed = Types.isSealed(raw);
         Map<String, Integer> parts = add(isSealed ? Kind.SUBTYPES : Kind.FIELDS, raw);
-        (isSealed ? Types.subtypes(type) : fields(type))
-            .forEach((name, part) -> parts.put(name, visit(part)));
+        Map<String, JavaType> types = isSealed ? Types.subtypes(type) : fields(type, has);
+        types.values().removeIf(part -> isSealed && !has.test(part.getRawClass()));
+        types.forEach((name, part) -> parts.put(name, visit(part)));
       }
       return number;
     }
@@ -154,11 +166,11 @@ public final class Shape {
     }
   }
 
-  private static Map<String, JavaType> fields(JavaType type) {
+  private static Map<String, JavaType> fields(JavaType type, Predicate<AnnotatedElement> has) {
     Map<String, JavaType> fields = new TreeMap<>();
     for (JavaType at = type; at != null; at = at.getSuperClass()) {
       for (Field field : at.getRawClass().getDeclaredFields()) {
-        if (isEncoded(field)) {
+        if (isEncoded(field) && has.test(field)) {
           fields.put(
               Types.name(field, field.getName()),
               TypeFactory.defaultInstance()
@@ -194,6 +206,10 @@ public final class Shape {
         .anyMatch(root -> root.startsWith(EventCodec.ROOT));
   }
 
+  Set<String> roots() {
+    return nodes.get(ROOTS).parts.keySet();
+  }
+
   boolean has(String root) {
     return nodes.get(ROOTS).parts.containsKey(root);
   }
@@ -222,6 +238,39 @@ public final class Shape {
               }
             });
     return paths.stream().findFirst();
+  }
+
+  /** A field that the other shape lacks, under those of its roots that are asked for. */
+  Optional<String> fieldAddedTo(Shape other, Predicate<String> roots) {
+    List<String> added = new ArrayList<>();
+    BiConsumer<Node, Node> visitor =
+        (mine, match) -> {
+          if (mine.kind == Kind.FIELDS && mine.type != null) {
+            for (String name : mine.parts.keySet()) {
+              if (!match.parts.containsKey(name)) {
+                added.add(mine.type.getSimpleName() + "." + name);
+              }
+            }
+          }
+        };
+    other
+        .nodes
+        .get(ROOTS)
+        .parts
+        .forEach(
+            (root, theirs) -> {
+              if (roots.test(root)) {
+                match(
+                    root,
+                    nodes.get(ROOTS).parts.get(root),
+                    other,
+                    theirs,
+                    new HashSet<>(),
+                    visitor,
+                    new ArrayList<>());
+              }
+            });
+    return added.stream().findFirst();
   }
 
   /** By class, the fields that an earlier shape lacks at every place where it has that class. */

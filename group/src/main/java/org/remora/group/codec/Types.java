@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.remora.group.EncodedAs;
+import org.remora.group.Removed;
 
 /** Finds out from declarations alone whether the values of a type can be encoded and rebuilt. */
 public final class Types {
@@ -76,6 +77,18 @@ public final class Types {
   static String name(AnnotatedElement element, String inSource) {
     EncodedAs name = element.getAnnotation(EncodedAs.class);
     return name == null ? inSource : name.value();
+  }
+
+  static boolean isRemoved(AnnotatedElement element) {
+    return element.isAnnotationPresent(Removed.class);
+  }
+
+  /** Refuses {@link Removed} at a part that older clients may still need. */
+  static void checkKept(AnnotatedElement element, String name) {
+    if (isRemoved(element)) {
+      throw new IllegalArgumentException(
+          "the " + name + " cannot be @Removed; stop using it instead");
+    }
   }
 
   static boolean isSealed(Class<?> type) {

@@ -28,6 +28,8 @@ public enum FileSection {
       open-admin | `false` | `true` or `false` | Whether a replica in your own program opens its admin port, \
       and follows changes of machines. `init` writes `true` for the default service. \
       The program needs `remora-admin`.
+      hold-upgrades | `false` | `true` or `false` | Whether the switch to a new version of your service \
+      waits for `remora client upgrade`. Until then the members can go back.
       key-file | none | path | The shared key: at least 16 random bytes, in hexadecimal. Either \
       this or `tls` is required.
       tls | none | section | Certificates, in place of `key-file`. Only the crash log over RDMA has \

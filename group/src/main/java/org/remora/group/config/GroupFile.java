@@ -52,6 +52,7 @@ public final class GroupFile implements Group {
   private final LogSection log;
   private final LimitSetting stateLimit;
   private final boolean opensAdmin;
+  private final boolean holdsUpgrades;
   private final RdmaSection rdma;
   private final Stores stores;
   private final Bindings bindings;
@@ -118,6 +119,7 @@ public final class GroupFile implements Group {
     stateLimit =
         top.has("state-limit") ? top.value("state-limit", LimitSetting::parse) : LimitSetting.OFF;
     opensAdmin = is("open-admin", top);
+    holdsUpgrades = is("hold-upgrades", top);
     stores =
         new Stores(
             top,
@@ -584,6 +586,11 @@ public final class GroupFile implements Group {
   @Override
   public boolean opensAdmin() {
     return opensAdmin;
+  }
+
+  /** The setting {@code hold-upgrades}. */
+  public boolean holdsUpgrades() {
+    return holdsUpgrades;
   }
 
   /** The setting {@code state-limit}; off by default. */

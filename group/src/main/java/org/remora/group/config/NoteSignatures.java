@@ -84,9 +84,25 @@ public final class NoteSignatures {
   /** Whether a signature is one of {@link #signRestore}. Any input is safe. */
   public static boolean acceptsRestore(Group group, String backup, String signature) {
     ByzantineGroup keys = ByzantineGroup.of(group);
+    return isSigned(keys, ofRestore(keys, backup), signature);
+  }
+
+  /** As {@link #signRestore}, for an order to a service. */
+  public static String signOrder(Group group, String order) {
+    ByzantineGroup keys = ByzantineGroup.of(group);
+    return String.join(",", sign(keys, ofOrder(keys, order), true));
+  }
+
+  /** Whether a signature is one of {@link #signOrder}. Any input is safe. */
+  public static boolean acceptsOrder(Group group, String order, String signature) {
+    ByzantineGroup keys = ByzantineGroup.of(group);
+    return isSigned(keys, ofOrder(keys, order), signature);
+  }
+
+  private static boolean isSigned(ByzantineGroup keys, Value message, String signature) {
     List<String> links =
         Stream.of(signature.split(",", -1)).filter(link -> link.matches(LINK)).toList();
-    return keys.log().administrator() > 0 && reachesKnownKey(keys, ofRestore(keys, backup), links);
+    return keys.log().administrator() > 0 && reachesKnownKey(keys, message, links);
   }
 
   private static List<String> sign(ByzantineGroup keys, Value message, boolean isChecked) {
@@ -163,6 +179,11 @@ public final class NoteSignatures {
   private static Value ofRestore(ByzantineGroup keys, String backup) {
     String log = SignedNote.label(keys.log(), keys.verifier().group());
     return Value.of("Remora: the administrator fills log " + log + " from the backup " + backup);
+  }
+
+  private static Value ofOrder(ByzantineGroup keys, String order) {
+    String log = SignedNote.label(keys.log(), keys.verifier().group());
+    return Value.of("Remora: the administrator orders log " + log + " to " + order);
   }
 
   private static Value ofKey(String key) {

@@ -80,20 +80,21 @@ final class DatabaseState implements ApplicationState {
   public void succeeded(String name) {}
 
   @Override
-  public void migrate(Migration migration) {
+  public Value migrate(Migration migration) {
     Supplier<Value> steps =
         () -> {
           migration.steps().forEach(step -> step.accept(database));
           return Value.EMPTY;
         };
     if (migration.steps().isEmpty()) {
-      return;
+      return Value.EMPTY;
     }
     if (migration.isTrial()) {
       machine.tryOut(steps);
     } else {
       var unused = machine.transact(migration.frame(), steps);
     }
+    return Value.EMPTY;
   }
 
   @Override

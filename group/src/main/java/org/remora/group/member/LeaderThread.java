@@ -6,6 +6,7 @@ import org.remora.group.LeaderTask;
 import org.remora.group.Member;
 import org.remora.log.LeadershipListener;
 import org.remora.log.Log;
+import org.remora.log.internal.Thrown;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +32,9 @@ public final class LeaderThread extends Thread implements LeadershipListener, Au
   private boolean leading;
 
   private boolean closed;
+
+  /** Why the task has ended in the present term; else empty. */
+  private String trouble = "";
 
   /** A thread that is not started yet. */
   public LeaderThread(Log log, LeaderTask task) {
@@ -61,6 +65,7 @@ public final class LeaderThread extends Thread implements LeadershipListener, Au
   private void stopRun() {
     synchronized (lock) {
       due = 0;
+      trouble = "";
       if (leading) {
         leading = false;
         interrupt();
@@ -106,6 +111,11 @@ public final class LeaderThread extends Thread implements LeadershipListener, Au
       boolean over;
       synchronized (lock) {
         over = !leading;
+        trouble =
+            over
+                ? ""
+                : "the leader's task has failed, and runs again at the next leader: "
+                    + Thrown.text(thrown);
       }
       if (!(over && thrown instanceof InterruptedException)) {
         LOG.error(
@@ -114,6 +124,13 @@ public final class LeaderThread extends Thread implements LeadershipListener, Au
             term,
             thrown);
       }
+    }
+  }
+
+  /** Why the task does not run although its term lasts; empty unless it has thrown. */
+  public String trouble() {
+    synchronized (lock) {
+      return trouble;
     }
   }
 

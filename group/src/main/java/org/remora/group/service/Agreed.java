@@ -37,7 +37,8 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
     }
     boolean isEarlier = frame.version < program.version();
     if (frame.shape.equals(schema.shape().encode())) {
-      return new Agreed(frame.version, schema.shape(), schema, schema, !isEarlier);
+      Schema writing = schema.hasRemovals() ? schema.within(schema.shape(), true) : schema;
+      return new Agreed(frame.version, schema.shape(), writing, writing, !isEarlier);
     }
     Shape shape = new Shape(frame.shape);
     // Stop at the start. Otherwise one command of a liar would stop all upgraded replicas at once.
@@ -49,6 +50,17 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
               + lacking.get()
               + ": upgrade this member, or undo the removal. After a rename, give the former name with @EncodedAs");
     }
+    // Release 0.4 took such changes, so its stores and backups must still open with them.
+    Optional<String> change =
+        frame.hasRules && !isEarlier ? schema.needsVersion(shape) : Optional.empty();
+    if (change.isPresent()) {
+      throw new LinkageError(
+          "this program "
+              + change.get()
+              + ", but has the group's version "
+              + frame.version
+              + ": declare the next one with Service.version");
+    }
     Optional<String> aliasing = schema.aliasing(shape);
     if (aliasing.isPresent()) {
       throw new LinkageError(
@@ -59,6 +71,11 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
     Schema sending = schema.within(shape, true);
     return new Agreed(
         frame.version, shape, isEarlier ? sending : schema.within(shape, false), sending, false);
+  }
+
+  /** Whether this program decodes exactly the requests that the group has. */
+  boolean isExact() {
+    return isOwn && !schema.hasRemovals();
   }
 
   /** Whether the members with the group's program take these bytes for a command. */

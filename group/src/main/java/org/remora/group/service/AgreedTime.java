@@ -2,6 +2,7 @@ package org.remora.group.service;
 
 import java.util.Comparator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -13,20 +14,34 @@ import org.remora.memory.ValueWriter;
  * Replicated. Times are milliseconds since 1970.
  */
 final class AgreedTime {
+  /** A time that is ahead of the clocks by more than this runs on, and can be set back. */
+  static final long LEAD_MILLIS_MAX = 5000;
+
   /**
    * The report of one replica.
    *
    * @param estimate an earlier agreed time, plus the time that has elapsed at the replica since
    *     then. It keeps the time of a crash log going with a single replica
    * @param members those of a crash log
+   * @param resets as the replica knew them. Replicas of release 0.4 neither send nor read this
+   * @param wantsReset whether the operator has told the replica to set the time back
    */
-  record Report(long clock, long estimate, long random, ProcessSet members) {
-    static Report take(ValueReader in) {
-      return new Report(in.takeLong(), in.takeLong(), in.takeLong(), Control.takeReplicas(in));
+  record Report(
+      long clock, long estimate, long random, ProcessSet members, int resets, boolean wantsReset) {
+    static Report take(ValueReader in, boolean hasResets) {
+      return new Report(
+          in.takeLong(),
+          in.takeLong(),
+          in.takeLong(),
+          Control.takeReplicas(in),
+          hasResets && !in.isAtEnd() ? in.takeInt() : 0,
+          hasResets && !in.isAtEnd() && in.takeByte() == 1);
     }
 
     ValueWriter put(ValueWriter out) {
-      return Control.put(out.putLong(clock).putLong(estimate).putLong(random), members);
+      return Control.put(out.putLong(clock).putLong(estimate).putLong(random), members)
+          .putInt(resets)
+          .putByte(wantsReset ? 1 : 0);
     }
   }
 
@@ -36,11 +51,27 @@ final class AgreedTime {
   Value seed = Value.EMPTY;
   final Map<Integer, Long> clocks = new TreeMap<>();
 
-  void add(int from, Report report, Voters voters) {
+  /** How often the time was set back, and the replicas whose last report asks for that. */
+  int resets;
+
+  ProcessSet resetting = ProcessSet.none();
+
+  /** Takes a report. If the time is set back, the timers keep the time that they have left. */
+  void add(int from, Report report, Voters voters, Timers timers) {
+    if (report.resets != resets) {
+      return; // It was sent before a reset, and would undo that.
+    }
     // Of a liar's report only the clock counts, as one of n.
     ProcessSet members = voters.mayLie() ? voters.replicas() : report.members;
     clocks.put(from, report.clock);
     clocks.keySet().removeIf(replica -> !members.contains(replica));
+    resetting =
+        report.wantsReset
+            ? resetting.union(ProcessSet.of(from))
+            : resetting.without(ProcessSet.of(from));
+    if (report.wantsReset && reset(members, timers)) {
+      return;
+    }
     long reached =
         clocks.values().stream()
             .sorted(Comparator.reverseOrder())
@@ -49,6 +80,43 @@ final class AgreedTime {
             .orElse(0L);
     now = Math.max(now, Math.max(reached, voters.mayLie() ? 0 : report.estimate));
     seed = Control.hash(new ValueWriter().putValue(seed).putLong(report.random).toValue());
+  }
+
+  /**
+   * The new time is one that a majority of the clocks has not passed. A liar's lower one would make
+   * the time jump ahead again, and the timers fire early.
+   */
+  private boolean reset(ProcessSet members, Timers timers) {
+    long next =
+        resetting.stream()
+            .mapToObj(clocks::get)
+            .filter(Objects::nonNull)
+            .sorted()
+            .skip(members.size() / 2)
+            .findFirst()
+            .orElse(now);
+    if (next < 1 || now - next <= LEAD_MILLIS_MAX) {
+      return false;
+    }
+    timers.advance(now - next);
+    now = next;
+    resets++;
+    forgetReplicas();
+    return true;
+  }
+
+  void forgetReplicas() {
+    clocks.clear();
+    resetting = ProcessSet.none();
+  }
+
+  void putResets(ValueWriter out) {
+    Control.put(out.putInt(resets), resetting);
+  }
+
+  void takeResets(ValueReader in) {
+    resets = in.takeInt();
+    resetting = Control.takeReplicas(in);
   }
 
   void put(ValueWriter out) {

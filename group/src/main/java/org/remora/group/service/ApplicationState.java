@@ -66,8 +66,12 @@ public interface ApplicationState {
       Schema after,
       boolean isTrial) {}
 
-  /** Runs a migration. If that throws, the state is unchanged. */
-  void migrate(Migration migration);
+  /**
+   * Runs a migration. If that throws, the state is unchanged.
+   *
+   * @return the encoded state after its steps; empty if it has none, or is not on the heap
+   */
+  Value migrate(Migration migration);
 
   /** Deletes all data, before the parts of a backup. */
   void clear();

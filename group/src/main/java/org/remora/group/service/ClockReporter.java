@@ -12,7 +12,10 @@ import org.remora.memory.platform.Platform;
  *
  * <p>By default a replica of the crash log is <em>quiet</em> after a time without commands. It then
  * reports only for a timer, a waiting command or another replica. On the Byzantine log the reports
- * go on, because its clients' commands do not wait for a recent time.
+ * go on, because its learners cannot ask for them.
+ *
+ * <p>If the agreed time is far ahead of its clock, a replica reports that time plus what has
+ * elapsed since. So the timers go on after the clocks were set back.
  */
 final class ClockReporter {
   /** The period while commands read the time. */
@@ -22,7 +25,7 @@ final class ClockReporter {
   private static final long WANTED_MILLIS = 1000;
 
   /** A command would set its timers too early by the lag, so it waits if that is longer. */
-  private static final long LAG_MILLIS_MAX = 2000;
+  static final long LAG_MILLIS_MAX = 2000;
 
   /**
    * If no majority of a crash log answers its reports for so long, one clock sets the first time.
@@ -31,14 +34,27 @@ final class ClockReporter {
 
   private static final long QUIET_MILLIS = 2000;
 
+  /** A time that is ahead loses one millisecond in so many, so the clocks catch up with it. */
+  private static final long SLOWDOWN = 100;
+
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   private final ServiceCore core;
+  private final int self;
   private final Platform platform;
   private final Random random;
 
   /** The highest agreed time minus the monotonic time at which this replica saw it. */
   private long offset = NEVER;
+
+  /** The same for the slowed time, while the agreed one is ahead of the clock. */
+  private long slowOffset = NEVER;
+
+  /** The resets of the agreed time that the offsets belong to. */
+  private int resets;
+
+  /** Whether the reports ask to set the agreed time back. */
+  boolean wantsReset;
 
   private long reportedAt = NEVER;
   private long reported;
@@ -58,7 +74,8 @@ final class ClockReporter {
   /** The last call at which no command waited for the time. */
   private long unawaitedAt;
 
-  ClockReporter(ServiceCore core, Platform platform) {
+  ClockReporter(ServiceCore core, int self, Platform platform) {
+    this.self = self;
     mayBeQuiet = !core.voters.mayLie() && core.program.clockPeriod() == null;
     this.core = core;
     this.platform = platform;
@@ -67,7 +84,35 @@ final class ClockReporter {
 
   /** Whether the agreed time is about that of this machine, or later. */
   boolean isFresh() {
-    return clock() - core.frame.time.now < LAG_MILLIS_MAX;
+    return time() - core.frame.time.now < LAG_MILLIS_MAX;
+  }
+
+  /** By how much the agreed time is ahead of this machine's clock; negative if it lags. */
+  long lead() {
+    long time = time();
+    return (slowOffset == NEVER ? core.frame.time.now : time) - clock();
+  }
+
+  /** The clock, or the agreed time as it runs on. */
+  private long time() {
+    AgreedTime agreed = core.frame.time;
+    if (agreed.resets != resets) {
+      resets = agreed.resets;
+      acceptLag();
+    }
+    long clock = clock();
+    long elapsed = elapsed();
+    long slow = elapsed - elapsed / SLOWDOWN;
+    if (slowOffset != NEVER || agreed.now - clock > AgreedTime.LEAD_MILLIS_MAX) {
+      slowOffset = Math.max(slowOffset, agreed.now - slow - 1);
+      offset = slowOffset + slow - elapsed;
+    }
+    // For the last seconds the time stands still, until the clock has reached it.
+    if (slowOffset != NEVER && slowOffset + slow - clock < AgreedTime.LEAD_MILLIS_MAX) {
+      slowOffset = NEVER;
+      offset = Math.min(offset, clock - elapsed);
+    }
+    return slowOffset == NEVER ? clock : slowOffset + slow;
   }
 
   /**
@@ -82,14 +127,16 @@ final class ClockReporter {
   /** Measures {@link #hasStalled} from now on. */
   void acceptLag() {
     offset = NEVER;
+    slowOffset = NEVER;
   }
 
   private long estimate() {
+    long time = time();
     long now = core.frame.time.now;
     long elapsed = elapsed();
     // One millisecond less, or rounding could push the time ahead at each report.
     offset = now > 0 ? Math.max(offset, now - elapsed - 1) : offset;
-    return Math.min(clock(), offset + elapsed);
+    return Math.min(time, offset + elapsed);
   }
 
   /**
@@ -99,7 +146,7 @@ final class ClockReporter {
    */
   AgreedTime.@Nullable Report next(ProcessSet members, boolean isAwaited) {
     AgreedTime agreed = core.frame.time;
-    long clock = clock();
+    long clock = time();
     long elapsed = elapsed();
     unawaitedAt = isAwaited ? unawaitedAt : elapsed;
     // The wait has an end, because the time cannot advance after most clocks were set back.
@@ -124,7 +171,13 @@ final class ClockReporter {
             || (due <= clock && (reported < due || elapsed - reportedAt >= WANTED_MILLIS));
     // The other replicas answer this report, even if the clock here is too slow to help.
     boolean asks = isQuiet && isAwaited && elapsed - reportedAt >= WANTED_MILLIS;
-    if (!fires && !asks && Math.min(clock - agreed.now, elapsed - reportedAt) < period) {
+    boolean changesWish =
+        core.frame.hasRules
+            && (wantsReset ? elapsed - reportedAt >= BUSY_MILLIS : agreed.resetting.contains(self));
+    if (!fires
+        && !asks
+        && !changesWish
+        && Math.min(clock - agreed.now, elapsed - reportedAt) < period) {
       return null;
     }
     reported = clock;
@@ -132,7 +185,10 @@ final class ClockReporter {
     firstReportAt = Math.min(firstReportAt, elapsed);
     core.hasReadTime = false;
     boolean isAlone = agreed.now == 0 && elapsed - firstReportAt >= ALONE_MILLIS;
-    return new AgreedTime.Report(clock, isAlone ? clock : estimate(), random.nextLong(), members);
+    // The estimate of one replica counts alone, so it must never pass that replica's clock.
+    long estimate = isAlone ? clock : Math.min(clock(), estimate());
+    return new AgreedTime.Report(
+        wantsReset ? clock() : clock, estimate, random.nextLong(), members, resets, wantsReset);
   }
 
   private long clock() {

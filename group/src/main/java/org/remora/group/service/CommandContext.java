@@ -40,6 +40,7 @@ final class CommandContext implements Context {
   private final List<Value> emitted = new ArrayList<>(0);
 
   private @Nullable Random random;
+  private long emittedBytes;
   private int ids;
   private boolean hasEnded;
   boolean hasReadTime;
@@ -156,6 +157,13 @@ final class CommandContext implements Context {
     if (bytes.length() > Events.EVENT_BYTES_MAX) {
       throw new IllegalArgumentException(
           "an event may have at most " + Events.EVENT_BYTES_MAX + " bytes, not " + bytes.length());
+    }
+    emittedBytes += Events.sizeOf(bytes);
+    if (frame.hasRules && emittedBytes > frame.events.bytesMax) {
+      throw new IllegalArgumentException(
+          "the events of one command may have at most "
+              + frame.events.bytesMax
+              + " bytes: split the command, or raise Service.withEventBytes");
     }
     emitted.add(bytes);
     return last + emitted.size();

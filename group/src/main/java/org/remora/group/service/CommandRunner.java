@@ -30,6 +30,15 @@ final class CommandRunner {
 
   private final ServiceCore core;
 
+  /** The number of commands that have thrown. */
+  long failures;
+
+  /** Whether a test compares the state before and after a command that throws. */
+  boolean checksFailures;
+
+  /** The first such command that has changed the state, as text for users. */
+  @Nullable String halfApplied;
+
   CommandRunner(ServiceCore core) {
     this.core = core;
   }
@@ -117,8 +126,8 @@ final class CommandRunner {
     boolean isTrusted = origin.equals(Origin.TRUSTED);
     // The codec accepts a few spellings that the shape does not. A liar could use one to make
     // replicas with different programs differ, so all of them check its commands.
-    if (!agreed.isOwn() || !isTrusted) {
-      Schema.Request flat = agreed.isOwn() ? agreed.schema().decodeIfFlat(command) : null;
+    if (!agreed.isExact() || !isTrusted) {
+      Schema.Request flat = agreed.isExact() ? agreed.schema().decodeIfFlat(command) : null;
       if (flat != null) {
         return flat; // It has the shape's spelling.
       }
@@ -150,6 +159,7 @@ final class CommandRunner {
     Object result;
     Value encoded = null;
     boolean hasSucceeded = false;
+    Value before = checksFailures ? core.state.encode() : null;
     try {
       result = applyTo((Command<Object, ?>) command, targetOf(request), origin, index, context);
       if (core.state.canUndo()) {
@@ -162,12 +172,26 @@ final class CommandRunner {
         context.end(hasSucceeded);
         core.hasReadTime |= context.hasReadTime;
       }
+      if (!hasSucceeded) {
+        failed(request, before);
+      }
     }
     markUsed();
     core.state.succeeded(request.kind().name());
     return encoded != null
         ? encoded
         : encode(request, result, " was applied, but its result cannot be encoded: ");
+  }
+
+  private void failed(Schema.Request request, @Nullable Value before) {
+    failures++;
+    Value after = before == null || halfApplied != null ? null : core.state.encode();
+    if (before != null && after != null && !after.equals(before)) {
+      halfApplied =
+          request.kind().name()
+              + " has thrown after it changed "
+              + core.program.schema().difference(before, after);
+    }
   }
 
   private @Nullable Object applyTo(

@@ -43,6 +43,9 @@ final class Control {
   /** Stands for the log's entry that switches the limits on. It counts only from {@link #LOG}. */
   static final Value LIMITS_ON = Value.of(new byte[] {-1, 'o', 'n'});
 
+  /** The same for {@link org.remora.memory.release.Release#SERVICE_RULES}. */
+  static final Value RULES_ON = Value.of(new byte[] {-1, 'r', 'u'});
+
   /** No log names this sender. */
   static final Origin LOG = Origin.replica(Integer.MAX_VALUE);
 

@@ -2,13 +2,15 @@ package org.remora.group.service;
 
 import org.remora.crash.log.CheckedMachine;
 import org.remora.group.StateLimit;
+import org.remora.log.internal.FailureNames;
 import org.remora.log.internal.FeatureListener;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.release.Release;
 
 /** The state machine of any typed service: the calls that its {@link ServiceCore} answers. */
-public interface CoreMachine extends CheckedMachine, StateLimit.Machine, FeatureListener {
+public interface CoreMachine
+    extends CheckedMachine, StateLimit.Machine, FeatureListener, FailureNames {
   /** The core, always the same object. */
   ServiceCore core();
 
@@ -27,7 +29,22 @@ public interface CoreMachine extends CheckedMachine, StateLimit.Machine, Feature
   default void switchedOn(String feature, long index) {
     if (feature.equals(Release.LIMITS)) {
       var unused = apply(Control.LOG, index, Control.LIMITS_ON);
+    } else if (feature.equals(Release.SERVICE_RULES)) {
+      var unused = apply(Control.LOG, index, Control.RULES_ON);
     }
+  }
+
+  /**
+   * Senders must be able to tell a full state from their own mistakes. Never change these texts.
+   */
+  @Override
+  default String storedName(Throwable thrown) {
+    if (!core().frame.hasRules) {
+      return thrown.getClass().getName();
+    }
+    return thrown instanceof StateLimit.FullException
+        ? "org.remora.group.StateLimit$FullException"
+        : "java.lang.Throwable";
   }
 
   @Override

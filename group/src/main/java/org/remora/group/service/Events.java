@@ -2,6 +2,11 @@ package org.remora.group.service;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.remora.group.codec.Schema;
+import org.remora.group.codec.Shape;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -9,19 +14,22 @@ import org.remora.memory.ValueWriter;
 
 /**
  * The newest events of a service, as a part of its replicated state. Their positions count from 1,
- * without holes. Subscribers read them by a query, so a replica keeps nothing for a subscriber.
+ * without holes. Subscribers read them by a query. Those that leave this window go to the replica's
+ * {@link Subscribers}.
  */
 public final class Events {
   /** The most bytes of one event. */
   static final int EVENT_BYTES_MAX = 64 << 10;
 
-  /** The size of the window. Replicas with another size or overhead would differ. */
+  /** The size of the window, unless the service sets one. Never change it, or the overhead. */
   private static final int WINDOW_BYTES = 2 << 20;
 
   private static final int OVERHEAD_BYTES = 32;
 
-  /** A page ends with the event that reaches this size. */
-  private static final int PAGE_BYTES = 128 << 10;
+  /** A page ends with the event that reaches this size. Release 0.4 knows only the small one. */
+  static final int PAGE_BYTES = 128 << 10;
+
+  static final int LARGE_PAGE_BYTES = 512 << 10;
 
   /** Begins the question for a page. No {@link Control} command has this kind. */
   private static final Value QUESTION =
@@ -39,7 +47,25 @@ public final class Events {
   private int dropped;
   private int bytes;
 
+  /** The size of the window. It follows from the agreed program. */
+  int bytesMax = WINDOW_BYTES;
+
+  /** Gets the events that leave the window; null for none. Not replicated. */
+  private @Nullable Subscribers subscribers;
+
   Events() {}
+
+  /** Prepares the window for commands of a program. */
+  void open(Agreed program, @Nullable Subscribers ofReplica) {
+    Shape shape = program.shape();
+    bytesMax = shape == null ? WINDOW_BYTES : Schema.eventBytes(shape).orElse(WINDOW_BYTES);
+    subscribers = ofReplica;
+  }
+
+  /** The room that an event takes in the window. */
+  static int sizeOf(Value event) {
+    return OVERHEAD_BYTES + event.length();
+  }
 
   /**
    * Consecutive events.
@@ -74,26 +100,41 @@ public final class Events {
         && query.slice(0, QUESTION.length()).equals(QUESTION);
   }
 
-  Value answer(Value question) {
+  /** {@code older} has the events before the window, by their positions. */
+  Value answer(Value question, int pageBytes, NavigableMap<Long, Value> older) {
     ValueReader in = new ValueReader(question.slice(QUESTION.length(), 2 * Long.BYTES));
-    long after = Math.max(in.takeLong(), last - (kept.size() - dropped));
+    long beforeWindow = last - (kept.size() - dropped);
+    long after =
+        Math.max(
+            in.takeLong(), older.containsKey(beforeWindow) ? older.firstKey() - 1 : beforeWindow);
     long end = Math.min(in.takeLong(), last);
     ValueWriter out = new ValueWriter().putLong(end).putLong(after);
     int size = 0;
-    for (long before = after; before < end && size < PAGE_BYTES; before++) {
-      Value event = kept.get(kept.size() - (int) (last - before));
+    for (long before = after; before < end && size < pageBytes; before++) {
+      Value event =
+          before < beforeWindow
+              ? Objects.requireNonNull(older.get(before + 1))
+              : kept.get(kept.size() - (int) (last - before));
       out.putValue(event);
       size += ValueWriter.sizeOf(event);
     }
     return out.toValue();
   }
 
-  void add(Value event) {
+  private void append(Value event) {
     last++;
     kept.add(event);
-    bytes += OVERHEAD_BYTES + event.length();
-    while (bytes > WINDOW_BYTES) {
-      bytes -= OVERHEAD_BYTES + kept.set(dropped++, Value.EMPTY).length();
+    bytes += sizeOf(event);
+  }
+
+  void add(Value event) {
+    append(event);
+    while (bytes > bytesMax) {
+      Value oldest = kept.set(dropped++, Value.EMPTY);
+      bytes -= sizeOf(oldest);
+      if (subscribers != null) {
+        subscribers.keep(last - (kept.size() - dropped), oldest);
+      }
     }
     if (dropped > kept.size() / 2) {
       kept.subList(0, dropped).clear();
@@ -121,7 +162,7 @@ public final class Events {
     if (!in.isAtEnd()) {
       last = in.takeLong();
       for (int left = in.takeInt(); left > 0; left--) {
-        add(Control.takeCopy(in));
+        append(Control.takeCopy(in));
       }
     }
   }

@@ -9,15 +9,14 @@ import org.remora.memory.ValueWriter;
 /**
  * What a service replicates beside the application's state. A snapshot of format 2 is the CBOR
  * array {@code [2, [bytes of the frame, snapshot of format 1]]}. Until the frame is in use,
- * snapshots have format 1, so members of release 0.3 can take part. Format 3 adds the limits, once
- * the log has switched them on.
+ * snapshots have format 1, so members of release 0.3 can take part. Format 3 adds the limits, and
+ * format 4 the resets of the time, each once the log has switched its feature on.
  */
 public final class Frame {
+  private static final int FORMAT = 2;
   private static final int FORMAT_WITH_LIMITS = 3;
-  private static final Value HEADER = Value.of(new byte[] {(byte) 0x82, 2, (byte) 0x82, 0x5a});
-
-  private static final Value HEADER_WITH_LIMITS =
-      Value.of(new byte[] {(byte) 0x82, FORMAT_WITH_LIMITS, (byte) 0x82, 0x5a});
+  private static final int FORMAT_WITH_RULES = 4;
+  private static final Value HEADER = header(FORMAT);
 
   /** So many bytes of a snapshot are enough for {@link #prefixBytes}. */
   static final int SIZE_BYTES = HEADER.length() + Integer.BYTES;
@@ -50,6 +49,9 @@ public final class Frame {
   /** Whether the log has switched {@link org.remora.memory.release.Release#LIMITS} on. */
   boolean hasLimits;
 
+  /** The same for {@link org.remora.memory.release.Release#SERVICE_RULES}. */
+  boolean hasRules;
+
   /** The encoded votes of the {@link org.remora.group.StateLimit}. */
   Value limitVotes = Value.EMPTY;
 
@@ -66,6 +68,10 @@ public final class Frame {
   final ProposalVotes proposals = new ProposalVotes();
 
   Frame() {}
+
+  private static Value header(int format) {
+    return Value.of(new byte[] {(byte) 0x82, (byte) format, (byte) 0x82, 0x5a});
+  }
 
   /** Records the timers and events of the next commands, until {@link #takeEffects}. */
   public void recordEffects() {
@@ -110,7 +116,7 @@ public final class Frame {
 
   /** The bytes of a snapshot before the application's state. */
   Value prefix() {
-    if (!begun && !hasShape() && !hasLimits) {
+    if (!begun && !hasShape() && !hasLimits && !hasRules) {
       return Value.EMPTY;
     }
     ValueWriter out =
@@ -126,11 +132,14 @@ public final class Frame {
     time.put(out);
     proposals.put(out);
     Control.put(out.putLong(compared), comparing);
+    if (hasRules) {
+      time.putResets(out.putByte(hasLimits ? 1 : 0));
+    }
     if (hasLimits) {
       size.put(out.putValue(limitVotes).putByte(partial ? 1 : 0));
     }
     return new ValueWriter()
-        .putBytes(hasLimits ? HEADER_WITH_LIMITS : HEADER)
+        .putBytes(header(hasRules ? FORMAT_WITH_RULES : hasLimits ? FORMAT_WITH_LIMITS : FORMAT))
         .putValue(out.putBytes(events.encode()).toValue())
         .toValue();
   }
@@ -161,7 +170,12 @@ public final class Frame {
       frame.proposals.take(in);
       frame.compared = in.takeLong();
       frame.comparing = Control.takeReplicas(in);
-      frame.hasLimits = snapshot.byteAt(1) == FORMAT_WITH_LIMITS;
+      frame.hasRules = snapshot.byteAt(1) == FORMAT_WITH_RULES;
+      frame.hasLimits =
+          frame.hasRules ? in.takeByte() == 1 : snapshot.byteAt(1) == FORMAT_WITH_LIMITS;
+      if (frame.hasRules) {
+        frame.time.takeResets(in);
+      }
       if (frame.hasLimits) {
         frame.limitVotes = Control.takeCopy(in);
         frame.partial = in.takeByte() == 1;
@@ -189,13 +203,13 @@ public final class Frame {
   private static boolean isFramed(Value snapshot) {
     if (snapshot.length() > 1
         && snapshot.byteAt(0) == HEADER.byteAt(0)
-        && snapshot.byteAt(1) > FORMAT_WITH_LIMITS) {
+        && snapshot.byteAt(1) > FORMAT_WITH_RULES) {
       throw new IllegalArgumentException(
-          "the format has version " + snapshot.byteAt(1) + ", but this Remora reads 1 to 3");
+          "the format has version " + snapshot.byteAt(1) + ", but this Remora reads 1 to 4");
     }
-    Value header =
-        snapshot.length() > HEADER.length() ? snapshot.slice(0, HEADER.length()) : Value.EMPTY;
-    return HEADER.equals(header) || HEADER_WITH_LIMITS.equals(header);
+    return snapshot.length() > HEADER.length()
+        && snapshot.byteAt(1) >= FORMAT
+        && snapshot.slice(0, HEADER.length()).equals(header(snapshot.byteAt(1)));
   }
 
   private static Value bytesOf(Value snapshot) {

@@ -51,7 +51,7 @@ public final class GroupProgram {
           unknown
               + " is not available yet: the group runs version "
               + agreed.version()
-              + ". The members' logs say whom an upgrade waits for");
+              + ". The members' logs say whom an upgrade waits for. If that version is newer than this client, it has removed the request");
     }
     return narrow;
   }

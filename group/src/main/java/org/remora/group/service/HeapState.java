@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Service;
@@ -153,22 +152,29 @@ final class HeapState implements ApplicationState {
   // ---- Other states.
 
   @Override
-  public void migrate(Migration migration) {
+  public Value migrate(Migration migration) {
     Program program = core.program;
     Value first = migration.first();
     if (first == null && migration.steps().isEmpty()) {
-      return;
+      return Value.EMPTY;
     }
     // The copy also resets the new fields, whose values depend on when each replica was upgraded.
     Object changed = program.restore(first == null ? migration.before().encodeState(get()) : first);
-    for (Consumer<Object> step : migration.steps()) {
-      step.accept(changed);
-      changed = program.restore(migration.after().encodeState(changed));
+    Value encoded = Value.EMPTY;
+    for (var steps = migration.steps().iterator(); steps.hasNext(); ) {
+      steps.next().accept(changed);
+      // A later step may still read a removed field.
+      encoded = (steps.hasNext() ? program.schema() : migration.after()).encodeState(changed);
+      changed = program.restore(encoded);
+    }
+    if (migration.isTrial()) {
+      program.schema().checkRemovals(changed);
     }
     if (!migration.isTrial()) {
       holder.set(changed);
       snapshots.bytes = Math.max(snapshots.bytes, first == null ? 0 : first.length());
     }
+    return encoded;
   }
 
   @Override

@@ -18,23 +18,33 @@ final class Recording {
    */
   private static final long RESTORED_BYTES_MAX = 2 << 20;
 
-  /** A command with its result, which is ⊥ if it failed. */
-  private record Step(Origin origin, long index, Value command, Value result) {
-    boolean repeatsOn(ServiceMachine copy) {
+  /** The state is compared around each command that throws, up to so many bytes in all. */
+  private static final long COMPARED_BYTES_MAX = 64 << 20;
+
+  /**
+   * A command with its result, which is ⊥ if it failed; and whether it or one of its timers has
+   * thrown.
+   */
+  record Step(Origin origin, long index, Value command, Value result, boolean hasFailure) {
+    Value resultOn(ServiceMachine copy) {
       try {
-        return copy.apply(origin, index, command).equals(result);
+        return copy.apply(origin, index, command);
       } catch (Throwable thrown) {
         if (Thrown.isOfThisJvm(thrown)) {
           throw thrown;
         }
-        return result.isBottom();
+        return Value.BOTTOM;
       }
+    }
+
+    boolean repeatsOn(ServiceMachine copy) {
+      return resultOn(copy).equals(result);
     }
   }
 
   final ServiceMachine machine;
-  private final Value first;
-  private final List<Step> steps = new ArrayList<>();
+  final Value first;
+  final List<Step> steps = new ArrayList<>();
   private long bytes;
   private @Nullable Value last;
 
@@ -43,9 +53,9 @@ final class Recording {
     this.first = first;
   }
 
-  void add(Origin origin, long index, Value command, Value result) {
+  void add(Origin origin, long index, Value command, Value result, boolean hasFailure) {
     if (last == null) {
-      steps.add(new Step(origin, index, command, result));
+      steps.add(new Step(origin, index, command, result, hasFailure));
       bytes += 256 + command.length() + result.length();
       if (bytes > BYTES_MAX) {
         end();
@@ -70,9 +80,16 @@ final class Recording {
         ". A command must not use a clock, a random number or a static field; Command.InContext has"
             + " the time, random numbers and ids";
     ServiceMachine replayed = copy();
+    CommandRunner commands = replayed.core.commands;
+    long comparedBytes = 0;
     for (Step step : steps) {
+      commands.checksFailures = step.hasFailure && comparedBytes < COMPARED_BYTES_MAX;
+      comparedBytes += commands.checksFailures ? end().length() : 0;
       if (!step.repeatsOn(replayed)) {
         return name(step) + " has another outcome in a replay" + cure;
+      } else if (commands.halfApplied != null) {
+        return commands.halfApplied
+            + ". Its timers and events are undone, but that change stays. Check all conditions before the first change";
       }
     }
     if (!replayed.snapshot().equals(end())) {

@@ -2,15 +2,19 @@ package org.remora.group.service;
 
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.Service;
+import org.remora.group.codec.Schema;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
 
@@ -46,9 +50,9 @@ public final class Rehearsal {
       this.machine = machine;
     }
 
-    void applied(Origin origin, long index, Value command, Value result) {
+    void applied(Origin origin, long index, Value command, Value result, boolean hasFailure) {
       if (machine != null) {
-        recordings.getLast().add(origin, index, command, result);
+        recordings.getLast().add(origin, index, command, result, hasFailure);
       }
       publish(core.frame);
     }
@@ -119,9 +123,11 @@ public final class Rehearsal {
   /**
    * Compares each machine with copies of it, and with the others. All members must have stopped.
    *
+   * @param programOf gives the program of a {@link org.remora.group.Service}
    * @throws IllegalStateException that names the command or the field
    */
-  public void check() {
+  public void check(Function<Service<?>, Program> programOf) {
+    Map<Schema, Recording> longest = new LinkedHashMap<>();
     Map<Long, Recording> byPosition = new HashMap<>();
     for (Run run : runs) {
       for (Recording recording : run.recordings) {
@@ -143,6 +149,16 @@ public final class Rehearsal {
         if (fault != null) {
           throw new IllegalStateException("member " + run.member + ": " + fault);
         }
+        longest.merge(
+            run.core.program.schema(),
+            recording,
+            (one, two) -> two.steps.size() > one.steps.size() ? two : one);
+      }
+    }
+    for (Recording recording : longest.values()) {
+      String fault = new HashOrderCheck(recording, programOf).run();
+      if (fault != null) {
+        throw new IllegalStateException(fault);
       }
     }
   }

@@ -1,14 +1,17 @@
 package org.remora.group.service;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.group.UpgradePendingException;
 import org.remora.log.Log;
 import org.remora.log.internal.Arguments;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
 
 /**
  * Passes a member's typed requests to the log, and holds them until the group can take them. {@link
@@ -20,6 +23,9 @@ public final class RequestGates {
 
   private static final int WAITING_MAX = 65_536;
 
+  /** An open gate says nothing about the time after the event loop was paused for so long. */
+  private static final long CHECKED_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+
   /** Opens when the member is ready. */
   final Gate ready;
 
@@ -29,12 +35,20 @@ public final class RequestGates {
   /** Holds commands while the agreed time lags. */
   final Gate timely;
 
+  /** Holds commands while a subscriber that keeps up is far behind. */
+  final Gate paced;
+
   /** The version, and what an upgrade waits for, as text for users. */
   volatile String progress = "this member has not caught up";
 
   private final ServiceCore core;
   private final Log log;
   private final Runnable waitsForTime;
+  private final Platform platform = Platform.current();
+  private volatile long checkedAt;
+
+  /** The answer that all calls of {@link #permit} wait for; null before the first. */
+  private @Nullable CompletableFuture<Value> permit;
 
   /** The cause of the failure of a request that never reached the log. */
   public static final class NotSentException extends RuntimeException {
@@ -54,6 +68,14 @@ public final class RequestGates {
     settled = new Gate(node);
     timely = new Gate(node);
     timely.open();
+    paced = new Gate(node);
+    paced.open();
+    checked();
+  }
+
+  /** The driver is about to set the gates. */
+  void checked() {
+    checkedAt = platform.nanoTime();
   }
 
   /** Fails the requests that are held, and all later ones. */
@@ -63,11 +85,12 @@ public final class RequestGates {
     ready.fail(notSent);
     settled.fail(notSent);
     timely.fail(notSent);
+    paced.fail(notSent);
   }
 
   /** Appends a command; {@code waitNanosMax} is the longest wait for room, or 0 for none. */
   public CompletableFuture<Value> submit(Value command, long waitNanosMax) {
-    if (timely.isOpen() && ready.isOpen() && core.agreed.isOwn()) {
+    if (isTimely() && paced.isOpen() && ready.isOpen() && core.agreed.isOwn()) {
       return append(command, waitNanosMax);
     }
     Arguments.checkCommand(command, log.commandBytes());
@@ -141,9 +164,38 @@ public final class RequestGates {
     return ready.pass(WAITING_MAX, () -> whenTimely(WAITING_MAX, send));
   }
 
+  /**
+   * The description of a {@link GroupProgram}, when this member would send a command. The clients
+   * of a Byzantine log wait for that, because a lying leader would take their commands at once.
+   */
+  public CompletableFuture<Value> permit() {
+    CompletableFuture<Value> fresh = new CompletableFuture<>();
+    synchronized (this) {
+      // Clients repeat their calls, which would fill the gates in an outage.
+      if (permit != null && !permit.isDone()) {
+        return permit;
+      }
+      permit = fresh;
+    }
+    var unused =
+        whenReady(() -> CompletableFuture.completedFuture(GroupProgram.describe(core.agreed)))
+            .handle(
+                (text, why) ->
+                    why == null ? fresh.complete(text) : fresh.completeExceptionally(why));
+    return fresh;
+  }
+
+  private boolean isTimely() {
+    return timely.isOpen()
+        && (!core.program.usesTime() || platform.nanoTime() - checkedAt < CHECKED_NANOS_MAX);
+  }
+
   private CompletableFuture<Value> whenTimely(
       int heldMax, Supplier<CompletableFuture<Value>> send) {
-    CompletableFuture<Value> answer = timely.pass(heldMax, send);
+    if (!isTimely()) {
+      timely.shut();
+    }
+    CompletableFuture<Value> answer = timely.pass(heldMax, () -> paced.pass(heldMax, send));
     if (!timely.isOpen()) {
       waitsForTime.run();
     }

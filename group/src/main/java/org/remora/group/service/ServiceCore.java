@@ -2,9 +2,12 @@ package org.remora.group.service;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.StateLimit;
@@ -40,7 +43,11 @@ public final class ServiceCore {
 
   final CommandRunner commands = new CommandRunner(this);
   final Upgrades upgrades = new Upgrades(this);
+  final Subscribers subscribers = new Subscribers();
   Voters voters = Voters.TRUSTED;
+
+  /** What the member has found for its health; else empty. */
+  String memberTrouble = "";
 
   /** The snapshot of this service when it joined its group; empty once nobody needs it. */
   Value start = Value.EMPTY;
@@ -126,7 +133,7 @@ public final class ServiceCore {
   /** The numbers now belong to other replicas, and the liars of two logs must not add up. */
   void beginSuccessor() {
     frame.proposals.clear();
-    frame.time.clocks.clear();
+    frame.time.forgetReplicas();
     clearVotes();
     state.changedSinceRestore();
   }
@@ -162,7 +169,9 @@ public final class ServiceCore {
   }
 
   String trouble() {
-    return upgrades.failure.isEmpty() ? state.trouble() : upgrades.failure;
+    return Stream.of(upgrades.failure, state.trouble(), memberTrouble)
+        .filter(each -> !each.isEmpty())
+        .collect(Collectors.joining("; "));
   }
 
   // ---- Commands.
@@ -172,10 +181,11 @@ public final class ServiceCore {
     Value result = Value.BOTTOM;
     hasWorked = false;
     long lastEvent = frame.events.last;
+    long failures = commands.failures;
     try {
       if (Control.is(command) && takesControl()) {
         result = control(origin, index, command);
-      } else if (changesLimits(origin, index, command)) {
+      } else if (changesLimits(origin, index, command) || switchesRulesOn(origin, command)) {
         result = Value.EMPTY;
         listener.run();
       } else {
@@ -188,7 +198,7 @@ public final class ServiceCore {
         onEvent.run();
       }
       if (watcher != null) {
-        watcher.applied(origin, index, command, result);
+        watcher.applied(origin, index, command, result, commands.failures != failures);
       }
     }
   }
@@ -206,6 +216,15 @@ public final class ServiceCore {
       return true;
     }
     return false;
+  }
+
+  private boolean switchesRulesOn(Origin origin, Value command) {
+    boolean does = command.equals(Control.RULES_ON) && origin.equals(Control.LOG);
+    if (does && !frame.hasRules) {
+      frame.hasRules = true;
+      agreed = Agreed.of(program, frame, voters);
+    }
+    return does;
   }
 
   private Value control(Origin origin, long index, Value command) {
@@ -228,7 +247,7 @@ public final class ServiceCore {
         case Control.COMPARE -> compare(from, index);
         case Control.PART -> result = upgrades.add(in.takeValue(), index);
         default -> {
-          frame.time.add(from, AgreedTime.Report.take(in), voters);
+          frame.time.add(from, AgreedTime.Report.take(in, frame.hasRules), voters, frame.timers);
           result = commands.fireTimers(index);
         }
       }
@@ -284,7 +303,10 @@ public final class ServiceCore {
   /** As {@link StateMachine#query}. */
   public Value query(Value question) {
     if (!needsState(question)) {
-      return Events.isQuestion(question) ? frame.events.answer(question) : Value.EMPTY;
+      int pageBytes = frame.hasRules ? Events.LARGE_PAGE_BYTES : Events.PAGE_BYTES;
+      return Events.isQuestion(question)
+          ? frame.events.answer(question, pageBytes, subscribers.events)
+          : Value.EMPTY;
     }
     if (!hasJoined && program.needsMember() && question.equals(Control.PROBE)) {
       return NEEDS_MEMBER;
@@ -298,8 +320,11 @@ public final class ServiceCore {
   public Value queryInLog(Value question) {
     // Without events, a replica may run an earlier Remora. That refuses this question below.
     Shape shape = agreed.shape();
-    if (Events.isQuestion(question) && shape != null && shape.hasEvents()) {
-      return frame.events.answer(question);
+    if (Events.isQuestion(question)
+        && shape != null
+        && shape
+            .hasEvents()) { // All replicas must give the same answer, so only the window counts.
+      return frame.events.answer(question, Events.PAGE_BYTES, Collections.emptyNavigableMap());
     }
     agreed.check(question);
     return commands.answer(question);
@@ -341,7 +366,10 @@ public final class ServiceCore {
 
   /** This program within that of a snapshot's frame. */
   Agreed agreedOn(Frame next) {
-    boolean isSame = next.version == frame.version && next.shape.equals(frame.shape);
+    boolean isSame =
+        next.version == frame.version
+            && next.shape.equals(frame.shape)
+            && next.hasRules == frame.hasRules;
     return isSame ? checkTimers(next, agreed) : readable(next, voters);
   }
 
@@ -364,6 +392,7 @@ public final class ServiceCore {
   /** Takes the frame of a snapshot. The snapshot is whole if this service has not joined yet. */
   void restored(Frame next, Agreed then, Value snapshot) {
     install(next, then);
+    subscribers.clear();
     isUsed = true;
     if (!hasJoined) {
       backup = Control.hash(snapshot);
@@ -374,6 +403,7 @@ public final class ServiceCore {
   void install(Frame next, Agreed then) {
     frame = next;
     agreed = then;
+    next.events.open(then, subscribers);
     var unused = limit.restore(next.limitVotes);
     limit.setSize(next.size.bytes);
   }

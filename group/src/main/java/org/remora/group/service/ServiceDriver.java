@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.Reconfigurable;
 import org.remora.group.Service;
+import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
 import org.remora.log.Origin;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
-import org.remora.memory.platform.Platform;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,9 +35,6 @@ public final class ServiceDriver implements AutoCloseable {
   /** How long a member waits for others that may be starting at the same time. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** So many reports show that the log goes on. */
-  private static final int REPORTS_IN_VAIN = 5;
-
   /** The time from a command to a checkpoint. It grows with the state, to bound the disk's work. */
   private static final long COMPARE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -56,15 +53,16 @@ public final class ServiceDriver implements AutoCloseable {
   private final Node node;
   private final Log log;
   private final Supplier<Optional<String>> memberFailure;
-  private final ClockReporter clock;
+  private final TimeDriver time;
 
   /** Null at a learner. */
   private final @Nullable Voter voter;
 
   private final VoteSender votes;
-  private final VoteSender reports;
+
   private final VoteSender comparisons;
   private final CompletableFuture<@Nullable Void> upgraded;
+  private final CompletableFuture<ClosedReplicaException> stopped = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> limited = new CompletableFuture<>();
 
   /** That of the backup with which this member was started. */
@@ -86,39 +84,46 @@ public final class ServiceDriver implements AutoCloseable {
   private boolean checksSoon;
   private boolean announcesSoon;
 
-  /** Whether the agreed time has been recent in this run, so that a migration can use it. */
-  private boolean hasTime;
-
   /** When this member caught up, or its last vote was applied. */
   private long activeAt;
 
-  /** The last times at which no command was held, and no comparison was needed. */
-  private long heldSince;
-
+  /** The last time at which no comparison was needed. */
   private long comparedAt;
 
-  /** How many reports of this member's clock were applied since {@link #heldSince}. */
-  private long reportsWhileHeld;
+  /** Why the leader's task does not run; else empty. */
+  private volatile Supplier<String> taskTrouble = () -> "";
+
+  private volatile Supervision.Service status;
 
   private String logged = "";
 
-  /** Prepares the keeper of a service that has joined its group. */
+  /**
+   * Prepares the keeper of a service that has joined its group.
+   *
+   * @param holdsUpgrades whether a switch waits for {@link #upgradeWithout}
+   */
   public ServiceDriver(
-      ServiceCore core, Node node, Log log, Supplier<Optional<String>> memberFailure) {
+      ServiceCore core,
+      Node node,
+      Log log,
+      boolean holdsUpgrades,
+      Supplier<Optional<String>> memberFailure) {
     this.core = core;
     this.node = node;
     this.log = log;
     this.memberFailure = memberFailure;
-    clock = new ClockReporter(core, Platform.current());
-    voter = log.origin().kind() == Origin.Kind.CLIENT ? null : new Voter(core, node, log);
+
+    voter =
+        log.origin().kind() == Origin.Kind.CLIENT
+            ? null
+            : new Voter(core, node, log, holdsUpgrades);
     members = core.voters.mayLie() ? core.voters.replicas() : ProcessSet.all(node.processes());
     // The report that a held command waits for need not await a tick.
     requests = new RequestGates(core, node, log, () -> node.execute(this::checkSoon));
     upgraded = new LoopFuture<>(node);
     votes = new VoteSender(node, log, thrown -> after(thrown, () -> activeAt = now()));
-    reports =
-        new VoteSender(
-            node, log, thrown -> after(thrown, () -> reportsWhileHeld += thrown == null ? 1 : 0));
+    time = new TimeDriver(core, node, log, requests.timely, thrown -> after(thrown, () -> {}));
+    status = new Supervision.Service(version(), core.program.version(), "", 0, 0, 0);
     comparisons = new VoteSender(node, log, thrown -> after(thrown, () -> comparedAt = now()));
   }
 
@@ -198,6 +203,7 @@ public final class ServiceDriver implements AutoCloseable {
     requests.fail(why);
     eventWaits.fail(closed);
     upgraded.completeExceptionally(closed);
+    stopped.complete(closed);
     if (voter != null) {
       voter.stop(closed);
     }
@@ -235,13 +241,47 @@ public final class ServiceDriver implements AutoCloseable {
     return limited.copy();
   }
 
-  /** Lets this replica's vote count without those of some members. */
+  /** Ends a hold, and lets this replica's vote count without those of some members. */
   public void upgradeWithout(ProcessSet absent) {
     Voter own = voter();
     node.execute(
         () -> {
-          own.without = absent;
+          own.release(absent);
           check();
+        });
+  }
+
+  /** As {@link org.remora.group.Member#resetTime}. */
+  public CompletableFuture<Boolean> resetTime() {
+    CompletableFuture<Boolean> done = new LoopFuture<>(node);
+    var unused = stopped.thenAccept(done::completeExceptionally);
+    node.execute(
+        () -> {
+          var unusedToo =
+              time.reset()
+                  .handle(
+                      (changed, why) ->
+                          why == null ? done.complete(changed) : done.completeExceptionally(why));
+        });
+    return done;
+  }
+
+  /** The version and the time, as of the last check. */
+  public Supervision.Service status() {
+    return status;
+  }
+
+  /** Adds a cause to the replica's health while it is not empty. Any thread may ask for it. */
+  public void watchTasks(Supplier<String> trouble) {
+    taskTrouble = trouble;
+  }
+
+  /** As {@link Subscribers#mark}. */
+  public void mark(long subscriber, long position) {
+    node.execute(
+        () -> {
+          core.subscribers.mark(subscriber, position, now());
+          announceSoon();
         });
   }
 
@@ -264,6 +304,7 @@ public final class ServiceDriver implements AutoCloseable {
                   (result, thrown) ->
                       node.execute(() -> after(thrown, () -> read(thrown == null))));
     }
+    pace();
     check();
     long millis =
         core.program.usesTime()
@@ -278,6 +319,7 @@ public final class ServiceDriver implements AutoCloseable {
     }
     comparedAt = now();
     activeAt = now();
+    time.begin();
     core.upgrades.failure = ""; // This program may be the corrected one.
   }
 
@@ -299,7 +341,18 @@ public final class ServiceDriver implements AutoCloseable {
           () -> {
             announcesSoon = false;
             eventWaits.reached(core.frame.events.last);
+            if (core.subscribers.lag()) {
+              pace();
+            }
           });
+    }
+  }
+
+  private void pace() {
+    if (core.subscribers.check(now())) {
+      requests.paced.shut();
+    } else if (phase != Phase.STOPPED) {
+      requests.paced.open();
     }
   }
 
@@ -339,11 +392,6 @@ public final class ServiceDriver implements AutoCloseable {
     if (phase != Phase.RUNNING) {
       return;
     }
-    hasTime |=
-        !core.program.usesTime()
-            || voter == null
-            || clock.isFresh()
-            || (core.frame.time.now > 0 && isGraceOver());
     if (core.frame.hasLimits) {
       limited.complete(null);
     }
@@ -368,24 +416,15 @@ public final class ServiceDriver implements AutoCloseable {
         fail(core.upgrades.failure);
       }
       if (phase == Phase.RUNNING) {
-        reportClock();
+        time.report(members);
         if (!votes.isBusy()) {
-          votes.send(voter.next(members, hasTime && core.upgrades.failure.isEmpty()));
+          votes.send(voter.next(members, time.hasTime() && core.upgrades.failure.isEmpty()));
         }
         compareLater();
       }
     } else if (voter != null && !core.voters.mayLie() && requests.timely.holdsAny()) {
-      reportClock(); // This replica is no member, but the members of a quiet group answer it.
-    }
-  }
-
-  private void reportClock() {
-    AgreedTime.Report report =
-        reports.isBusy() || !core.frame.begun
-            ? null
-            : clock.next(members, !hasTime || requests.timely.holdsAny());
-    if (report != null) {
-      reports.send(report.put(Control.of(Control.CLOCK, log.process())).toValue());
+      time.report(
+          members); // This replica is no member, but the members of a quiet group answer it.
     }
   }
 
@@ -402,7 +441,8 @@ public final class ServiceDriver implements AutoCloseable {
         || frame.position == frame.compared
         || frame.comparing.contains(log.process())
         || comparisons.isBusy()
-        || !core.trouble().isEmpty()) {
+        || !core.upgrades.failure.isEmpty()
+        || !core.state.trouble().isEmpty()) {
       comparedAt = now();
     } else if (now() - comparedAt
         >= (core.needsMeasuring()
@@ -415,17 +455,8 @@ public final class ServiceDriver implements AutoCloseable {
   // ---- Readiness.
 
   private void openGates() {
-    if (!requests.timely.holdsAny()) {
-      heldSince = now();
-      reportsWhileHeld = 0;
-    } else if (isHeldInVain()) {
-      clock.acceptLag(); // Most clocks may have been set back.
-    }
-    if (voter != null && core.program.usesTime() && clock.hasStalled()) {
-      requests.timely.shut();
-    } else {
-      requests.timely.open();
-    }
+    requests.checked();
+    time.check();
     if (!requests.ready.isOpen()) {
       waitsFor = obstacle();
       if (waitsFor.isEmpty()) {
@@ -440,16 +471,6 @@ public final class ServiceDriver implements AutoCloseable {
     } else if (!core.upgrades.failure.isEmpty()) {
       upgraded.completeExceptionally(new IllegalStateException(core.upgrades.failure));
     }
-  }
-
-  /**
-   * Whether the time lags although the log goes on. While the log stands still, commands must go on
-   * waiting: they would precede the new reports, and see a time from long before their call.
-   */
-  private boolean isHeldInVain() {
-    boolean sendsNoReports = reportsWhileHeld == 0 && !reports.isBusy();
-    return now() - heldSince >= GRACE_NANOS
-        && (reportsWhileHeld >= REPORTS_IN_VAIN || sendsNoReports);
   }
 
   private boolean isGraceOver() {
@@ -484,7 +505,7 @@ public final class ServiceDriver implements AutoCloseable {
             || needsFounding
             || (!frame.founded && !core.isUsed)
             || frame.proposals.chosen(core.voters) != null
-            || !hasTime;
+            || !time.hasTime();
     return isSoon && !isGraceOver()
         ? "it waits up to 5 s for the members' votes on their program, and for their clocks"
         : "";
@@ -496,6 +517,11 @@ public final class ServiceDriver implements AutoCloseable {
     String now = "the group runs version " + version();
     if (!core.upgrades.failure.isEmpty()) {
       now = core.upgrades.failure;
+    } else if (voter != null && voter.isHeld()) {
+      now +=
+          ", and holds the switch to this member's program until 'remora client upgrade "
+              + core.program.version()
+              + "'";
     } else if (!isDone) {
       now +=
           ", and this member's program waits for "
@@ -504,6 +530,21 @@ public final class ServiceDriver implements AutoCloseable {
                   : "the members " + missing.stream().boxed().toList());
     }
     requests.progress = now;
+    String ofTime = time.trouble();
+    String ofTask = taskTrouble.get();
+    core.memberTrouble =
+        ofTime.isEmpty() || ofTask.isEmpty() ? ofTime + ofTask : ofTime + "; " + ofTask;
+    if (!ofTime.isEmpty() && status.leadMillis() <= AgreedTime.LEAD_MILLIS_MAX) {
+      LOG.warn("replica {}: {}", log.process(), ofTime);
+    }
+    status =
+        new Supervision.Service(
+            version(),
+            core.program.version(),
+            isDone ? "" : now,
+            core.frame.time.now,
+            time.lead(),
+            core.frame.timers.count());
     if (!now.equals(logged) && (isDone || isGraceOver())) {
       logged = now;
       if (isDone) {

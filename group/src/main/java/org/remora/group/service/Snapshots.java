@@ -19,6 +19,7 @@ import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.codec.Schema;
 import org.remora.log.internal.Thrown;
+import org.remora.log.internal.UnsavableStateException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
@@ -133,7 +134,11 @@ final class Snapshots {
           },
           thrown -> {
             spool.clear();
-            failure = thrown;
+            // The other replicas can save this state.
+            failure =
+                spool.isFull && thrown instanceof UnsavableStateException
+                    ? thrown.getCause()
+                    : thrown;
           });
       if (!platform.isSimulated()) { // A simulation must not depend on the garbage collector.
         Abandoned.CLEANER.register(this, spool::clear);
@@ -194,7 +199,7 @@ final class Snapshots {
       return result;
     } catch (IllegalArgumentException lossy) {
       trouble = "the state cannot be saved: " + lossy.getMessage();
-      throw lossy;
+      throw new UnsavableStateException(lossy);
     }
   }
 

@@ -25,6 +25,9 @@ final class Spool {
   private int count;
   private long bytes;
 
+  /** Whether the disk has refused the bytes. */
+  boolean isFull;
+
   Spool(Archive archive) {
     this.archive = archive;
   }
@@ -59,6 +62,7 @@ final class Spool {
           part.clear();
         }
         if (room.spilledBytes() > SPILLED_BYTES_MAX) {
+          isFull = true;
           throw new IllegalArgumentException("the disk is full or has failed");
         }
       }

@@ -3,6 +3,7 @@ package org.remora.group.service;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -52,6 +53,17 @@ final class Timers {
     }
     bytes += bytesOf(timer) - bytesOf(former);
     return former;
+  }
+
+  /** Makes all timers due earlier. */
+  void advance(long millis) {
+    for (Timer timer : List.copyOf(inOrder)) {
+      set(timer.key, new Timer(timer.key, timer.due - millis, timer.origin, timer.command));
+    }
+  }
+
+  int count() {
+    return byKey.size();
   }
 
   Stream<Value> commands() {

@@ -2,6 +2,7 @@ package org.remora.group.service;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.remora.group.Context;
@@ -14,6 +15,9 @@ import org.slf4j.LoggerFactory;
 
 /** Carries out the chosen {@link Proposal}: it founds, restores or migrates the service. */
 final class Upgrades {
+  /** Real time also under a seed, so that a migration that reads the clock gets another value. */
+  private static final long TRIAL_PAUSE_NANOS = 2_000_000;
+
   /** Why the last switch has failed; else empty. Not replicated. */
   String failure = "";
 
@@ -27,7 +31,7 @@ final class Upgrades {
   void runOwnVersionIfAlone() {
     Program program = core.program;
     if (!core.hasJoined && !core.frame.begun && !core.agreed.isOwn() && program.needsAgreement()) {
-      run(Proposal.of(program, Value.EMPTY, Value.EMPTY), false);
+      var unused = run(Proposal.of(program, Value.EMPTY, Value.EMPTY), false);
     }
   }
 
@@ -58,7 +62,7 @@ final class Upgrades {
     return Value.EMPTY;
   }
 
-  /** Tries the migrations without a trace, so that a member does not vote for one that throws. */
+  /** Tries the migrations without a trace, so that a member does not vote for a faulty one. */
   boolean canRun(Proposal own) {
     return attempt(own, true);
   }
@@ -78,7 +82,30 @@ final class Upgrades {
     return attempt(
         "the migration to version " + chosen.version() + " has failed, and changed nothing",
         "Restart each upgraded member with a corrected or the former program",
-        () -> run(chosen, isTrial));
+        () -> {
+          Outcome first = run(chosen, isTrial);
+          if (isTrial && first.hasMigrated) {
+            checkRepeat(first, chosen);
+          }
+        });
+  }
+
+  /** The frame and the encoded state after a proposal. */
+  private record Outcome(Frame frame, Value state, boolean hasMigrated) {}
+
+  /** At the switch, such a migration would make all replicas differ. */
+  private void checkRepeat(Outcome first, Proposal own) {
+    LockSupport.parkNanos(TRIAL_PAUSE_NANOS);
+    Outcome second = run(own, true);
+    boolean isStateSame = first.state.equals(second.state);
+    if (!isStateSame || !first.frame.prefix().equals(second.frame.prefix())) {
+      throw new IllegalStateException(
+          "two trials differ in "
+              + (isStateSame
+                  ? "a timer or an event"
+                  : core.program.schema().difference(first.state, second.state))
+              + "; take the time and random numbers from the Context");
+    }
   }
 
   private boolean attempt(String problem, String cure, Runnable work) {
@@ -97,7 +124,7 @@ final class Upgrades {
   }
 
   /** Works on a copy of the frame, which is installed only if all migrations succeed. */
-  private void run(Proposal chosen, boolean isTrial) {
+  private Outcome run(Proposal chosen, boolean isTrial) {
     Program program = core.program;
     Frame next = Frame.of(core.frame.prefix());
     boolean replaces = chosen.snapshot().length() > 0;
@@ -114,6 +141,7 @@ final class Upgrades {
     next.shape = chosen.shape();
     Agreed then = Agreed.of(program, next, core.voters);
     next.timers.commands().forEach(program.schema()::decode); // as in a restore
+    next.events.open(then, isTrial || replaces ? null : core.subscribers);
     List<Consumer<Object>> steps = new ArrayList<>();
     if (from != next.version) {
       program
@@ -121,16 +149,28 @@ final class Upgrades {
           .subMap(from, false, next.version, true)
           .forEach((version, step) -> steps.add(step(next, then, ++next.position, version, step)));
     }
-    core.state.migrate(
-        new ApplicationState.Migration(
-            next,
-            replaces ? Frame.stateOf(chosen.snapshot()) : null,
-            steps,
-            core.agreed.schema(),
-            then.schema(),
-            isTrial));
-    if (!isTrial) {
+    Value state =
+        core.state.migrate(
+            new ApplicationState.Migration(
+                next,
+                replaces ? Frame.stateOf(chosen.snapshot()) : null,
+                steps,
+                core.agreed.schema(),
+                then.schema(),
+                isTrial));
+    if (isTrial) {
+      next.timers.commands().forEach(command -> checkTimer(then, command));
+    } else {
       core.install(next, then);
+    }
+    return new Outcome(next, state, !steps.isEmpty());
+  }
+
+  private static void checkTimer(Agreed then, Value command) {
+    String removed = then.unknownIn(command);
+    if (removed != null) {
+      throw new IllegalStateException(
+          removed + " is removed, so the migration must cancel its timers");
     }
   }
 

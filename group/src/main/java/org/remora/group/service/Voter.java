@@ -23,7 +23,10 @@ final class Voter {
   private final EarlierReleases earlier;
 
   /** The members that the operator does not want to wait for. */
-  ProcessSet without = ProcessSet.none();
+  private ProcessSet without = ProcessSet.none();
+
+  /** Whether a switch waits for the operator. */
+  private boolean holdsUpgrades;
 
   /** Whether this run has seen the log without a command, and without a program. */
   private boolean wasNew;
@@ -46,7 +49,8 @@ final class Voter {
   /** Whether no command came before {@link Control#BEGIN}; null before that was checked. */
   private @Nullable Boolean isAsAtStart;
 
-  Voter(ServiceCore core, Node node, Log log) {
+  Voter(ServiceCore core, Node node, Log log, boolean holdsUpgrades) {
+    this.holdsUpgrades = holdsUpgrades;
     this.core = core;
     this.node = node;
     this.log = log;
@@ -134,6 +138,18 @@ final class Voter {
 
   // ---- Votes.
 
+  /** Whether this replica withholds its vote. The votes of all others wait for it. */
+  boolean isHeld() {
+    return holdsUpgrades && core.frame.founded && wanted() == ProposalVotes.Kind.SWITCH;
+  }
+
+  /** Ends a hold, and lets the vote count without those of some members. */
+  void release(ProcessSet absent) {
+    offer = holdsUpgrades ? null : offer; // The state has changed since the trial.
+    holdsUpgrades = false;
+    without = absent;
+  }
+
   /** Whether this replica wants to give the group its first state. */
   boolean founds() {
     ProposalVotes.Kind kind = core.frame.begun ? wanted() : null;
@@ -203,7 +219,7 @@ final class Voter {
     ProposalVotes.Kind kind = mayOffer ? wanted() : null;
     offer = kind == null ? null : offer(kind);
     ProposalVotes.Vote cast = frame.proposals.votes.get(log.process());
-    if (offer == null) {
+    if (offer == null || isHeld()) {
       return cast == null ? null : Control.of(Control.VOTE, log.process()).toValue();
     }
     // A new group waits for nobody: it has no member with an earlier program to protect.

@@ -35,8 +35,15 @@ public record Release(String version, List<String> features) {
    */
   public static final String LIMITS = "limits";
 
+  /**
+   * The feature that changes what typed services replicate: no class of an exception is stored, one
+   * command cannot overflow the kept events, new fields need a version, and the agreed time can be
+   * set back.
+   */
+  public static final String SERVICE_RULES = "service-rules";
+
   /** This release. A name stays in its list for ever, because logs have recorded it. */
-  public static final Release CURRENT = new Release(readVersion(), List.of(LIMITS));
+  public static final Release CURRENT = new Release(readVersion(), List.of(LIMITS, SERVICE_RULES));
 
   /** Copies the list. */
   public Release {

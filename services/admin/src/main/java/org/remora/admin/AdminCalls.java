@@ -288,15 +288,22 @@ final class AdminCalls {
   }
 
   Asked ask(int replica, String method, String path, Duration timeout) {
+    return ask(replica, method, path, Map.of(), timeout);
+  }
+
+  Asked ask(
+      int replica, String method, String path, Map<String, String> headers, Duration timeout) {
     if (ports.removed().contains(replica)) {
       return new Asked(replica, CompletableFuture.failedFuture(new IOException("it was removed")));
     }
     try {
-      HttpRequest request = request(replica, method, path, NO_BODY).build();
+      HttpRequest.Builder request = request(replica, method, path, NO_BODY);
+      headers.forEach(request::header);
       // A busy host or a slow link may need longer for a handshake each time.
       HttpClient client = (slow.contains(replica) ? distant() : http).get(replica - 1);
       Duration limit = slow.contains(replica) ? timeout.multipliedBy(SLOW_FACTOR) : timeout;
-      return new Asked(replica, AdminClient.exchange(client, request, REPORT_BYTES_MAX, limit));
+      return new Asked(
+          replica, AdminClient.exchange(client, request.build(), REPORT_BYTES_MAX, limit));
     } catch (UnknownHostException e) {
       return new Asked(replica, CompletableFuture.failedFuture(e));
     }

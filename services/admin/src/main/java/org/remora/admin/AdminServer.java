@@ -24,6 +24,7 @@ import org.remora.crash.log.CapturedState;
 import org.remora.group.Member;
 import org.remora.group.StateLimit;
 import org.remora.group.config.NoteSignatures;
+import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
@@ -53,7 +54,10 @@ import org.remora.memory.Value;
  *                              calls both
  * GET  /accept-loss            200 and a report on lost data ({@link LossJson})
  * POST /accept-loss?entry=N    200: continues the log, giving up all entries after N
- * POST /sessions               200 and the number of a new session, which takes an entry
+ * POST /upgrade-service/V      at a typed service: 200 once the group runs version V, or 409. Each
+ *                              further /N is a replica that the switch does not wait for
+ * POST /reset-time/MILLIS      likewise: sets the agreed time back. MILLIS is the caller's time
+ * POST /sessions                200 and the number of a new session, which takes an entry
  * POST /requests               at a Byzantine {@link Member}: answers a {@link SignedClient}
  * GET  /successions/…          likewise: the ends of earlier logs, after a replacement
  * </pre>
@@ -86,6 +90,11 @@ public final class AdminServer implements AutoCloseable {
     Builder builder = new Builder(member.log(), Access.ofReplica(member.group(), member.number()));
     member.group().boundAdmin(member.number()).ifPresent(builder::listen);
     builder.page.add(member);
+    Supervision supervision = Supervision.of(member);
+    builder.status.supervision = supervision;
+    if (supervision.service().isPresent()) {
+      new ServiceRoutes(member, supervision).all().forEach(builder::route);
+    }
     member.stateLimit().ifPresent(builder::stateLimit);
     builder.store = member.group().storeOf(member.number());
     builder.restore(

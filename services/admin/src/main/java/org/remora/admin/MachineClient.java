@@ -13,6 +13,7 @@ import org.remora.group.Machines;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Seat;
 import org.remora.group.config.Successions;
+import org.remora.memory.ProcessSet;
 
 /**
  * Changes the {@link Machines} of a group through its admin ports, for any service. Each change may
@@ -127,6 +128,34 @@ public final class MachineClient {
     Group group = refresh();
     group.number("the number of the replica", replica, group.replicas().size());
     return steps.lead(replica);
+  }
+
+  /**
+   * Switches a typed service to the version that its replicas' programs have, also with {@code
+   * hold-upgrades: true}. That is final. On the Byzantine log it needs the administrator's key.
+   *
+   * @param without the replicas that are dead or lie, and that the switch does not wait for
+   * @return false if the group ran that program already
+   * @throws AdminException if another replica is silent or has another version, or if the migration
+   *     fails
+   */
+  public boolean upgrade(int version, int... without) throws AdminException, InterruptedException {
+    Group group = refresh();
+    for (int replica : without) {
+      group.number("the number of the replica", replica, group.replicas().size());
+    }
+    return new ServiceOrders(group, steps.admin).upgrade(version, ProcessSet.of(without));
+  }
+
+  /**
+   * Calls {@link org.remora.group.Member#resetTime} at all replicas. On the Byzantine log it needs
+   * the administrator's key.
+   *
+   * @return false if the agreed time was not ahead
+   * @throws AdminException unless a majority answers, with clocks within a minute of this machine's
+   */
+  public boolean resetTime() throws AdminException, InterruptedException {
+    return new ServiceOrders(refresh(), steps.admin).resetTime();
   }
 
   /**

@@ -1,15 +1,18 @@
 package org.remora.admin;
 
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.DetailedStatus;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.group.StateLimit;
+import org.remora.group.spi.Supervision;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
@@ -23,6 +26,14 @@ import org.remora.memory.release.Release;
  * AdminServer.Builder} sets and explains the fields.
  */
 final class MemberStatus {
+  static final String PROGRAM_VERSION = "programVersion";
+
+  /** After so long, the log's own answer would be too late for the port. */
+  private static final long BLOCKED_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
+
+  /** Null for a log without a member. */
+  @Nullable Supervision supervision;
+
   Supplier<Optional<String>> waitsFor = Optional::empty;
   @Nullable Value question;
   @Nullable StateLimit stateLimit;
@@ -36,6 +47,14 @@ final class MemberStatus {
   }
 
   CompletableFuture<Response> health() {
+    long blocked = supervision == null ? 0 : supervision.blockedNanos();
+    if (blocked >= BLOCKED_NANOS_MAX) {
+      String why =
+          "its event loop has been blocked for "
+              + TimeUnit.NANOSECONDS.toSeconds(blocked)
+              + " s: a command, a query or a callback does not return";
+      return CompletableFuture.completedFuture(new Health(Health.WAITING, false, why).response());
+    }
     return log.summary().thenCompose(this::health).thenApply(Health::response);
   }
 
@@ -50,7 +69,11 @@ final class MemberStatus {
   private Health health(LogStatus status, @Nullable Value answer) {
     Optional<String> ofState =
         answer == null || stateWaitsFor == null ? Optional.empty() : stateWaitsFor.apply(answer);
-    return Health.of(status, waitsFor.get().or(() -> ofState));
+    Health health = Health.of(status, waitsFor.get().or(() -> ofState));
+    String task = supervision == null ? "" : supervision.taskTrouble();
+    return task.isEmpty() || !health.word().equals(LogStatus.Health.UP.name())
+        ? health
+        : new Health(LogStatus.Health.DEGRADED.name(), true, task);
   }
 
   private Map<String, Object> fields(@Nullable Value answer) {
@@ -61,6 +84,9 @@ final class MemberStatus {
     }
     // A service may have had fields of these names before the host had them.
     all.putIfAbsent("release", Release.CURRENT.version());
+    Optional.ofNullable(supervision)
+        .flatMap(Supervision::service)
+        .ifPresent(service -> add(service, all));
     log.feature(ReleaseExchange.class)
         .ifPresent(
             exchange -> {
@@ -68,6 +94,17 @@ final class MemberStatus {
               all.putIfAbsent("featuresSince", exchange.features().since());
             });
     return all;
+  }
+
+  private static void add(Supervision.Service service, Map<String, Object> fields) {
+    fields.putIfAbsent("serviceVersion", service.version());
+    fields.putIfAbsent(PROGRAM_VERSION, service.programVersion());
+    if (!service.upgrade().isEmpty()) {
+      fields.putIfAbsent("upgrade", service.upgrade());
+    }
+    if (service.timeMillis() > 0) {
+      fields.putIfAbsent("agreedTime", Instant.ofEpochMilli(service.timeMillis()).toString());
+    }
   }
 
   CompletableFuture<Response> json() {

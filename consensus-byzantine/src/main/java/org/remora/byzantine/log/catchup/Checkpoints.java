@@ -27,6 +27,7 @@ import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Clock;
+import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -53,6 +54,7 @@ public final class Checkpoints {
 
   private final Config config;
   private final Clock clock;
+  private final ProcessContext process;
   private final ByzantineLogRules rules;
   private final Proofs proofs;
   private final Status status;
@@ -153,7 +155,8 @@ public final class Checkpoints {
     this.divergence = divergence;
     this.stabilized = stabilized;
     this.resumed = resumed;
-    snapshots = new States(context, executor, disk, this::hashed);
+    snapshots = new States(context, executor, disk, this::hashed, this::skipped);
+    process = context.process();
     interval = config.checkpointBytes();
     for (int p = 0; p <= config.processes(); p++) {
       signed.add(new TreeMap<>());
@@ -313,6 +316,18 @@ public final class Checkpoints {
     }
     unsized = node.index;
     snapshots.capture(node);
+  }
+
+  /** All replicas skip this checkpoint, so all keep their interval. */
+  private void skipped(long index) {
+    unsized = index == unsized ? 0 : unsized;
+    process.execute(
+        () -> {
+          if (!status.isStopped()) {
+            snapshots.hashNext();
+            resumed.run();
+          }
+        });
   }
 
   private void hashed(Snapshot snapshot) {

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
@@ -14,6 +15,7 @@ import org.remora.byzantine.log.disk.OwnState;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
+import org.remora.log.internal.UnsavableStateException;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
@@ -32,6 +34,7 @@ final class States {
   private final RequestExecutor executor;
   private final Disk disk;
   private final Consumer<Snapshot> listener;
+  private final LongConsumer skipped;
 
   private record Capture(
       long index,
@@ -51,8 +54,19 @@ final class States {
   /** The newest own state, until a stable one replaces it. */
   private @Nullable OwnState own;
 
-  /** No states yet. {@code listener} gets each captured state once it is hashed and kept. */
-  States(Context context, RequestExecutor executor, Disk disk, Consumer<Snapshot> listener) {
+  /**
+   * No states yet.
+   *
+   * @param listener gets each captured state once it is hashed and kept
+   * @param skipped gets the index of each state that no replica can save
+   */
+  States(
+      Context context,
+      RequestExecutor executor,
+      Disk disk,
+      Consumer<Snapshot> listener,
+      LongConsumer skipped) {
+    this.skipped = skipped;
     this.context = context;
     status = context.status();
     this.executor = executor;
@@ -68,7 +82,21 @@ final class States {
           keep(state);
           listener.accept(state);
         },
-        this::failed);
+        thrown -> skipOrFail(node.index, thrown));
+  }
+
+  /** The log can go on up to its limit, and a command may make the state savable before that. */
+  private void skipOrFail(long index, Throwable thrown) {
+    if (!(thrown instanceof UnsavableStateException) || executor.successor() != null) {
+      failed(thrown);
+      return;
+    }
+    LOG.error(
+        "replica {} has no checkpoint after entry {}: {}",
+        context.self(),
+        index,
+        thrown.getMessage());
+    skipped.accept(index);
   }
 
   private void capture(Node node, Consumer<Snapshot> taker, Consumer<Throwable> failure) {

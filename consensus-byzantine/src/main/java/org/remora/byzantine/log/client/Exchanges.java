@@ -33,6 +33,9 @@ import org.remora.memory.Value;
 public final class Exchanges {
   private static final int DOUBLINGS_MAX = 5;
 
+  /** So many growing timeouts pass before a typed client orders a question without answers. */
+  private static final int SLOW_READ_WAITS = 3;
+
   /** An active is slow if it takes so many times as long as the first one. */
   private static final int SLOWER = 3;
 
@@ -326,6 +329,14 @@ public final class Exchanges {
      * the session has ended between them, all replicas are asked again: then they agree.
      */
     private void expired() {
+      // The replicas may still be running a slow query, and would run it again in the log.
+      if (keepsOrder
+          && !ordered
+          && Integer.bitCount(heard) < needed
+          && attempts < SLOW_READ_WAITS) {
+        ask(0);
+        return;
+      }
       int missing = 0;
       for (Call call : calls) {
         if (isHere(call) && !ordered) {

@@ -77,6 +77,7 @@ public final class RequestExecutor {
   private final Signer founders;
   private final Signatures signatures;
   private final ClientTable clients;
+  private final ThrownClasses thrownClasses = new ThrownClasses();
   private ResultBudget budget;
 
   /**
@@ -163,7 +164,8 @@ public final class RequestExecutor {
    *
    * @param run the run of the client that sent the request
    * @param result the result of the state machine; ⊥ if it threw
-   * @param failure the class of the exception that the state machine threw; empty if none
+   * @param failure the {@linkplain Applier#storedName stored name} of what it threw; empty if
+   *     nothing
    */
   public record Answer(long run, Value result, String failure) {}
 
@@ -437,7 +439,7 @@ public final class RequestExecutor {
     }
     return answer.failure().isEmpty()
         ? new Reply(Reply.Kind.RESULT, answer.result())
-        : new Reply(Reply.Kind.FAILURE, Value.of(answer.failure()));
+        : new Reply(Reply.Kind.FAILURE, Value.of(thrownClasses.take(id, answer.failure())));
   }
 
   /** The number up to which all requests of a replica were applied. */
@@ -531,8 +533,11 @@ public final class RequestExecutor {
       thrown = failure;
     }
     // Only the class: the message of an exception may differ between replicas.
-    String failure = thrown == null ? "" : thrown.getClass().getName();
+    String failure = thrown == null ? "" : machine.storedName(thrown);
     RequestId id = RequestId.of(request, config);
+    if (thrown != null && !failure.equals(thrown.getClass().getName())) {
+      thrownClasses.add(id, thrown.getClass().getName());
+    }
     NavigableMap<Long, Applied> sessions = sessions(id.sender());
     boolean opens = !sessions.containsKey(id.session());
     Applied applied =

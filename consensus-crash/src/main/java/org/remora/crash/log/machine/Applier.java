@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
+import org.remora.log.internal.FailureNames;
 import org.remora.log.internal.FeatureListener;
 import org.remora.log.internal.Meters;
 import org.remora.log.internal.OutcomeHash;
@@ -53,6 +54,14 @@ public final class Applier {
   /** As {@link FeatureListener#switchedOn}. It throws only what must stop the replica. */
   public void switchedOn(String feature, long index) {
     machine.feature(FeatureListener.class).ifPresent(each -> each.switchedOn(feature, index));
+  }
+
+  /** As {@link FailureNames#storedName}; by default the exception's class. */
+  public String storedName(Throwable thrown) {
+    return machine
+        .feature(FailureNames.class)
+        .map(names -> names.storedName(thrown))
+        .orElse(thrown.getClass().getName());
   }
 
   /** The hash of a result, which the replicas compare; 0 without checks. */

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ import org.remora.admin.text.PrometheusText;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.config.GroupFile;
+import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.memory.Host;
@@ -52,6 +54,7 @@ public final class MetricsPage {
   private final Map<String, Path> paths = new TreeMap<>();
   private final List<MeterBinder> meters = new ArrayList<>();
   private @Nullable Supplier<CompletableFuture<String>> service;
+  private @Nullable Supervision supervision;
   private @Nullable String group;
   private @Nullable LogMetrics log;
   private @Nullable PrometheusMeters registry;
@@ -75,6 +78,7 @@ public final class MetricsPage {
   /** Adds the group, the disks and the meters of a member. */
   public void add(Member member) {
     group = GroupFile.of(member.group()).label();
+    supervision = Supervision.of(member);
     member.metrics().ifPresent(meters::add);
     member.storeMetrics().ifPresent(disk -> addDisk(STORE, disk));
     member.journalMetrics().ifPresent(disk -> addDisk("journal", disk));
@@ -205,7 +209,44 @@ public final class MetricsPage {
     if (log != null) {
       log.addTimes(all);
     }
+    if (supervision != null) {
+      addMember(supervision, all);
+    }
     return all;
+  }
+
+  private static void addMember(Supervision member, Samples to) {
+    long blocked = member.blockedNanos();
+    to.gauge(
+            "event_loop_blocked_seconds",
+            "Time for which the event loop has been blocked; 0 if it runs",
+            blocked / 1e9)
+        .counter(
+            "event_loop_blocked_milliseconds_total",
+            "Sum of the earlier times for which the event loop was blocked",
+            TimeUnit.NANOSECONDS.toMillis(member.blockedNanosBefore()))
+        .flag(
+            "leader_task_failed",
+            "1 if this replica leads, and its task has thrown",
+            !member.taskTrouble().isEmpty());
+    member
+        .service()
+        .ifPresent(
+            service ->
+                to.gauge("service_version", "The version that the group runs", service.version())
+                    .gauge(
+                        "service_program_version",
+                        "The version of this member's program",
+                        service.programVersion())
+                    .gauge(
+                        "service_time_seconds",
+                        "The agreed time, since 1970; 0 without one",
+                        service.timeMillis() / 1e3)
+                    .gauge(
+                        "service_time_ahead_seconds",
+                        "By how much the agreed time is ahead of this machine's clock",
+                        service.leadMillis() / 1e3)
+                    .gauge("service_timers", "Timers that have not fired", service.timers()));
   }
 
   private synchronized String scrape() {

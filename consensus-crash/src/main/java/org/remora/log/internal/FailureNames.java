@@ -1,0 +1,7 @@
+package org.remora.log.internal;
+
+/** A state machine whose replicas may throw different exceptions, as they do during an upgrade. */
+public interface FailureNames {
+  /** What the Byzantine log stores for a failed request, in place of the exception's class. */
+  String storedName(Throwable thrown);
+}

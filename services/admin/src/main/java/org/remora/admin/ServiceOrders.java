@@ -1,0 +1,107 @@
+package org.remora.admin;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.remora.group.Group;
+import org.remora.group.GroupException;
+import org.remora.group.config.NoteSignatures;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.platform.Platform;
+
+/** Gives the orders of {@link ServiceRoutes} to all replicas at the same time. */
+final class ServiceOrders {
+  private static final Duration ANSWER_MAX = Duration.ofSeconds(15);
+
+  private final Group group;
+  private final AdminClient admin;
+
+  ServiceOrders(Group group, AdminClient admin) {
+    this.group = group;
+    this.admin = admin;
+  }
+
+  /** As {@link MachineClient#upgrade}. */
+  boolean upgrade(int version, ProcessSet without) throws AdminException, InterruptedException {
+    ProcessSet voters = replicas().without(without);
+    if (voters.isEmpty()) {
+      throw new GroupException("an upgrade cannot leave out all replicas");
+    }
+    // An order that reached only some would let the group switch by itself later.
+    List<Optional<String>> statuses = admin.statuses();
+    List<String> obstacles = new ArrayList<>();
+    for (int replica : voters.stream().toArray()) {
+      Map<String, Object> status = statuses.get(replica - 1).map(Json::parse).orElse(Map.of());
+      if (status.isEmpty()) {
+        obstacles.add("replica " + replica + " does not answer");
+      } else if (!status.containsKey(MemberStatus.PROGRAM_VERSION)) {
+        obstacles.add("replica " + replica + " runs no typed service, or a release before 0.5");
+      } else if (Json.number(status, MemberStatus.PROGRAM_VERSION) != version) {
+        obstacles.add(
+            "replica "
+                + replica
+                + " has a program of version "
+                + Json.number(status, MemberStatus.PROGRAM_VERSION));
+      }
+    }
+    if (!obstacles.isEmpty()) {
+      throw new AdminException(
+          "nothing was changed: "
+              + String.join("; ", obstacles)
+              + ". Upgrade such a replica, or leave it out with --without");
+    }
+    String absent = without.stream().mapToObj(number -> "/" + number).collect(Collectors.joining());
+    return give(
+        "/upgrade-service/" + version + absent, voters, Math.min(majority(), voters.size()));
+  }
+
+  /** As {@link MachineClient#resetTime}. */
+  boolean resetTime() throws AdminException, InterruptedException {
+    return give("/reset-time/" + Platform.current().currentTimeMillis(), replicas(), majority());
+  }
+
+  private ProcessSet replicas() {
+    return ProcessSet.all(admin.calls.count()).without(admin.ports().removed());
+  }
+
+  private int majority() {
+    return replicas().size() / 2 + 1;
+  }
+
+  private boolean give(String path, ProcessSet replicas, int needed)
+      throws AdminException, InterruptedException {
+    List<AdminCalls.Asked> asked = new ArrayList<>();
+    for (int replica : replicas.stream().toArray()) {
+      Map<String, String> headers =
+          group.toleratesLies()
+              ? Map.of(
+                  RestoreRoute.SIGNATURE,
+                  NoteSignatures.signOrder(group, ServiceRoutes.signed(path, replica)))
+              : Map.of();
+      asked.add(admin.calls.ask(replica, "POST", path, headers, ANSWER_MAX));
+    }
+    List<String> answers = new ArrayList<>();
+    List<String> failures = new ArrayList<>();
+    for (AdminCalls.Asked each : asked) {
+      try {
+        each.await()
+            .ifPresentOrElse(
+                answers::add,
+                () ->
+                    failures.add(
+                        "replica " + each.replica + ": " + admin.silence(each.replica).orElse("")));
+      } catch (AdminException refused) {
+        failures.add(String.valueOf(refused.getMessage()));
+      }
+    }
+    if (answers.size() < needed) {
+      throw new AdminException(
+          "the order is not confirmed, and may still take effect; see 'status'. "
+              + String.join("; ", failures));
+    }
+    return answers.contains("changed");
+  }
+}
