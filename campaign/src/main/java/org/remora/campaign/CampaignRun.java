@@ -116,6 +116,7 @@ final class CampaignRun {
         plan.has(Feature.STATE_LIMIT)
             ? file.replace("state-limit: auto", "state-limit: 1MiB")
             : file;
+    limited += plan.has(Feature.HELD_UPGRADES) ? "hold-upgrades: true\n" : "";
     if (!plan.has(Feature.SMALL_RING)) {
       return limited;
     }

@@ -16,6 +16,8 @@ final class Coverage {
   static final String REFUSED_CHANGE_OF_MACHINES = "REFUSED_CHANGE_OF_MACHINES";
   static final String BARRED_STORE = "BARRED_STORE";
   static final String MIGRATION = "MIGRATION";
+  static final String RESET_OF_THE_TIME = "RESET_OF_THE_TIME";
+  static final String REFUSED_PROGRAM = "REFUSED_PROGRAM";
   static final String BACKUP = "FINISHED_BACKUP";
   static final String FULL_STATE = "FULL_STATE";
   static final String LATE_FEATURE = "COMMANDS_BEFORE_A_FEATURE";
@@ -38,6 +40,8 @@ final class Coverage {
                 REFUSED_CHANGE_OF_MACHINES,
                 BARRED_STORE,
                 MIGRATION,
+                RESET_OF_THE_TIME,
+                REFUSED_PROGRAM,
                 BACKUP,
                 FULL_STATE,
                 LATE_FEATURE,

@@ -26,6 +26,8 @@ enum Feature {
   REFUSALS,
   LARGE_COMMANDS,
   EVENT_BURSTS,
+  /** A switch waits for the operator. */
+  HELD_UPGRADES,
   /** The commands fill the smallest limit. */
   STATE_LIMIT,
   /** A replica of a Byzantine log gives the very first command, and is silent for a minute. */

@@ -66,7 +66,7 @@ final class Operator {
       }
       String why = running.handle((result, thrown) -> String.valueOf(thrown)).join();
       if (!refusal.equals(why)) {
-        if (!name.startsWith("status")) {
+        if (!name.startsWith("status") && !name.startsWith("upgrade")) {
           run.situations.add(Coverage.REFUSED_CHANGE_OF_MACHINES);
         }
         refusal = why;
@@ -91,12 +91,20 @@ final class Operator {
     }
   }
 
-  /** Begins {@code status --wait-ready}. */
+  /** Begins {@code upgrade}. */
+  void upgrade(int version) {
+    job = new Job<>("upgrade " + version, (client, admin) -> client.upgrade(version), done -> {});
+  }
+
+  /** Begins {@code status --wait-ready}. After wrong clocks, {@code reset-time} comes first. */
   void awaitReady() {
     job =
         new Job<>(
             "status --wait-ready",
             (client, admin) -> {
+              if (!run.faults.areClocksRight && run.application.hasClock() && client.resetTime()) {
+                run.situations.add(Coverage.RESET_OF_THE_TIME);
+              }
               admin.awaitReady();
               return true;
             },

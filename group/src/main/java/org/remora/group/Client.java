@@ -28,9 +28,10 @@ import org.remora.memory.Value;
  *   <li>{@link org.remora.crash.log.OverloadedException}: 65,536 requests or 64 MiB are unanswered.
  *       The request has no effect;
  *   <li>{@link UpgradePendingException}, or {@link IllegalArgumentException} if the request is too
- *       long for the log. It has no effect;
+ *       long for the log, or a field of its result was renamed without {@link EncodedAs}. It has no
+ *       effect;
  *   <li>another {@link IllegalStateException}: the request was executed, but its result exceeds 1
- *       MiB, or this program cannot read it;
+ *       MiB, or has a constant or subtype that this program lacks. New fields are skipped;
  *   <li>{@link DeadlineException};
  *   <li>{@link org.remora.crash.log.SessionEndedException}: the group has dropped this client's
  *       session for those of others. The command may have taken effect, but will not later;

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -272,6 +273,39 @@ class ClientTest {
           Counter.Counted.class, 0, (at, event) -> read.complete(client.read(new Count()).get()));
       assertThat(client.submit(new Next(1)).get()).isEqualTo(1);
       assertThat(read.get()).isEqualTo(1);
+    }
+  }
+
+  static final class Reports {
+    int unused;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSlowQueryRunsAtMostOnceAtEachMember(boolean byzantine) throws Exception {
+    Service<Reports> service = Service.of(Reports::new, SlowQuery.class);
+    try (var group = Tills.seeded(TestGroup.of(3, service), byzantine).productionSizes().start()) {
+      AtomicInteger runs = new AtomicInteger();
+      SlowQuery.WORK.set(
+          () -> {
+            runs.incrementAndGet();
+            group.simulation().spend(Duration.ofSeconds(2));
+          });
+      assertThat(group.client(service).read(new SlowQuery()).get()).isZero();
+      group.simulation().runFor(Duration.ofSeconds(10));
+      assertThat(runs.get()).isBetween(1, 3);
+    } finally {
+      SlowQuery.WORK.remove();
+    }
+  }
+
+  record SlowQuery() implements Query<Reports, Integer> {
+    static final InheritableThreadLocal<Runnable> WORK = new InheritableThreadLocal<>();
+
+    @Override
+    public Integer answer(Reports reports) {
+      WORK.get().run();
+      return reports.unused;
     }
   }
 }

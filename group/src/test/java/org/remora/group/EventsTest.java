@@ -78,6 +78,69 @@ class EventsTest {
     }
   }
 
+  record Burst(int events) implements Command.InContext<Counter, Long> {
+    @Override
+    public Long applyTo(Counter counter, Context context) {
+      long last = 0;
+      for (int i = 0; i < events; i++) {
+        last = context.emit(new Filler("x".repeat(10_000)));
+      }
+      return last;
+    }
+  }
+
+  record Filler(String text) {}
+
+  private static final Service<Counter> BURSTS =
+      Service.of(Counter::new, Burst.class).withEvents(Filler.class).withEventBytes(128 << 10);
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void writersWaitForASubscriberOnAThinLink(boolean byzantine) throws Exception {
+    try (var group =
+        Tills.seeded(TestGroup.of(3, BURSTS), byzantine)
+            .productionSizes()
+            .withoutReplay()
+            .start()) {
+      Notes atClient = new Notes();
+      Notes atMember = new Notes();
+      Client<Counter> client = group.client(BURSTS);
+      client.subscribe(Filler.class, 0, atClient);
+      group.member(3).subscribe(Filler.class, 0, atMember);
+      client.submit(new Burst(1)).get();
+      group.simulation().runFor(Duration.ofSeconds(1));
+      group.simulation().machine(4).links(10_000_000, Duration.ofMillis(2));
+
+      // That is more than a replica keeps for its subscribers.
+      long last = 0;
+      for (int i = 0; i < 400; i++) {
+        last = (i < 380 ? group.member(1) : client).submit(new Burst(12)).get();
+      }
+      long all = last;
+      group.await("the events", () -> atClient.all.size() == all && atMember.all.size() == all);
+      assertThat(atClient.heard).hasSize(4801);
+      assertThat(atMember.heard).hasSize(4801);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void oneCommandCannotOverflowTheKeptEvents(boolean byzantine) throws Exception {
+    try (var group = Tills.seeded(TestGroup.of(3, BURSTS), byzantine).start()) {
+      assertThat(group.any().submit(new Burst(13)).get()).isEqualTo(13);
+      assertThatThrownBy(group.any().submit(new Burst(14))::get)
+          .hasMessageContainingAll("at most 131072 bytes", "withEventBytes");
+      assertThat(
+              group.upgradeAll(BURSTS.withEventBytes(256 << 10)).any().submit(new Burst(14)).get())
+          .isEqualTo(27);
+      group.restartAll();
+      Notes notes = new Notes();
+      group.any().subscribe(Filler.class, 0, notes);
+      group.await("the events", () -> notes.all.size() == 27);
+      assertThat(notes.heard).isEqualTo(numbers(2, 27));
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Search

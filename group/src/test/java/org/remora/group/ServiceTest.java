@@ -186,8 +186,8 @@ class ServiceTest {
 
   @Test
   void anotherVersionOfTheFormatIsNamed() {
-    assertThatThrownBy(() -> JOBS.machine().restore(bytes("8204bfff")))
-        .hasMessage("the format has version 4, but this Remora reads 1 to 3");
+    assertThatThrownBy(() -> JOBS.machine().restore(bytes("8205bfff")))
+        .hasMessage("the format has version 5, but this Remora reads 1 to 4");
   }
 
   static final class Small {

@@ -5,14 +5,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.log.LogStatus;
 import org.remora.tests.support.Search;
 
 /** A test group names the common mistakes, even if no member has noticed them. */
@@ -96,6 +104,110 @@ class SlipsTest {
             .contains("Shop.orders", "no majority", "remora resolve");
         group.kill(member);
       }
+    }
+  }
+
+  enum Colour {
+    RED,
+    GREEN,
+    BLUE
+  }
+
+  enum Pick implements Command<Shop, String> {
+    GROUPING,
+    SET_OF,
+    ENUM_KEYS,
+    SORTED,
+    HALF;
+
+    @Override
+    public String applyTo(Shop shop) {
+      Map<Colour, List<Colour>> groups =
+          Stream.of(Colour.values()).collect(Collectors.groupingBy(colour -> colour));
+      return switch (this) {
+        case GROUPING -> groups.keySet().iterator().next().name();
+        case SET_OF -> "" + shop.orders.addAll(Set.of("a", "b", "c"));
+        case ENUM_KEYS -> new HashSet<>(EnumSet.allOf(Colour.class)).toString();
+        case SORTED -> new TreeMap<>(groups).toString();
+        case HALF -> {
+          shop.orders.add("half");
+          throw new IllegalStateException("too late");
+        }
+      };
+    }
+  }
+
+  /** Its hook needs the classes that it was defined with. */
+  private static final Service<Shop> PICKS =
+      Service.of(Shop::new, Pick.class).afterRestore(shop -> shop.index.clear());
+
+  private static void pick(Service<Shop> service, Pick pick) throws Exception {
+    try (var group = TestGroup.of(1, service).seed(1).start()) {
+      group.await("the answer", group.any().submit(pick)::isDone);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "GROUPING, the outcome of Pick depends on the order of a hash table",
+    "SET_OF, Shop.orders depends on the order of a hash table",
+    "ENUM_KEYS, the outcome of Pick depends on the order of a hash table",
+    "HALF, Pick has thrown after it changed Shop.orders"
+  })
+  void soIsOneJvm(Pick pick, String message) throws Exception {
+    for (Service<Shop> service : List.of(PICKS, Service.of(Shop::new, Pick.class))) {
+      assertThatThrownBy(() -> pick(service, pick)).hasMessageContaining(message);
+      pick(service, Pick.SORTED);
+    }
+  }
+
+  static final class Team {
+    Collection<String> onCall = new ArrayList<>();
+  }
+
+  /** Keeps a view, which no snapshot can hold. */
+  record Assign(boolean asView) implements Command<Team, Integer> {
+    @Override
+    public Integer applyTo(Team team) {
+      team.onCall =
+          asView ? new TreeMap<>(Map.of(1, "desk")).values() : new ArrayList<>(List.of("desk"));
+      return team.onCall.size();
+    }
+  }
+
+  @EncodedAs("Assign")
+  record MendedAssign(boolean asView) implements Command<Team, Integer> {
+    @Override
+    public Integer applyTo(Team team) {
+      return new Assign(false).applyTo(team);
+    }
+  }
+
+  @Test
+  void anUnsavableValueStopsNoMemberOfAByzantineGroup() throws Exception {
+    var builder =
+        TestGroup.of(3, Service.of(Team::new, Assign.class)).seed(1).byzantine().withoutReplay();
+    try (var group = builder.start()) {
+      for (boolean asView : List.of(false, true, false)) {
+        for (int i = 0; i < (asView ? 12 : 40); i++) {
+          group.member(1).submit(new Assign(asView)).get();
+        }
+        LogStatus status = group.member(2).log().summary().get();
+        assertThat(status.health())
+            .isEqualTo(asView ? LogStatus.Health.DEGRADED : LogStatus.Health.UP);
+        assertThat(status.detail().contains("Team.onCall")).isEqualTo(asView);
+      }
+
+      CompletableFuture<Integer> last;
+      do {
+        last = group.member(3).submit(new Assign(true));
+      } while (group.simulation().runUntil(last::isDone, Duration.ofSeconds(5)));
+      assertThat(group.member(2).log().summary().get().detail())
+          .contains("waits for a checkpoint", "Team.onCall");
+      Service<Team> mended = Service.of(Team::new, MendedAssign.class);
+      group.upgrade(1, mended);
+      group.upgrade(2, mended);
+      assertThat(last.get()).isOne();
     }
   }
 }

@@ -204,10 +204,16 @@ class VersionsTest {
 
   @Search
   @Test
-  void aProgramWithoutVersionsGetsAFieldAndACommand() throws Exception {
-    Service<Noted> noted =
+  void aNewFieldIsRefusedWithoutAVersionAndBarsNothing() throws Exception {
+    Service<Noted> bare =
         Service.of(Noted::new, Noted.Add.class, Noted.Note.class, Noted.Show.class);
+    Service<Noted> noted = bare.version(2);
     try (var group = start(One.SERVICE)) {
+      group.any().submit(new One.Add(0)).get();
+      assertThatThrownBy(group.upgrade(1, bare).submit(new Noted.Add(1, null))::get)
+          .hasMessageContainingAll("adds Noted.notes", "Service.version");
+      group.kill(1);
+      assertThat(group.upgrade(1, One.SERVICE).read(new One.Show()).get()).isEqualTo("sum 0");
       assertThatThrownBy(group.any().log().append(noted.encode(new Noted.Note()))::get)
           .hasMessageContaining("IllegalArgumentException");
       for (int member = 1; member <= 3; member++) {
@@ -434,6 +440,42 @@ class VersionsTest {
                       .awaitReady(Site.LIMIT))
           .hasMessageContaining("a new field of Viewed refers to an old field");
       group.kill(1);
+    }
+  }
+
+  @Test
+  void aHeldSwitchWaitsForAllMembersAndTheyCanGoBack() throws Exception {
+    try (var group =
+        Tills.seeded(TestGroup.of(3, One.SERVICE), byzantine).set("hold-upgrades", true).start()) {
+      Client<One> old = group.client(One.SERVICE);
+      List<Replicated<Two>> members = new ArrayList<>();
+      for (int member = 1; member <= 3; member++) {
+        members.add(group.upgrade(member, Two.SERVICE));
+        old.submit(new One.Add(1)).get();
+      }
+      var unused = members.get(0).upgradeNow();
+      var unusedToo = members.get(1).upgradeNow();
+      assertThatThrownBy(members.get(2).submit(new Two.Bonus())::get)
+          .hasMessageEndingWith("until 'remora client upgrade 2'");
+      assertThat(group.upgrade(3, One.SERVICE).submit(new One.Add(1)).get().sum()).isEqualTo(4);
+
+      group.upgrade(3, Two.SERVICE).upgradeNow().get();
+      assertThat(old.submit(new One.Add(1)).get())
+          .as("without the new field")
+          .isEqualTo(new One.Receipt(5));
+    }
+  }
+
+  @Test
+  void aMigrationThatReadsTheClockGetsNoVote() throws Exception {
+    try (var group = start(One.SERVICE)) {
+      group.any().submit(new One.Add(7)).get();
+      assertThatThrownBy(
+              () ->
+                  group.upgradeAll(
+                      Two.BARE.version(2, till -> till.sum = System.currentTimeMillis())))
+          .hasMessageContaining("two trials differ in Two.sum");
+      assertThat(group.any().version()).isOne();
     }
   }
 }

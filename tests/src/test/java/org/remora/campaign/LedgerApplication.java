@@ -35,7 +35,12 @@ import org.remora.sim.cluster.SimMachine;
 final class LedgerApplication extends Application {
   private static final long TIMER_MILLIS_MAX = 20_000;
 
-  /** The manual's 2 s, and one period of the clocks' reports. */
+  /** So many events of a command nearly fill the kept ones, or overflow them. */
+  private static final int OVERFLOW = 2_100;
+
+  private static final List<Integer> BURSTS = List.of(600, 1_900, 1_900, OVERFLOW);
+
+  /** The manual's bound. */
   private static final long TIME_LAG_MILLIS = 3_000;
 
   /** By host, the commits of its database; null for a state on the heap. */
@@ -135,6 +140,9 @@ final class LedgerApplication extends Application {
     private final ServiceAccess<Ledger> service;
     private final int version;
 
+    /** When this subscriber began, or got its last event. */
+    private Duration heardAt = run.now();
+
     Session(Caller caller, ServiceAccess<Ledger> service, int version) {
       this.caller = caller;
       this.service = service;
@@ -161,7 +169,8 @@ final class LedgerApplication extends Application {
               : -1;
       boolean fills = plan.has(Feature.STATE_LIMIT);
       boolean isLarge = fills || (plan.has(Feature.LARGE_COMMANDS) && random.nextInt(10) == 0);
-      int burst = plan.has(Feature.EVENT_BURSTS) && random.nextInt(100) == 0 ? 3_000 : 0;
+      int burst =
+          plan.has(Feature.EVENT_BURSTS) && random.nextInt(40) == 0 ? Plan.any(BURSTS, random) : 0;
       String filler = "x".repeat(burst > 0 ? 1_000 : isLarge ? random.nextInt(15_000) : 0);
       long before = answered;
       long calledAt = run.trueTime().toEpochMilli();
@@ -178,8 +187,10 @@ final class LedgerApplication extends Application {
               })
           .exceptionally(
               thrown -> {
-                if (!fills || !isFull(Caller.cause(thrown))) {
-                  throw new CompletionException(Caller.cause(thrown));
+                Throwable why = Caller.cause(thrown);
+                if (!(fills && isFull(why))
+                    && !(burst == OVERFLOW && why instanceof CommandFailedException)) {
+                  throw new CompletionException(why);
                 }
                 refused.add(id);
                 return null;
@@ -201,8 +212,7 @@ final class LedgerApplication extends Application {
                   + caller
                   + " saw a time "
                   + (calledAt - seen)
-                  + " ms before its call"
-                  + (caller.machine == null ? ", as if it did not wait for the time" : ""));
+                  + " ms before its call");
       run.require(
           mayDiffer || seen <= run.trueTime().toEpochMilli() + TIME_LAG_MILLIS,
           Oracle.TIME,
@@ -243,6 +253,7 @@ final class LedgerApplication extends Application {
             Oracle.EVENTS,
             () -> caller + " got event " + position + " after " + last);
         heard.put(caller, position);
+        heardAt = run.now();
         Ledger.Noted first = event.id() == 0 ? null : events.putIfAbsent(position, event);
         run.require(
             first == null || first.equals(event), Oracle.EVENTS, () -> "two events at " + position);
@@ -252,8 +263,17 @@ final class LedgerApplication extends Application {
     @Override
     public void onGap(long first, long last) {
       if (isCurrent()) {
+        // A subscriber is connected only while it reaches the members, and they run.
+        boolean mayBeAbsent =
+            heardAt.minusSeconds(2).compareTo(run.faults.changedAt) <= 0
+                || heardAt.compareTo(run.faults.end()) <= 0
+                || run.operator.isBusy()
+                || !run.liars.numbers.isEmpty()
+                || plan.has(Feature.NEW_RELEASE);
         run.require(
-            false, Oracle.EVENTS, () -> caller + " has a gap from " + first + " to " + last);
+            plan.has(Feature.EVENT_BURSTS) && mayBeAbsent,
+            Oracle.EVENTS,
+            () -> caller + " has a gap from " + first + " to " + last);
         heard.put(caller, last);
       }
     }
@@ -407,7 +427,9 @@ final class LedgerApplication extends Application {
     for (Ledger.Noted event : events.values()) {
       Ledger.Receipt set = receipts.get(-event.id());
       run.require(
-          set == null || event.millis() >= set.millis() + delays.get(-event.id()),
+          set == null
+              || run.situations.contains(Coverage.RESET_OF_THE_TIME)
+              || event.millis() >= set.millis() + delays.get(-event.id()),
           Oracle.TIMERS,
           () -> "the timer of command " + -event.id() + " has fired early");
     }

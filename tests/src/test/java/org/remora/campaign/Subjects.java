@@ -36,6 +36,11 @@ final class Subjects {
       List.of(
           LEDGER,
           DATABASE,
+          new Subject(
+              "programs",
+              3,
+              Set.of(Feature.CLIENTS, Feature.SUBSCRIBERS, Feature.UPGRADE, Feature.HELD_UPGRADES),
+              ProgramsApplication::new),
           STORE,
           ready("coordination", 3, CoordinationWorkload::new),
           ready("ordering", 1, OrderingWorkload::new),
@@ -44,9 +49,10 @@ final class Subjects {
   private Subjects() {}
 
   private static Set<Feature> ofLedger(Feature... further) {
-    Set<Feature> all = EnumSet.range(Feature.SUBSCRIBERS, STATE_LIMIT);
+    Set<Feature> all = EnumSet.range(Feature.SUBSCRIBERS, Feature.EVENT_BURSTS);
     Collections.addAll(
         all,
+        STATE_LIMIT,
         Feature.CLIENTS,
         Feature.CLOCK_SLIP,
         Feature.UPGRADE,

@@ -18,6 +18,7 @@ import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
+import org.remora.group.GroupException;
 import org.remora.group.OfflineBackup;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
@@ -122,6 +123,12 @@ final class BackupAction implements Callable<Integer> {
     }
     try (OutputStream out = Files.newOutputStream(to)) {
       offline = OfflineBackup.write(group, machine, named, out);
+    } catch (GroupException e) {
+      throw mayBeOwnProgram(group)
+          ? new BadInputException(
+              "--from-stores reads only the stores of the key-value store. For a program of your own, call OfflineBackup.write with its state machine. As the key-value store's, these give: "
+                  + e.getMessage())
+          : e;
     }
     // The store skips the commands of another program, so its state would be empty.
     if (mayBeOwnProgram(group)

@@ -617,8 +617,7 @@ final class LogCore
   public void leave(String why, @Nullable Throwable cause) {
     leave(
         why,
-        "The other replicas continue. Restart this replica, so that it fetches the state from the"
-            + " others",
+        "The other replicas continue. Mend the cause and restart this replica, which then fetches the state from them",
         cause);
   }
 

@@ -271,6 +271,13 @@ public final class ReleaseExchange {
     }
   }
 
+  /** Whether all replicas claim a feature that is not on yet. */
+  public boolean isSwitching() {
+    return links != null
+        && own.features().stream()
+            .anyMatch(feature -> !features().isOn(feature) && allSupport(feature));
+  }
+
   private boolean allSupport(String feature) {
     return owner.replicas().stream()
         .filter(replica -> replica != process.self())

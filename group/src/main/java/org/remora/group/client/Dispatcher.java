@@ -203,6 +203,8 @@ public final class Dispatcher implements AutoCloseable {
           return;
         }
         answer = CompletableFuture.failedFuture(pending);
+      } catch (IllegalArgumentException misread) {
+        answer = CompletableFuture.failedFuture(misread);
       }
       queue.remove(request);
       request.answer = answer;

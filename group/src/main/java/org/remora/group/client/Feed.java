@@ -156,6 +156,8 @@ public final class Feed<E> implements Subscription {
     } catch (CompletionException e) {
       if (e.getCause() instanceof ClosedReplicaException closed) {
         throw closed;
+      } else if (e.getCause() instanceof IllegalArgumentException misread) {
+        throw misread;
       }
       LOG.warn("a subscription repeats its read of events: {}", String.valueOf(e.getCause()));
       return RETRY_NANOS;

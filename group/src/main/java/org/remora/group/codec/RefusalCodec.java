@@ -149,6 +149,11 @@ final class RefusalCodec {
     while (!in.isAtEnd()) {
       given.put(in.takeValue().asText(), in.takeValue());
     }
+    // No program removes a field, so one of these was renamed, and would be read as null or 0.
+    if (!given.keySet().containsAll(parts.keySet())
+        && !parts.keySet().containsAll(given.keySet())) {
+      return new CommandFailedException(Codec.printable(name + " with other fields: " + message));
+    }
     Map<Field, @Nullable Object> values = new LinkedHashMap<>();
     parts.forEach(
         (root, part) ->

@@ -188,7 +188,7 @@ public final class Schema {
             program.conversions,
             part -> !Types.isRemoved(part));
     Optional<String> read =
-        shape.fieldAddedTo(rest, root -> !root.equals(STATE) && !root.startsWith(REQUEST));
+        shape.fieldAddedTo(rest, root -> !root.equals(STATE) && !root.startsWith(REQUEST), false);
     if (read.isPresent()) {
       throw new IllegalArgumentException(
           read.get()
@@ -255,18 +255,39 @@ public final class Schema {
    */
   public Optional<String> needsVersion(Shape other) {
     return current
-        .fieldAddedTo(other, root -> !root.startsWith(REQUEST))
+        .fieldAddedTo(other, root -> !root.startsWith(REQUEST), false)
         .map(field -> "adds " + field)
         .or(
             () ->
                 current
                     .lacks(
                         other,
-                        root ->
-                            shape.has(root)
-                                && (root.startsWith(RESULT)
-                                    || shape.lacks(other, root::equals).isEmpty()))
+                        root -> !isSetting(root) && (shape.has(root) || !isOfQuery(other, root)))
                     .map(part -> "removes " + part));
+  }
+
+  /**
+   * A field of a request's result that stands where another shape has one that this program lacks.
+   * The reader would skip that one, and take its own for null or 0.
+   *
+   * @param name that of the request; null for the events
+   */
+  public Optional<String> renamedIn(Shape other, @Nullable String name) {
+    return shape.fieldAddedTo(
+        other,
+        root ->
+            name == null
+                ? root.startsWith(EventCodec.ROOT)
+                : root.equals(RESULT + name) || root.equals(ANSWER + name),
+        true);
+  }
+
+  private static boolean isSetting(String root) {
+    return root.startsWith(WHEN_FULL) || root.startsWith(EVENT_BYTES);
+  }
+
+  private static boolean isOfQuery(Shape shape, String root) {
+    return shape.has(ANSWER + root.substring(root.indexOf(' ') + 1));
   }
 
   /** This schema with the classes of another loader. Its functions stay those of this one. */
@@ -326,11 +347,7 @@ public final class Schema {
             root.equals(STATE)
                 || root.startsWith(EventCodec.ROOT)
                 || (root.startsWith(ANSWER) && shape.has(root))
-                || (!root.startsWith(WHEN_FULL)
-                    && !root.startsWith(EVENT_BYTES)
-                    && (other.has(ANSWER + root.substring(root.indexOf(' ') + 1))
-                        ? queries
-                        : commands)));
+                || (!isSetting(root) && (isOfQuery(other, root) ? queries : commands)));
   }
 
   /**

@@ -240,12 +240,18 @@ public final class Shape {
     return paths.stream().findFirst();
   }
 
-  /** A field that the other shape lacks, under those of its roots that are asked for. */
-  Optional<String> fieldAddedTo(Shape other, Predicate<String> roots) {
+  /**
+   * A field that the other shape lacks, under those of its roots that are asked for.
+   *
+   * @param mustReplace whether it counts only in a class that lacks a field of the other shape
+   */
+  Optional<String> fieldAddedTo(Shape other, Predicate<String> roots, boolean mustReplace) {
     List<String> added = new ArrayList<>();
     BiConsumer<Node, Node> visitor =
         (mine, match) -> {
-          if (mine.kind == Kind.FIELDS && mine.type != null) {
+          if (mine.kind == Kind.FIELDS
+              && mine.type != null
+              && !(mustReplace && mine.parts.keySet().containsAll(match.parts.keySet()))) {
             for (String name : mine.parts.keySet()) {
               if (!match.parts.containsKey(name)) {
                 added.add(mine.type.getSimpleName() + "." + name);

@@ -48,7 +48,7 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
       throw new LinkageError(
           "this program lacks the group's "
               + lacking.get()
-              + ": upgrade this member, or undo the removal. After a rename, give the former name with @EncodedAs");
+              + ": upgrade this member. Or restore it, with @EncodedAs for a rename or with @Removed");
     }
     // Release 0.4 took such changes, so its stores and backups must still open with them.
     Optional<String> change =

@@ -1,9 +1,11 @@
 package org.remora.group.service;
 
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -83,19 +85,23 @@ final class AgreedTime {
   }
 
   /**
-   * The new time is one that a majority of the clocks has not passed. A liar's lower one would make
-   * the time jump ahead again, and the timers fire early.
+   * The new time is one on which a majority of the clocks agrees, so it is near a correct one. A
+   * liar's lower time would make the timers fire early, and a higher one would waste the reset.
    */
   private boolean reset(ProcessSet members, Timers timers) {
+    List<Long> asked =
+        resetting.stream().mapToObj(clocks::get).filter(Objects::nonNull).sorted().toList();
+    int others = members.size() / 2;
     long next =
-        resetting.stream()
-            .mapToObj(clocks::get)
-            .filter(Objects::nonNull)
-            .sorted()
-            .skip(members.size() / 2)
+        IntStream.range(others, asked.size())
+            .filter(
+                i ->
+                    asked.get(i - others) > 0
+                        && asked.get(i) - asked.get(i - others) <= LEAD_MILLIS_MAX)
+            .mapToLong(asked::get)
             .findFirst()
             .orElse(now);
-    if (next < 1 || now - next <= LEAD_MILLIS_MAX) {
+    if (now - next <= LEAD_MILLIS_MAX) {
       return false;
     }
     timers.advance(now - next);

@@ -1,5 +1,8 @@
 package org.remora.group.service;
 
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import org.remora.group.UpgradePendingException;
 import org.remora.group.codec.Schema;
 import org.remora.group.codec.Shape;
@@ -7,10 +10,16 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
-/** The program that a group runs, as a client sees it. It may be newer than the client's own. */
+/**
+ * The program that a group runs, as a client sees it. It may be newer than the client's own. For
+ * one thread.
+ */
 public final class GroupProgram {
   private final Schema own;
   private final Agreed agreed;
+
+  /** By the name of a request, or an empty one for the events: a field that would be misread. */
+  private final Map<String, Optional<String>> renamed = new HashMap<>();
 
   /** Decodes the answer of {@link RequestGates#describe}, for a client with this schema. */
   public GroupProgram(Schema own, Value description) {
@@ -39,9 +48,24 @@ public final class GroupProgram {
    * A request without the new fields that it does not use.
    *
    * @throws UpgradePendingException if it needs a newer program
+   * @throws IllegalArgumentException if this program would misread its result
    */
   public Value narrow(Value request) {
-    if (Events.isQuestion(request)) {
+    Shape shape = agreed.shape();
+    boolean isForEvents = Events.isQuestion(request);
+    Optional<String> field =
+        shape == null
+            ? Optional.empty()
+            : renamed.computeIfAbsent(
+                isForEvents ? "" : Schema.nameOf(request),
+                name -> own.renamedIn(shape, isForEvents ? null : name));
+    if (field.isPresent()) {
+      throw new IllegalArgumentException(
+          "this program reads "
+              + field.get()
+              + ", but the group has another field there. After a rename, give the former name with @EncodedAs");
+    }
+    if (isForEvents) {
       return request;
     }
     Value narrow = agreed.narrow(request, own);

@@ -13,6 +13,7 @@ import org.remora.group.Service;
 import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
 import org.remora.log.Origin;
+import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
@@ -503,12 +504,17 @@ public final class ServiceDriver implements AutoCloseable {
     boolean isSoon =
         votes.isBusy()
             || needsFounding
-            || (!frame.founded && !core.isUsed)
+            || (!core.isUsed && (!frame.founded || isSwitchingFeatures()))
             || frame.proposals.chosen(core.voters) != null
             || !time.hasTime();
     return isSoon && !isGraceOver()
         ? "it waits up to 5 s for the members' votes on their program, and for their clocks"
         : "";
+  }
+
+  /** The first commands of a new group should have the same rules as all later ones. */
+  private boolean isSwitchingFeatures() {
+    return log.feature(ReleaseExchange.class).filter(ReleaseExchange::isSwitching).isPresent();
   }
 
   private void report() {

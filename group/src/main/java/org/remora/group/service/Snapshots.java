@@ -306,7 +306,12 @@ final class Snapshots {
     } catch (UncheckedIOException e) {
       throw e.getCause();
     } catch (RuntimeException e) {
-      throw new IOException(backupFile + " is not a backup of this service: " + e.getMessage(), e);
+      // A linkage error says that the program cannot run the backup's version.
+      String problem =
+          e.getCause() instanceof LinkageError
+              ? " needs another program: "
+              : " is not a backup of this service: ";
+      throw new IOException(backupFile + problem + e.getMessage(), e);
     }
   }
 

@@ -178,7 +178,7 @@ final class TimeDriver {
       } else {
         order.completeExceptionally(
             new IllegalStateException(
-                "the time was not reset: a majority of the replicas must get the order at the same time, and their clocks must be behind the agreed time"));
+                "the time was not reset: a majority of the replicas must get the order at the same time, and their clocks must agree within 5 s"));
       }
     }
   }

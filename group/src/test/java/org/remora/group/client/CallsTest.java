@@ -91,8 +91,11 @@ class CallsTest {
       assertThat(heard).containsExactly(1L, 2L, 3L);
       assertThat(calls)
           .as("an idle client neither spins nor reads")
-          .hasSizeLessThan(10)
-          .allMatch(call -> call.byteAt(Integer.BYTES) == Calls.AWAIT);
+          .hasSizeLessThan(16)
+          .allMatch(
+              call ->
+                  call.byteAt(Integer.BYTES) == Calls.AWAIT
+                      || call.byteAt(Integer.BYTES) == Calls.MARK_POSITION);
     }
   }
 

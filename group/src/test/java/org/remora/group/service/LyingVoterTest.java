@@ -13,6 +13,7 @@ import org.remora.log.Origin;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.release.Release;
 import org.remora.tests.support.Seeds;
 
 /** Replica 3 of three lies in the commands that manage a service. */
@@ -125,6 +126,33 @@ class LyingVoterTest {
     assertThat(report(3, Long.MIN_VALUE)).isEqualTo(10);
     report(1, 30);
     assertThat(report(2, 20)).isEqualTo(20);
+  }
+
+  private long askForReset(int replica, long clock) {
+    send(
+        Origin.replica(replica),
+        new AgreedTime.Report(clock, clock, 0, ALL, 0, true)
+            .put(Control.of(Control.CLOCK, replica)));
+    return machine.core.frame.time.now;
+  }
+
+  @Test
+  void itNeitherCausesNorSpoilsAResetOfTheTime() {
+    machine.switchedOn(Release.SERVICE_RULES, 1);
+    report(1, 900_000);
+    report(2, 900_000);
+    machine.core.frame.timers.set(
+        "a", new Timers.Timer("a", 930_000, LIAR, service.encode(new Add())));
+    assertThat(askForReset(3, 100_000)).isEqualTo(900_000);
+    for (long clock : List.of(Long.MIN_VALUE, 1L, 800_000L, Long.MAX_VALUE)) {
+      askForReset(3, clock);
+      assertThat(askForReset(1, 100_000)).isEqualTo(900_000);
+    }
+    machine.restore(machine.snapshot());
+    assertThat(askForReset(2, 101_000)).isEqualTo(101_000);
+    assertThat(machine.core.frame.timers.firstDue()).isEqualTo(131_000);
+    report(3, 900_000);
+    assertThat(report(1, 900_000)).as("after a report from before the reset").isEqualTo(101_000);
   }
 
   @Test

@@ -51,6 +51,7 @@ final class AdminCalls {
   static final Duration ANSWER_MAX = Duration.ofSeconds(4);
 
   private static final int SLOW_FACTOR = 3;
+  private static final String TIMEOUT = "no answer in ";
 
   private volatile Ports ports;
   private final Duration patience;
@@ -195,6 +196,11 @@ final class AdminCalls {
     return distant;
   }
 
+  /** Whether a request has failed without a refusal, so that a replica may have got it. */
+  static boolean isTimeout(AdminException failure) {
+    return String.valueOf(failure.getMessage()).startsWith(TIMEOUT);
+  }
+
   void requireTrust() {
     if (mayLie) {
       throw new UnsupportedOperationException(
@@ -278,7 +284,7 @@ final class AdminCalls {
               TimeUnit.MILLISECONDS.toNanos(
                   ++tried < ports.present() ? 0 : AdminClient.PAUSE_MILLIS));
       if (end - Platform.current().nanoTime() <= 0) {
-        throw new AdminException("no answer in " + patience.toSeconds() + " s; last error: " + why);
+        throw new AdminException(TIMEOUT + patience.toSeconds() + " s; last error: " + why);
       }
     }
   }

@@ -68,7 +68,14 @@ final class CrashMachineSteps extends MachineSteps {
     if (GroupFile.of(group).machineList().version() == 0) {
       requireRelease(statuses());
     }
-    String[] answer = admin.post("/machines/" + path).text().split("\n", 2);
+    String[] answer;
+    try {
+      answer = admin.post("/machines/" + path).text().split("\n", 2);
+    } catch (AdminException e) {
+      throw AdminCalls.isTimeout(e)
+          ? new AdminException(e.getMessage() + ". The change may still happen: see 'machine list'")
+          : e;
+    }
     group = group.withMachines(answer[1]);
     goal = -1;
     return Integer.parseInt(answer[0]);

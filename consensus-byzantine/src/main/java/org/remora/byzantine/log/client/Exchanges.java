@@ -34,7 +34,7 @@ public final class Exchanges {
   private static final int DOUBLINGS_MAX = 5;
 
   /** So many growing timeouts pass before a typed client orders a question without answers. */
-  private static final int SLOW_READ_WAITS = 3;
+  private static final int SLOW_READ_WAITS = 4;
 
   /** An active is slow if it takes so many times as long as the first one. */
   private static final int SLOWER = 3;

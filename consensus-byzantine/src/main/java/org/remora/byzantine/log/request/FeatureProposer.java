@@ -1,6 +1,8 @@
 package org.remora.byzantine.log.request;
 
+import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.state.FeatureSwitch;
@@ -9,14 +11,17 @@ import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
-/** Appends the commands of {@link FeatureSwitch}, one at a time, as requests of this replica. */
+/**
+ * Appends the commands of {@link FeatureSwitch}, one at a time for each feature, as requests of
+ * this replica.
+ */
 public final class FeatureProposer implements ReleaseExchange.Owner {
   private final Context context;
   private final FeatureSwitch features;
   private final RequestPool requests;
 
-  /** The last request. If it fails, the exchange proposes the feature again. */
-  private CompletableFuture<Value> pending = CompletableFuture.completedFuture(Value.EMPTY);
+  /** By feature, the last request. If it fails, the exchange proposes the feature again. */
+  private final Map<String, CompletableFuture<Value>> pending = new TreeMap<>();
 
   /** Has proposed nothing yet. */
   public FeatureProposer(Context context, FeatureSwitch features, RequestPool requests) {
@@ -48,15 +53,17 @@ public final class FeatureProposer implements ReleaseExchange.Owner {
   @Override
   public boolean propose(String feature, SortedMap<Integer, Value> endorsements) {
     Value command = FeatureSwitch.command(feature, endorsements);
+    CompletableFuture<Value> last = pending.get(feature);
     // With a liar's false signature, the command would reach the state machine.
-    if (!pending.isDone() || features.switchedOnBy(command) == null) {
+    if ((last != null && !last.isDone()) || features.switchedOnBy(command) == null) {
       return true;
     }
     if (command.length() > context.config().commandBytes()) {
       return false;
     }
-    pending = new CompletableFuture<>();
-    requests.append(command, pending);
+    CompletableFuture<Value> next = new CompletableFuture<>();
+    pending.put(feature, next);
+    requests.append(command, next);
     return true;
   }
 }

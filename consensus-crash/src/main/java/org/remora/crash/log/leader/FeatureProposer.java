@@ -1,6 +1,8 @@
 package org.remora.crash.log.leader;
 
+import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.state.ReplicatedState;
@@ -21,10 +23,8 @@ public final class FeatureProposer implements ReleaseExchange.Owner {
   private final ReplicatedState state;
   private final Leadership leadership;
 
-  /** The term that has got the last proposal, and the feature of that proposal. */
-  private long proposedIn;
-
-  private String proposed = "";
+  /** By feature, the term that has got its last proposal. */
+  private final Map<String, Long> proposedIn = new TreeMap<>();
 
   /** Has proposed nothing yet. */
   public FeatureProposer(LogContext core, ReplicatedState state, Leadership leadership) {
@@ -57,10 +57,9 @@ public final class FeatureProposer implements ReleaseExchange.Owner {
     LeaderTerm term = leadership.term();
     if (term != null
         && term.isLeading()
-        && (term.proposal != proposedIn || features().isOn(proposed))
+        && term.proposal != proposedIn.getOrDefault(feature, -1L)
         && term.enqueue(command)) {
-      proposedIn = term.proposal;
-      proposed = feature;
+      proposedIn.put(feature, term.proposal);
       term.fillSoon();
     }
     return true;

@@ -1,0 +1,144 @@
+package org.remora.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.log.LogStatus;
+import org.remora.tests.support.Search;
+
+/** The agreed time after outages and after the clocks have jumped, on both logs. */
+@ParameterizedClass(name = "byzantine: {0}")
+@ValueSource(booleans = {false, true})
+class WrongClocksTest {
+  private static final Service<Lease> LEASE =
+      Service.of(Lease::new, Take.class, End.class, IsHeld.class);
+
+  @Parameter boolean byzantine;
+
+  static final class Lease {
+    boolean isHeld;
+  }
+
+  record Take() implements Command.InContext<Lease, Instant> {
+    @Override
+    public Instant applyTo(Lease lease, Context context) {
+      lease.isHeld = true;
+      context.schedule("end", context.now().plusSeconds(30), new End());
+      return context.now();
+    }
+  }
+
+  record End() implements Command<Lease, Boolean> {
+    @Override
+    public Boolean applyTo(Lease lease) {
+      lease.isHeld = false;
+      return true;
+    }
+  }
+
+  record IsHeld() implements Query<Lease, Boolean> {
+    @Override
+    public Boolean answer(Lease lease) {
+      return lease.isHeld;
+    }
+  }
+
+  private TestGroup<Replicated<Lease>> start() throws Exception {
+    return Tills.seeded(TestGroup.of(3, LEASE), byzantine).productionSizes().start();
+  }
+
+  private static void slip(TestGroup<Replicated<Lease>> group, Duration error) throws Exception {
+    for (Duration each : List.of(error, Duration.ZERO)) {
+      IntStream.rangeClosed(1, 3).forEach(n -> group.simulation().machine(n).clockError(each));
+      group.any().submit(new End()).get();
+      group.simulation().runFor(Duration.ofSeconds(2));
+    }
+  }
+
+  private static void assertEndsIn(int seconds, TestGroup<Replicated<Lease>> group)
+      throws Exception {
+    group.simulation().runFor(Duration.ofSeconds(seconds - 3));
+    assertThat(group.any().read(new IsHeld()).get()).isTrue();
+    group.simulation().runFor(Duration.ofSeconds(6));
+    assertThat(group.any().read(new IsHeld()).get()).isFalse();
+  }
+
+  private static LogStatus status(TestGroup<Replicated<Lease>> group) throws Exception {
+    return group.member(1).log().summary().get();
+  }
+
+  @Test
+  void timersGoOnAfterASlipAndTheOperatorSetsTheTimeBack() throws Exception {
+    try (var group = start()) {
+      assertThat(group.member(1).resetTime().get()).isFalse();
+      slip(group, Duration.ofDays(1));
+      group.any().submit(new Take()).get();
+      assertEndsIn(30, group);
+      group.restartAll();
+      assertThat(status(group).health()).isEqualTo(LogStatus.Health.DEGRADED);
+      assertThat(status(group).detail()).containsPattern("is 863\\d\\d s ahead.*reset-time");
+
+      assertThatThrownBy(group.member(1).resetTime()::get).hasMessageContaining("a majority");
+      group.any().submit(new Take()).get();
+      var first = group.member(1).resetTime();
+      assertThat(List.of(group.member(2).resetTime().get(), first.get())).containsOnly(true);
+      assertEndsIn(30, group);
+      assertThat(status(group).health()).isEqualTo(LogStatus.Health.UP);
+      Instant called = group.simulation().machine(1).wallClock();
+      assertThat(group.any().submit(new Take()).get())
+          .isBetween(called.minusSeconds(3), called.plusSeconds(1));
+    }
+  }
+
+  @Search
+  @Test
+  void theClocksCatchUpWithASmallLead() throws Exception {
+    try (var group = start()) {
+      slip(group, Duration.ofSeconds(7));
+      assertThat(status(group).health()).isEqualTo(LogStatus.Health.DEGRADED);
+      group.simulation().runFor(Duration.ofMinutes(4));
+      assertThat(status(group).health()).isEqualTo(LogStatus.Health.UP);
+    }
+  }
+
+  @Search
+  @Test
+  void oneSlowClockNeitherHidesALagNorMovesTheTime() throws Exception {
+    try (var group = start()) {
+      group.simulation().machine(1).clockError(Duration.ofHours(-1));
+      group.member(1).submit(new Take()).get();
+      group.simulation().runFor(Duration.ofMinutes(7));
+      Instant called = group.simulation().machine(2).wallClock();
+      assertThat(group.member(1).submit(new Take()).get())
+          .isBetween(called.minusSeconds(3), called.plusSeconds(1));
+    }
+  }
+
+  @Test
+  void aClientsCommandWaitsForTheTimeAfterAnOutage() throws Exception {
+    try (var group = start()) {
+      Client<Lease> client = group.client(LEASE);
+      client.submit(new Take()).get();
+      int leader = group.leader().number();
+      List<Integer> others = IntStream.rangeClosed(1, 3).filter(n -> n != leader).boxed().toList();
+      others.forEach(group::kill);
+      group.simulation().runFor(Duration.ofSeconds(20));
+      Instant called = group.simulation().machine(leader).wallClock();
+      CompletableFuture<Instant> seen = client.submit(new Take());
+      group.simulation().runFor(Duration.ofSeconds(8));
+      for (int member : others) {
+        group.restart(member);
+      }
+      assertThat(seen.get()).isAfter(called.minusSeconds(3));
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package org.remora.campaign;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
+
+/** Each change of a program by itself, in each way that it can be declared. */
+class ProgramPairsTest {
+  @Search
+  @ParameterizedTest
+  @EnumSource
+  void anUpgradeWorksOrIsRefusedBeforeItDoesHarm(ProgramChange change) throws IOException {
+    List<ProgramPair> pairs = new ArrayList<>();
+    for (boolean hasVersion : List.of(true, false)) {
+      pairs.add(ProgramPair.of(List.of(change), null, hasVersion));
+      if (change.kind == ProgramChange.Kind.RENAME || change.kind == ProgramChange.Kind.REMOVAL) {
+        pairs.add(ProgramPair.of(List.of(change), change, hasVersion));
+      }
+    }
+    for (ProgramPair pair : pairs) {
+      for (Layout layout : List.of(Layout.THREE, Layout.BYZANTINE_TRIAL)) {
+        Subject subject =
+            new Subject("programs", 1, Set.of(), run -> new ProgramsApplication(run, pair));
+        Set<Feature> features = Set.of(Feature.BRISK, Feature.CLIENTS, Feature.SUBSCRIBERS);
+        Plan plan =
+            new Plan(
+                Seeds.SEED,
+                subject,
+                layout,
+                features,
+                List.of(new Plan.Step(Feature.UPGRADE, Seeds.SEED)));
+        CampaignRun run = new CampaignRun(plan, file -> file);
+        assertThat(ProductCampaignTest.play(run))
+            .as("%s on %s", pair.description(), layout)
+            .isEmpty();
+        assertThat(run.situations)
+            .contains(pair.isRight() ? Coverage.MIGRATION : Coverage.REFUSED_PROGRAM);
+      }
+    }
+  }
+}
