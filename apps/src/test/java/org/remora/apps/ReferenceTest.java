@@ -3,6 +3,11 @@ package org.remora.apps;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,9 +20,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.admin.AdminClient;
+import org.remora.admin.AdminServer;
 import org.remora.apps.init.ServedMetrics;
 import org.remora.apps.node.NodeMetrics;
+import org.remora.group.Decisions;
 import org.remora.group.Group;
+import org.remora.group.TestGroup;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.FileSection;
 import org.remora.group.config.GroupFile;
@@ -165,7 +174,7 @@ class ReferenceTest {
 
   @Integration
   @Test
-  void metrics() throws IOException {
+  void metrics() throws IOException, InterruptedException {
     generator += " -Pintegration";
     begin(
         "Metrics",
@@ -180,6 +189,7 @@ class ReferenceTest {
     sections.put("Both logs", both);
     sections.put("The crash log", crash);
     sections.put("The Byzantine log", byzantine);
+    sections.put("A typed service", families(ofTypedService()));
     sections.put("The coordination service", served("coordination --members 3"));
     sections.put("The ordering service", served("ordering --members 1"));
     sections.put("Nodes of a sparse cluster", families(NodeMetrics.page()));
@@ -192,6 +202,21 @@ class ReferenceTest {
           table("metric | type | meaning", List.copyOf(rows.values()));
         });
     check("metrics.md");
+  }
+
+  private static String ofTypedService() throws IOException, InterruptedException {
+    try (var group = TestGroup.of(1, Decisions.SERVICE).start();
+        AdminServer port =
+            AdminServer.of(group.any())
+                .listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                .open("/metrics")
+                .start();
+        InputStream page =
+            URI.create("http://" + AdminClient.authority(port.address()) + "/metrics")
+                .toURL()
+                .openStream()) {
+      return new String(page.readAllBytes(), StandardCharsets.UTF_8);
+    }
   }
 
   private Map<String, String> served(String service) throws IOException {

@@ -7,15 +7,16 @@ import java.util.concurrent.*;
 import java.util.function.Function;
 import org.remora.group.*;
 
-/** A member of either version that takes lines of text. */
+/** A member of any version that takes lines of text. */
 public record Teller<S>(Replicated<S> member, Function<Scanner, ?> parser) {
   public static void main(String[] args) throws Exception {
-    if (args.length != 3 || !args[2].matches("v[12]")) {
-      throw new IllegalArgumentException("arguments: GROUP-FILE MEMBER v1|v2");
+    if (args.length != 3 || !args[2].matches("v[123]")) {
+      throw new IllegalArgumentException("arguments: GROUP-FILE MEMBER v1|v2|v3");
     }
     var starter = Group.read(Path.of(args[0])).member(Integer.parseInt(args[1]));
     if (args[2].equals("v1")) new Teller<>(starter.start(Bank1.SERVICE), Bank1::parse).serve();
-    else new Teller<>(starter.start(Bank2.SERVICE), Bank2::parse).serve();
+    else if (args[2].equals("v2")) new Teller<>(starter.start(Bank2.SERVICE), Bank2::parse).serve();
+    else new Teller<>(starter.start(Bank3.SERVICE), Bank3::parse).serve();
   }
 
   void serve() throws Exception {

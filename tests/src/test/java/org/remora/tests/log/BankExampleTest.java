@@ -7,13 +7,17 @@ import static org.remora.tests.support.Await.await;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
@@ -26,6 +30,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.apps.Main;
 import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
@@ -70,7 +75,7 @@ class BankExampleTest {
 
   @ParameterizedTest(name = "byzantine: {0}")
   @ValueSource(booleans = {false, true})
-  void upgradesUnderLoadWithAKillInBetween(boolean byzantine) throws Exception {
+  void goesThroughThreeVersionsUnderLoad(boolean byzantine) throws Exception {
     Object[] init = Stream.of("init", directory, "--byzantine").limit(byzantine ? 3 : 2).toArray();
     try (Jvm command = Jvm.start("org.remora.apps.Main", init)) {
       assertThat(command.awaitEnd()).isZero();
@@ -85,7 +90,7 @@ class BankExampleTest {
     String capture = "capture " + ask(1, "hold hotel eve 500 3600") + " joe";
     load();
 
-    upgrade(1);
+    upgrade(1, "v2");
     assertThat(ask(1, "transfer bug eve joe 150")).as("spends held money").matches(ID);
     load();
 
@@ -99,12 +104,48 @@ class BankExampleTest {
     assertThat(ask(1, capture)).contains("UpgradePendingException");
     load();
 
-    upgrade(3);
+    upgrade(3, "v2");
     loadUntil("version 2", () -> tellers.values().stream().allMatch(Teller::upgraded));
     load();
     assertThat(ask(2, "transfer mended eve joe 1")).endsWith("NoFunds: eve lacks 51");
+    holdGoBackAndSwitch();
     assertThat(ask(3, capture)).matches(ID);
     audit();
+  }
+
+  private void holdGoBackAndSwitch() throws IOException {
+    Files.writeString(
+        directory.resolve("group.yaml"), "hold-upgrades: true\n", StandardOpenOption.APPEND);
+    for (int n = 1; n <= 3; n++) {
+      upgrade(n, "v3");
+    }
+    assertThat(operate(0, "status"))
+        .contains("\"serviceVersion\":2,\"programVersion\":3", "remora client upgrade 3");
+    upgrade(2, "v2");
+    assertThat(operate(1, "upgrade", "3"))
+        .contains("nothing was changed: replica 2 has a program of version 2");
+    upgrade(2, "v3");
+    assertThat(tellers.values()).noneMatch(Teller::upgraded);
+    assertThat(operate(0, "upgrade", "3")).isEqualToIgnoringNewLines("changed");
+    loadUntil("version 3", () -> tellers.values().stream().allMatch(Teller::upgraded));
+    load();
+    assertThat(operate(0, "reset-time")).isEqualToIgnoringNewLines("no change");
+  }
+
+  /** Runs an action of {@code remora client} beside the load, and returns what it has printed. */
+  private String operate(int exitCode, String... action) {
+    StringWriter printed = new StringWriter();
+    PrintWriter out = new PrintWriter(printed, true);
+    String[] words =
+        Stream.concat(
+                Stream.of("client", "--group", directory.resolve("group.yaml").toString()),
+                Stream.of(action))
+            .toArray(String[]::new);
+    CompletableFuture<Integer> code =
+        CompletableFuture.supplyAsync(() -> Main.run(out, out, words));
+    loadUntil("the end of the command", code::isDone);
+    assertThat(code.join()).as("%s", printed).isEqualTo(exitCode);
+    return printed.toString();
   }
 
   private void audit() throws IOException {
@@ -142,10 +183,10 @@ class BankExampleTest {
     }
   }
 
-  private void upgrade(int n) throws IOException {
+  private void upgrade(int n, String version) throws IOException {
     assertThat(tellers.get(n).process.toHandle().destroy()).isTrue();
     awaitEnd(n, 15);
-    tellers.put(n, new Teller(n, "v2"));
+    tellers.put(n, new Teller(n, version));
     load();
   }
 
@@ -208,12 +249,14 @@ class BankExampleTest {
   /** One run of a member. Lines of the load end with an ampersand. */
   private final class Teller {
     final Process process;
+    private final String program;
     final Map<String, String> replies = new HashMap<>();
     int pending;
     int done;
     boolean ending;
 
     Teller(int n, String version) throws IOException {
+      program = version;
       List<String> options =
           List.of(
               "-Xmx256m",
@@ -225,7 +268,7 @@ class BankExampleTest {
     }
 
     boolean upgraded() {
-      return "2".equals(replies.get("version"));
+      return program.equals("v" + replies.get("version"));
     }
 
     void say(String line) throws IOException {
