@@ -200,7 +200,7 @@ class ByzantineDivergenceTest {
 
   @Test
   void anUpgradeExecutesNothingThatWasRefused() throws Exception {
-    Service<Two> two = Service.of(Two::new, Two.Book.class, Two.Bonus.class);
+    Service<Two> two = Service.of(Two::new, Two.Book.class, Two.Bonus.class).version(2);
     try (var group =
         TestGroup.of(3, Service.of(One::new, One.Book.class))
             .seed(1)

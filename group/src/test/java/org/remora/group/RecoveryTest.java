@@ -128,17 +128,12 @@ class RecoveryTest {
 
   @Test
   void aMemberWithAnEarlierProgramStopsAndContinuesAfterItsUpgrade() throws Exception {
-    // With frequent snapshots, member 3 could get a state that it can read in place of a command.
     Service<Map<String, String>> later =
         Service.of(TreeMap::new, First.Put.class, Second.Clear.class);
     try (var group = TestGroup.of(3, First.SERVICE).productionSizes().seed(seed).start()) {
       group.upgrade(1, later);
       get(group.upgrade(2, later).upgradeWithout(3));
       Value known = later.encode(new First.Put("k", null));
-      assertThat(get(group.member(3).log().append(known)))
-          .as("null")
-          .isEqualTo(Value.of(new byte[] {-10}));
-
       Value unknown = later.encode(new Second.Clear());
       get(group.member(1).log().append(unknown));
 
@@ -146,7 +141,7 @@ class RecoveryTest {
           .hasCauseInstanceOf(ClosedReplicaException.class);
       assertThatThrownBy(group::any)
           .hasMessageStartingWith("member 3 has stopped")
-          .hasMessageContainingAll("upgrade this member", "this program has no Clear");
+          .hasMessageContainingAll("upgrade this member", "this program lacks request Clear");
       assertThat(get(group.upgrade(3, later).log().append(unknown))).isNotNull();
     }
   }

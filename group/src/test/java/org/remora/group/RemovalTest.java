@@ -170,7 +170,7 @@ class RemovalTest {
   void aRemovalNeedsAVersion() throws Exception {
     try (var group = start()) {
       assertThatThrownBy(group.upgrade(1, Two.BARE).upgraded()::get)
-          .hasMessageContainingAll("removes request Tip", "Service.version");
+          .hasMessageContainingAll("lacks request Tip", "Service.version");
       group.kill(1);
     }
   }

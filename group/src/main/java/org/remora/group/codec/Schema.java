@@ -263,7 +263,7 @@ public final class Schema {
                     .lacks(
                         other,
                         root -> !isSetting(root) && (shape.has(root) || !isOfQuery(other, root)))
-                    .map(part -> "removes " + part));
+                    .map(part -> "lacks " + part));
   }
 
   /**

@@ -59,7 +59,7 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
               + change.get()
               + ", but has the group's version "
               + frame.version
-              + ": declare the next one with Service.version");
+              + ": upgrade this member, or declare the change with Service.version");
     }
     Optional<String> aliasing = schema.aliasing(shape);
     if (aliasing.isPresent()) {
