@@ -15,16 +15,15 @@ import org.remora.memory.Value;
  * @param isOwn whether the group runs this member's program
  */
 record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending, boolean isOwn) {
+  static final String TOO_OLD = "upgrade this member: its program has version ";
+
   /** Throws a {@link LinkageError} if the program cannot run the frame's version. */
   static Agreed of(Program program, Frame frame, Voters voters) {
     boolean amongLiars = voters.mayLie();
     Schema schema = program.schema();
     if (frame.version > program.version()) {
       throw new LinkageError(
-          "upgrade this member: its program has version "
-              + program.version()
-              + ", but the state has version "
-              + frame.version);
+          TOO_OLD + program.version() + ", but the state has version " + frame.version);
     }
     if (frame.version > 1 && !program.migrations().containsKey(frame.version)) {
       throw new LinkageError(

@@ -306,10 +306,9 @@ final class Snapshots {
     } catch (UncheckedIOException e) {
       throw e.getCause();
     } catch (RuntimeException e) {
-      // A linkage error says that the program cannot run the backup's version.
       String problem =
-          e.getCause() instanceof LinkageError
-              ? " needs another program: "
+          String.valueOf(e.getMessage()).startsWith(Agreed.TOO_OLD)
+              ? " has a newer version: "
               : " is not a backup of this service: ";
       throw new IOException(backupFile + problem + e.getMessage(), e);
     }
