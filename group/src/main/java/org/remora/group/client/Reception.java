@@ -11,10 +11,12 @@ import org.remora.byzantine.log.ByzantineClient;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.MachineList;
+import org.remora.group.config.Replacement;
 import org.remora.group.config.Successions;
 import org.remora.group.service.EventWaits;
 import org.remora.group.service.ServiceDriver;
 import org.remora.log.Log;
+import org.remora.log.internal.LogEnd;
 import org.remora.memory.Clock;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
@@ -33,6 +35,7 @@ public final class Reception {
 
   private final Node node;
   private final ServiceDriver keeper;
+  private final Log replica;
 
   /** One of these is null, depending on the log. */
   private final @Nullable CrashReception crash;
@@ -59,6 +62,7 @@ public final class Reception {
     this.node = node;
     machineList = group::machineList;
     this.keeper = keeper;
+    this.replica = replica;
     this.signed = signed;
     crash = signed == null ? new CrashReception(node, replica, keeper.requests) : null;
     log = signed == null ? 0 : ByzantineGroup.of(group).log().number();
@@ -107,7 +111,7 @@ public final class Reception {
 
   private CompletableFuture<Value> serve(int kind, Value body) {
     if (kind == Calls.DESCRIBE) {
-      return body.length() == 0 ? keeper.requests.describe() : keeper.requests.permit();
+      return body.length() == 0 ? keeper.requests.describe() : permit();
     } else if (kind == Calls.MARK_POSITION && body.length() == 2 * Long.BYTES) {
       ValueReader in = new ValueReader(body);
       keeper.mark(in.takeLong(), in.takeLong());
@@ -125,6 +129,17 @@ public final class Reception {
                       : ByzantineClient.discardedAnswer());
     }
     return crash == null ? noAnswer() : crash.serve(kind, body);
+  }
+
+  /** After a hand-over the time stands still, and a client learns of it only by its command. */
+  private CompletableFuture<Value> permit() {
+    boolean isHandedOver =
+        replica
+            .feature(LogEnd.class)
+            .flatMap(LogEnd::note)
+            .filter(note -> Replacement.ofNote(note.asText()).isEmpty())
+            .isPresent();
+    return isHandedOver ? CompletableFuture.completedFuture(Value.EMPTY) : keeper.requests.permit();
   }
 
   /** The time limit frees the waits of clients that are gone. */
