@@ -120,9 +120,11 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
         .handle(
             (page, thrown) ->
                 thrown == null && !Events.Page.decode(page).events().isEmpty()
-                    ? CompletableFuture.completedFuture(page)
-                    : readEvents(question))
-        .thenCompose(page -> page);
+                    ? page
+                    : Value.BOTTOM)
+        .thenCompose(
+            page ->
+                page.isBottom() ? readEvents(question) : CompletableFuture.completedFuture(page));
   }
 
   private CompletableFuture<Value> readEvents(Value question) {

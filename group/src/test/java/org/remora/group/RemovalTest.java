@@ -15,6 +15,7 @@ import org.remora.crash.log.CommandFailedException;
 /** A second version removes a field, a command, a constant and a subtype. A third deletes them. */
 @ParameterizedClass(name = "byzantine: {0}")
 @ValueSource(booleans = {false, true})
+@SuppressWarnings("SameNameButDifferent") // The three programs must have the same names.
 class RemovalTest {
   @Parameter boolean byzantine;
 

@@ -89,9 +89,10 @@ class WrongClocksTest {
 
       assertThatThrownBy(group.member(1).resetTime()::get).hasMessageContaining("a majority");
       group.any().submit(new Take()).get();
+      group.simulation().runFor(Duration.ofSeconds(20));
       var first = group.member(1).resetTime();
       assertThat(List.of(group.member(2).resetTime().get(), first.get())).containsOnly(true);
-      assertEndsIn(30, group);
+      assertEndsIn(10, group);
       assertThat(status(group).health()).isEqualTo(LogStatus.Health.UP);
       Instant called = group.simulation().machine(1).wallClock();
       assertThat(group.any().submit(new Take()).get())

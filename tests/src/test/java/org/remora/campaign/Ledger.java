@@ -4,19 +4,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.remora.group.Command;
 import org.remora.group.Context;
-import org.remora.group.DatabaseService;
 import org.remora.group.EncodedAs;
 import org.remora.group.Query;
 import org.remora.group.Service;
 
 /** The campaign's service. It notes each command and timer, so that a loss or a repeat shows. */
 class Ledger {
-  private static final Class<?>[] FIRST = {
+  static final Class<?>[] FIRST = {
     Note.class, Expire.class, Plain.class, Refuse.class, Count.class, Notes.class, Bug.class
   };
 
   /** Has a typed refusal where the first program throws another exception. */
-  private static final Class<?>[] SECOND = {
+  static final Class<?>[] SECOND = {
     Note.class, Expire.class, Plain.class, RefuseTyped.class, Count.class, Notes.class, Bug.class
   };
 
@@ -27,14 +26,6 @@ class Ledger {
               .withEvents(Noted.class)
               .withRefusal(Refusal.class)
               .version(2, (Ledger ledger) -> ledger.migrations++));
-
-  private static final List<DatabaseService<StoredLedger>> IN_DATABASE =
-      List.of(
-          DatabaseService.<StoredLedger>of(FIRST).withEvents(Noted.class),
-          DatabaseService.<StoredLedger>of(SECOND)
-              .withEvents(Noted.class)
-              .withRefusal(Refusal.class)
-              .version(2, (StoredLedger ledger) -> ledger.migrations++));
 
   /** The ids of the commands, in their order. A timer has the negative id of its command. */
   List<Long> notes = new ArrayList<>();
@@ -49,10 +40,6 @@ class Ledger {
 
   static Service<Ledger> program(int version) {
     return ON_HEAP.get(version - 1);
-  }
-
-  static DatabaseService<StoredLedger> inDatabase(int version) {
-    return IN_DATABASE.get(version - 1);
   }
 
   /** The position counts the notes, from 1. */

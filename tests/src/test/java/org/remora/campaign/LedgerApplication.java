@@ -83,7 +83,7 @@ final class LedgerApplication extends Application {
     }
     var commits = databases.computeIfAbsent(machine.host, host -> new ArrayDeque<>());
     return starter.start(
-        Ledger.inDatabase(machine.version), new StoredLedger(commits, random.nextInt(4)));
+        StoredLedger.inDatabase(machine.version), new StoredLedger(commits, random.nextInt(4)));
   }
 
   @Override
@@ -126,7 +126,7 @@ final class LedgerApplication extends Application {
     Client<?> client =
         databases == null
             ? group.client(Ledger.program(1), key)
-            : group.client(Ledger.inDatabase(1), key);
+            : group.client(StoredLedger.inDatabase(1), key);
     return new Session(caller, ofLedger(client.withTimeout(Duration.ofHours(1))), 1);
   }
 

@@ -7,18 +7,32 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.remora.group.Database;
+import org.remora.group.DatabaseService;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.ordering.config.Refusal;
 
 /** A {@link Ledger} as a database. Its last commits are not forced to the disk. */
 final class StoredLedger extends Ledger implements Database {
   private static final int UNFORCED_MAX = 4;
 
+  private static final List<DatabaseService<StoredLedger>> IN_DATABASE =
+      List.of(
+          DatabaseService.<StoredLedger>of(FIRST).withEvents(Noted.class),
+          DatabaseService.<StoredLedger>of(SECOND)
+              .withEvents(Noted.class)
+              .withRefusal(Refusal.class)
+              .version(2, (StoredLedger ledger) -> ledger.migrations++));
+
   private final Deque<Commit> commits;
   private Map<Long, byte[]> ofMember;
 
   record Commit(List<Long> notes, List<String> kept, int migrations, Map<Long, byte[]> ofMember) {}
+
+  static DatabaseService<StoredLedger> inDatabase(int version) {
+    return IN_DATABASE.get(version - 1);
+  }
 
   /** Opens the database, which has lost so many of its last commits. */
   StoredLedger(Deque<Commit> commits, int lost) {

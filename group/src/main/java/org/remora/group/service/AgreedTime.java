@@ -3,7 +3,6 @@ package org.remora.group.service;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.remora.memory.ProcessSet;
@@ -26,10 +25,11 @@ final class AgreedTime {
    *     then. It keeps the time of a crash log going with a single replica
    * @param members those of a crash log
    * @param resets as the replica knew them. Replicas of release 0.4 neither send nor read this
-   * @param wantsReset whether the operator has told the replica to set the time back
+   * @param resetTo the replica's own clock, if the operator has told it to set the time back; else
+   *     0
    */
   record Report(
-      long clock, long estimate, long random, ProcessSet members, int resets, boolean wantsReset) {
+      long clock, long estimate, long random, ProcessSet members, int resets, long resetTo) {
     static Report take(ValueReader in, boolean hasResets) {
       return new Report(
           in.takeLong(),
@@ -37,13 +37,13 @@ final class AgreedTime {
           in.takeLong(),
           Control.takeReplicas(in),
           hasResets && !in.isAtEnd() ? in.takeInt() : 0,
-          hasResets && !in.isAtEnd() && in.takeByte() == 1);
+          hasResets && !in.isAtEnd() ? in.takeLong() : 0);
     }
 
     ValueWriter put(ValueWriter out) {
       return Control.put(out.putLong(clock).putLong(estimate).putLong(random), members)
           .putInt(resets)
-          .putByte(wantsReset ? 1 : 0);
+          .putLong(resetTo);
     }
   }
 
@@ -53,10 +53,11 @@ final class AgreedTime {
   Value seed = Value.EMPTY;
   final Map<Integer, Long> clocks = new TreeMap<>();
 
-  /** How often the time was set back, and the replicas whose last report asks for that. */
+  /** How often the time was set back. */
   int resets;
 
-  ProcessSet resetting = ProcessSet.none();
+  /** By replica, the time that its last report asks to go back to. */
+  final Map<Integer, Long> resetting = new TreeMap<>();
 
   /** Takes a report. If the time is set back, the timers keep the time that they have left. */
   void add(int from, Report report, Voters voters, Timers timers) {
@@ -67,13 +68,6 @@ final class AgreedTime {
     ProcessSet members = voters.mayLie() ? voters.replicas() : report.members;
     clocks.put(from, report.clock);
     clocks.keySet().removeIf(replica -> !members.contains(replica));
-    resetting =
-        report.wantsReset
-            ? resetting.union(ProcessSet.of(from))
-            : resetting.without(ProcessSet.of(from));
-    if (report.wantsReset && reset(members, timers)) {
-      return;
-    }
     long reached =
         clocks.values().stream()
             .sorted(Comparator.reverseOrder())
@@ -82,47 +76,51 @@ final class AgreedTime {
             .orElse(0L);
     now = Math.max(now, Math.max(reached, voters.mayLie() ? 0 : report.estimate));
     seed = Control.hash(new ValueWriter().putValue(seed).putLong(report.random).toValue());
+
+    // Last, because the timers have used up the time that has passed in a quiet group.
+    resetting.keySet().removeIf(replica -> replica == from || !members.contains(replica));
+    if (report.resetTo > 0 && members.contains(from)) {
+      resetting.put(from, report.resetTo);
+      reset(members, timers);
+    }
   }
 
   /**
    * The new time is one on which a majority of the clocks agrees, so it is near a correct one. A
    * liar's lower time would make the timers fire early, and a higher one would waste the reset.
    */
-  private boolean reset(ProcessSet members, Timers timers) {
-    List<Long> asked =
-        resetting.stream().mapToObj(clocks::get).filter(Objects::nonNull).sorted().toList();
+  private void reset(ProcessSet members, Timers timers) {
+    List<Long> asked = resetting.values().stream().sorted().toList();
     int others = members.size() / 2;
     long next =
         IntStream.range(others, asked.size())
-            .filter(
-                i ->
-                    asked.get(i - others) > 0
-                        && asked.get(i) - asked.get(i - others) <= LEAD_MILLIS_MAX)
+            .filter(i -> asked.get(i) - asked.get(i - others) <= LEAD_MILLIS_MAX)
             .mapToLong(asked::get)
             .findFirst()
             .orElse(now);
-    if (now - next <= LEAD_MILLIS_MAX) {
-      return false;
+    if (now - next > LEAD_MILLIS_MAX) {
+      timers.advance(now - next);
+      now = next;
+      resets++;
+      forgetReplicas();
     }
-    timers.advance(now - next);
-    now = next;
-    resets++;
-    forgetReplicas();
-    return true;
   }
 
   void forgetReplicas() {
     clocks.clear();
-    resetting = ProcessSet.none();
+    resetting.clear();
   }
 
   void putResets(ValueWriter out) {
-    Control.put(out.putInt(resets), resetting);
+    out.putInt(resets).putInt(resetting.size());
+    resetting.forEach((replica, clock) -> out.putInt(replica).putLong(clock));
   }
 
   void takeResets(ValueReader in) {
     resets = in.takeInt();
-    resetting = Control.takeReplicas(in);
+    for (int left = in.takeInt(); left > 0; left--) {
+      resetting.put(in.takeInt(), in.takeLong());
+    }
   }
 
   void put(ValueWriter out) {

@@ -173,7 +173,9 @@ final class ClockReporter {
     boolean asks = isQuiet && isAwaited && elapsed - reportedAt >= WANTED_MILLIS;
     boolean changesWish =
         core.frame.hasRules
-            && (wantsReset ? elapsed - reportedAt >= BUSY_MILLIS : agreed.resetting.contains(self));
+            && (wantsReset
+                ? elapsed - reportedAt >= BUSY_MILLIS
+                : agreed.resetting.containsKey(self));
     if (!fires
         && !asks
         && !changesWish
@@ -188,7 +190,7 @@ final class ClockReporter {
     // The estimate of one replica counts alone, so it must never pass that replica's clock.
     long estimate = isAlone ? clock : Math.min(clock(), estimate());
     return new AgreedTime.Report(
-        wantsReset ? clock() : clock, estimate, random.nextLong(), members, resets, wantsReset);
+        clock, estimate, random.nextLong(), members, resets, wantsReset ? clock() : 0);
   }
 
   private long clock() {

@@ -114,7 +114,7 @@ class LyingVoterTest {
   private long report(int replica, long clock) {
     send(
         Origin.replica(replica),
-        new AgreedTime.Report(clock, clock, 0, ProcessSet.of(replica), 0, false)
+        new AgreedTime.Report(clock, clock, 0, ProcessSet.of(replica), 0, 0)
             .put(Control.of(Control.CLOCK, replica)));
     return machine.core.frame.time.now;
   }
@@ -131,7 +131,7 @@ class LyingVoterTest {
   private long askForReset(int replica, long clock) {
     send(
         Origin.replica(replica),
-        new AgreedTime.Report(clock, clock, 0, ALL, 0, true)
+        new AgreedTime.Report(900_000, 0, 0, ALL, 0, clock)
             .put(Control.of(Control.CLOCK, replica)));
     return machine.core.frame.time.now;
   }
@@ -181,7 +181,7 @@ class LyingVoterTest {
     List<ValueWriter> valid =
         List.of(
             voteOf(3, ALL),
-            new AgreedTime.Report(1, 1, 1, ALL, 0, false).put(Control.of(Control.CLOCK, 3)),
+            new AgreedTime.Report(1, 1, 1, ALL, 0, 0).put(Control.of(Control.CLOCK, 3)),
             Control.of(Control.PART, 3).putValue(shape));
     int refused = 0;
     for (int i = 0; i < 2000; i++) {

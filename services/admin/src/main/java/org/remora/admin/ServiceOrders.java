@@ -51,7 +51,7 @@ final class ServiceOrders {
       throw new AdminException(
           "nothing was changed: "
               + String.join("; ", obstacles)
-              + ". Upgrade such a replica, or leave it out with --without");
+              + ". Start each replica with that version first. --without leaves out one that is dead or lies");
     }
     String absent = without.stream().mapToObj(number -> "/" + number).collect(Collectors.joining());
     return give(
