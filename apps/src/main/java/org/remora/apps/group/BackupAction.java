@@ -126,8 +126,8 @@ final class BackupAction implements Callable<Integer> {
     } catch (GroupException e) {
       throw mayBeOwnProgram(group)
           ? new BadInputException(
-              "--from-stores reads only the stores of the key-value store. For a program of your own, call OfflineBackup.write with its state machine. As the key-value store's, these give: "
-                  + e.getMessage())
+              e.getMessage()
+                  + ". These must be stores of the key-value store: for a program of your own, call OfflineBackup.write")
           : e;
     }
     // The store skips the commands of another program, so its state would be empty.
