@@ -100,7 +100,7 @@ class BankExampleTest {
     load();
     tellers.put(2, new Teller(2, "v2"));
     load();
-    assertThat(tellers.values()).noneMatch(Teller::upgraded);
+    assertThat(tellers.values()).noneMatch(teller -> "2".equals(teller.replies.get("version")));
     assertThat(ask(1, capture)).contains("UpgradePendingException");
     load();
 
