@@ -95,7 +95,7 @@ class TypedServicePortTest {
       }
       group.await("the event loop", () -> call("GET", "/health").startsWith("200"));
       assertThat(call("GET", "/metrics"))
-          .containsPattern("\nremora_event_loop_blocked_milliseconds_total\\S* \\d{4}");
+          .containsPattern("\nremora_event_loop_earlier_blocks_seconds_total\\S* [1-9]");
     }
   }
 

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -222,9 +221,9 @@ public final class MetricsPage {
             "Time for which the event loop has been blocked; 0 if it runs",
             blocked / 1e9)
         .counter(
-            "event_loop_blocked_milliseconds_total",
+            "event_loop_earlier_blocks_seconds_total",
             "Sum of the earlier times for which the event loop was blocked",
-            TimeUnit.NANOSECONDS.toMillis(member.blockedNanosBefore()))
+            member.blockedNanosBefore() / 1e9)
         .flag(
             "leader_task_failed",
             "1 if this replica leads, and its task has thrown",

@@ -20,7 +20,7 @@ final class Samples {
     return gauge(name, help, value ? 1 : 0);
   }
 
-  Samples counter(String name, String help, long value) {
+  Samples counter(String name, String help, Number value) {
     text.family(PREFIX + name, "counter", help).sample(PREFIX + name, Map.of(), value);
     return this;
   }
