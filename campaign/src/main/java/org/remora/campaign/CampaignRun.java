@@ -117,6 +117,9 @@ final class CampaignRun {
             ? file.replace("state-limit: auto", "state-limit: 1MiB")
             : file;
     limited += plan.has(Feature.HELD_UPGRADES) ? "hold-upgrades: true\n" : "";
+    if (plan.has(Feature.NEW_RELEASE) && !plan.has(Feature.EARLY_LIAR)) {
+      limited = limited.replace(Layout.FEATURES, "");
+    }
     if (!plan.has(Feature.SMALL_RING)) {
       return limited;
     }

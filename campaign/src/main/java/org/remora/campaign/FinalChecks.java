@@ -6,6 +6,7 @@ import java.util.List;
 import org.remora.group.Member;
 import org.remora.group.StateLimit;
 import org.remora.log.FaultStatus;
+import org.remora.log.LogStatus;
 
 /** The oracles that look at a whole group, and not at an answer. */
 final class FinalChecks {
@@ -98,14 +99,19 @@ final class FinalChecks {
           Oracle.COST,
           () -> machine + " is idle, and receives " + rate + " bytes a second");
     }
+    long idleWrites = run.writes - writes;
+    long term = term();
     for (Caller caller : group.layout.byzantine ? List.<Caller>of() : run.callers) {
       run.await(run.deadline(), Oracle.RECOVERS, "a read at " + caller, caller.read());
     }
+    // A broken link can deliver a rival's claim late. An idle leader notices that at the next read.
+    boolean isNewTerm = !run.plan.steps().isEmpty() && idleWrites == 0 && term() != term;
     // A pending migration needs a recent time, so the clocks go on.
     boolean isUpgrading =
         group.replicas().stream().map(machine -> machine.version).distinct().count() > 1;
     run.require(
         run.writes == writes
+            || isNewTerm
             || (run.application.hasClock() && (group.layout.byzantine || isUpgrading)),
         Oracle.COST,
         () ->
@@ -113,5 +119,9 @@ final class FinalChecks {
                 + (run.writes - writes)
                 + " changes on its disks; the last one is "
                 + run.lastWrite);
+  }
+
+  private long term() {
+    return run.leader().flatMap(run::status).map(LogStatus::term).orElse(0L);
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.campaign;
 
 import java.util.function.IntFunction;
+import org.remora.memory.release.Release;
 
 /** A group that {@code remora init} makes. Its first machines have the replicas. */
 enum Layout {
@@ -15,6 +16,10 @@ enum Layout {
   BYZANTINE_TRUSTED_MEMORIES(true, 3, 6, 3),
   BYZANTINE_SIX(true, 6, 6, 1),
   BYZANTINE_SEVEN(true, 5, 7, 1);
+
+  /** The line that the file of an earlier release lacks. */
+  static final String FEATURES =
+      "  features: " + String.join(" ", Release.CURRENT.features()) + "\n";
 
   final boolean byzantine;
   final int replicas;
@@ -59,7 +64,11 @@ enum Layout {
     if (byzantine) {
       text.append("open-admin: true\nbyzantine:\n  members: keys/members\n  keys: keys\n")
           .append("  run: first\n  administrator: 1\n  signed-notes: true\n")
-          .append(!distrustsMemories() ? "" : "  lying-memories: " + tolerated() + "\n");
+          .append(FEATURES)
+          .append(
+              !distrustsMemories()
+                  ? ""
+                  : "  fit-faults: true\n  lying-memories: " + tolerated() + "\n");
     } else {
       text.append("kept-by: majority\nopen-admin: true\n");
     }

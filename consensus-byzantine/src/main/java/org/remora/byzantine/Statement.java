@@ -77,7 +77,9 @@ public record Statement(Kind kind, int instance, int subject, long round, Value 
     /** Log: the signer wishes for epoch {@code round}. */
     WISH(20),
     /** Log: all replicas have told the signer that they support the feature {@code content}. */
-    FEATURE(21);
+    FEATURE(21),
+    /** Log: in epoch {@code round} the signer has waited in vain for replica {@code subject}. */
+    COMPLAINT(22);
 
     private final int code;
 

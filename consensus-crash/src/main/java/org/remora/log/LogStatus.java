@@ -11,7 +11,8 @@ import java.util.Objects;
  * @param term the newest term that it knows of; 0 for none. See {@link LeadershipListener}
  * @param applied the index of the last entry that it has applied
  * @param health whether it is likely to answer requests
- * @param detail the reason for any health but {@link Health#UP}, for people; otherwise empty
+ * @param detail the reason for any health but {@link Health#UP}, for people. With {@code UP} it is
+ *     empty, unless an overload has relaxed a Byzantine log's defence against slow leaders
  */
 public record LogStatus(
     int process, boolean leads, int leader, long term, long applied, Health health, String detail) {

@@ -35,9 +35,6 @@ final class LimitVoter {
   /** The ring's part of the smallest heap. A leader with its memory needs up to four times that. */
   private static final int RING_DIVISOR = 16;
 
-  /** A small heap and a lie look alike, so either can lower a limit by this factor at most. */
-  private static final int FLOOR_DIVISOR = 4;
-
   private static final double WARNS_FROM = 0.8;
   private static final double WARNS_UNTIL = 0.7;
 
@@ -71,7 +68,8 @@ final class LimitVoter {
     if (setting.bytes() > 0 && (database == null || database.hasSize())) {
       wanted = new Vote(setting.bytes(), setting.bytes(), heap);
     } else if (setting.isOn() && database == null) {
-      wanted = new Vote(room, room / FLOOR_DIVISOR, heap);
+      // Among liars a small heap looks like a lie, so the floor is the whole room.
+      wanted = new Vote(room, room, heap);
     } else if (member.keeper != null && member.log instanceof Replica) {
       // The heap bounds the results that the crash log keeps, also without a limit.
       wanted = new Vote(StateLimit.NONE, StateLimit.NONE, heap);

@@ -30,6 +30,7 @@ import org.remora.group.relay.TestMachines;
 import org.remora.group.service.Rehearsal;
 import org.remora.log.LogStatus;
 import org.remora.memory.Host;
+import org.remora.memory.release.Release;
 import org.remora.sim.cluster.SimCluster;
 
 /**
@@ -464,6 +465,9 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     group.key(key).directory(data);
     if (byzantine) {
       group.byzantineTrial(data.resolve("keys"), 1).lyingMemories(lyingMemories);
+    }
+    if (byzantine && directory == null) { // A given directory may be of an earlier release.
+      group.set("byzantine.features", String.join(" ", Release.CURRENT.features()));
     }
     if (byzantine && !productionSizes) {
       group.set("byzantine.checkpoint-entries", 8);

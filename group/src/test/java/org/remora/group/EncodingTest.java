@@ -454,7 +454,7 @@ class EncodingTest {
         (message, change) ->
             assertThatThrownBy(() -> machineWith(change))
                 .isInstanceOf(LinkageError.class)
-                .hasMessageStartingWith("no snapshot after Change: ")
+                .hasMessageStartingWith("no snapshot after Change or an earlier command: ")
                 .hasMessageContaining(message));
   }
 

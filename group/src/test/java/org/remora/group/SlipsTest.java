@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.crash.log.OverloadedException;
 import org.remora.log.LogStatus;
 import org.remora.tests.support.Search;
 
@@ -201,13 +202,17 @@ class SlipsTest {
       CompletableFuture<Integer> last;
       do {
         last = group.member(3).submit(new Assign(true));
-      } while (group.simulation().runUntil(last::isDone, Duration.ofSeconds(5)));
-      assertThat(group.member(2).log().summary().get().detail())
-          .contains("waits for a checkpoint", "Team.onCall");
+        group.await("an answer or a refusal", last::isDone);
+      } while (!last.isCompletedExceptionally());
+      assertThatThrownBy(last::get)
+          .cause()
+          .isInstanceOf(OverloadedException.class)
+          .hasMessageContainingAll("waits for a checkpoint", "Team.onCall");
+      assertThat(group.member(2).log().summary().get().detail()).contains("Team.onCall");
       Service<Team> mended = Service.of(Team::new, MendedAssign.class);
       group.upgrade(1, mended);
       group.upgrade(2, mended);
-      assertThat(last.get()).isOne();
+      assertThat(group.member(1).submit(new MendedAssign(true)).get()).isOne();
     }
   }
 }

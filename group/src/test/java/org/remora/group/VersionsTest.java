@@ -255,7 +255,9 @@ class VersionsTest {
 
   @Test
   void bytesThatComeBeforeTheFoundingAreKept() throws Exception {
-    try (var group = Tills.seeded(TestGroup.of(3, Two.SERVICE), byzantine).build()) {
+    var builder = Tills.seeded(TestGroup.of(3, Two.SERVICE), byzantine);
+    // A Byzantine group that has service-rules from its beginning would refuse them.
+    try (var group = (byzantine ? builder.set("byzantine.features", "limits") : builder).build()) {
       for (int member = 1; member <= 3; member++) {
         group.restart(member).log().append(Two.SERVICE.encode(new Two.Add(1)));
       }

@@ -19,6 +19,7 @@ import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.group.config.Trust;
+import org.remora.memory.release.Release;
 import org.remora.socket.Endpoint;
 
 /**
@@ -144,8 +145,20 @@ record NewGroup(
   }
 
   String trusts() {
-    return new Trust(isByzantine(), addresses(Port.REPLICA), addresses(Port.MEMORY), lyingMemories)
+    int spare = (memoryHosts.size() - lyingMemories - 1) / 2;
+    int faults = Math.min((hosts.size() - 1) / 2, fitsFaults() ? spare : hosts.size());
+    return new Trust(
+            isByzantine(), addresses(Port.REPLICA), addresses(Port.MEMORY), faults, lyingMemories)
         .line();
+  }
+
+  /** Whether the replicas are on the machines of the first memories. */
+  private boolean isTogether() {
+    return Collections.indexOfSubList(memoryHosts, hostsOf(Port.REPLICA)) == 0;
+  }
+
+  boolean fitsFaults() {
+    return lyingMemories > 0 && isTogether();
   }
 
   private List<String> hostsOf(Port port) {
@@ -293,6 +306,11 @@ record NewGroup(
       text.append("  run: first # needs a new name whenever the group starts again without data\n");
       text.append("  administrator: 1\n");
       text.append("  signed-notes: true\n");
+      text.append(
+          "  features: " + String.join(" ", Release.CURRENT.features()) + " # never change it\n");
+      if (fitsFaults()) {
+        text.append("  fit-faults: true\n");
+      }
       if (service.equals("coordination")) {
         text.append("  limit-servers: true\n");
       }
@@ -329,7 +347,7 @@ record NewGroup(
    */
   List<Machine> machines() {
     List<Machine> machines = new ArrayList<>();
-    boolean together = Collections.indexOfSubList(memoryHosts, hostsOf(Port.REPLICA)) == 0;
+    boolean together = isTogether();
     for (int n = 1; n <= hosts.size(); n++) {
       List<String> files =
           together ? memberNeeds("process-" + n, "memory-" + n) : memberNeeds("process-" + n);

@@ -111,6 +111,7 @@ final class Predecessor {
       section.put("memories", NewGroup.MEMORIES);
     }
     section.put("lying-memories", Integer.toString(next.lyingMemories()));
+    section.put("fit-faults", Boolean.toString(next.fitsFaults()));
     section.put("succeeds", FOLDER + NewGroup.FILE);
     section.put("state", STATE);
     files.write(NewGroup.FILE, dump(yaml));

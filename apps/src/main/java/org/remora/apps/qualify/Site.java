@@ -32,7 +32,16 @@ final class Site {
 
   /** The settings of the section {@code byzantine} that identify the group, and tune nothing. */
   private static final Set<String> IDENTITY =
-      Set.of("members", "keys", "run", "memories", "administrator", "succeeds", "state");
+      Set.of(
+          "members",
+          "keys",
+          "run",
+          "memories",
+          "administrator",
+          "succeeds",
+          "state",
+          "features",
+          "fit-faults");
 
   private final Path file;
   private final Group group;

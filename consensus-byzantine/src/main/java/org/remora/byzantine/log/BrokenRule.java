@@ -664,6 +664,14 @@ public enum BrokenRule {
         public boolean storesUnstableStates() {
           return false;
         }
+      }),
+  /** The leader decides an entry after one that is missing in its rings, if that one is decided. */
+  DECIDE_PAST_A_GAP(
+      new ByzantineLogRules() {
+        @Override
+        public boolean decidesWithoutGaps() {
+          return false;
+        }
       });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state

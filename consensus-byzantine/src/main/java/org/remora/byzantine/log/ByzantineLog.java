@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Statement;
@@ -24,6 +25,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.release.Release;
 
 /**
  * A replicated log that tolerates Byzantine replicas. This record is its configuration, which must
@@ -73,6 +75,7 @@ import org.remora.memory.ValueWriter;
  *     trusted. See {@link #withLyingMemories}
  * @param removed the numbers whose replica is gone. See {@link #withRemoved}
  * @param removedMemories the numbers whose memory is gone
+ * @param features those that are on before the first entry. See {@link #withFeatures}
  */
 public record ByzantineLog(
     int number,
@@ -92,7 +95,8 @@ public record ByzantineLog(
     Value group,
     int lyingMemories,
     ProcessSet removed,
-    ProcessSet removedMemories) {
+    ProcessSet removedMemories,
+    List<String> features) {
   /** The most replicas of a log. */
   public static final int PROCESSES_MAX = 15;
 
@@ -189,6 +193,14 @@ public record ByzantineLog(
     }
     Objects.requireNonNull(predecessor);
     Objects.requireNonNull(group);
+    features = List.copyOf(new TreeSet<>(features));
+    for (String feature : features) {
+      if (!Release.CURRENT.features().contains(feature)) {
+        throw new IllegalArgumentException(
+            "Remora %s has no feature '%s', only %s"
+                .formatted(Release.CURRENT.version(), feature, Release.CURRENT.features()));
+      }
+    }
   }
 
   /** A log from which only whole machines were removed. */
@@ -228,7 +240,8 @@ public record ByzantineLog(
         group,
         lyingMemories,
         removed,
-        removed);
+        removed,
+        List.of());
   }
 
   /** A log without removed machines. */
@@ -359,6 +372,25 @@ public record ByzantineLog(
         0,
         0,
         Value.EMPTY);
+  }
+
+  /**
+   * This log for at most {@code count} Byzantine replicas. Fewer replicas then sign each entry, and
+   * a liar is left behind sooner. The number is part of the log's identity.
+   */
+  public ByzantineLog withFaults(int count) {
+    return with(draft -> draft.faults = count);
+  }
+
+  /**
+   * This log with {@linkplain Release#features features} that are on from its beginning, so that no
+   * liar can keep them off. They are part of the log's identity. A successor has the features of
+   * its predecessor's state instead.
+   *
+   * @throws IllegalArgumentException if this release lacks one
+   */
+  public ByzantineLog withFeatures(List<String> names) {
+    return with(draft -> draft.features = names);
   }
 
   /** This log with a ring of {@code entries} entries. */
@@ -498,6 +530,7 @@ public record ByzantineLog(
     int lyingMemories = lyingMemories();
     ProcessSet removed = removed();
     ProcessSet removedMemories = removedMemories();
+    List<String> features = features();
   }
 
   private ByzantineLog with(Consumer<Draft> change) {
@@ -521,7 +554,8 @@ public record ByzantineLog(
         draft.group,
         draft.lyingMemories,
         draft.removed,
-        draft.removedMemories);
+        draft.removedMemories,
+        draft.features);
   }
 
   Config config() {
@@ -543,7 +577,8 @@ public record ByzantineLog(
             ? "byzantine-log"
             : "byzantine-log-" + HexFormat.of().formatHex(identity(group).toBytes(), 0, 8),
         removed,
-        removedMemories);
+        removedMemories,
+        predecessor.length() == 0 ? features : List.of());
   }
 
   /** The most bytes of a command. */
@@ -621,6 +656,10 @@ public record ByzantineLog(
     if (!removedMemories.equals(removed)) {
       settings.putInt(0); // No machine has this number.
       removedMemories.stream().forEach(settings::putInt);
+    }
+    if (!features.isEmpty()) {
+      settings.putInt(-1);
+      features.forEach(feature -> settings.putValue(Value.of(feature)));
     }
     return Statement.digest(settings.toValue());
   }

@@ -422,6 +422,10 @@ final class HealthMonitor {
     return all;
   }
 
+  String missingCheckpoint() {
+    return "the log waits for a checkpoint, but " + core.executor.machine.trouble();
+  }
+
   private String detail(Health health) {
     String silent = "replicas " + silent() + " do not answer";
     Successor successor = core.executor.successor();
@@ -431,7 +435,7 @@ final class HealthMonitor {
     }
     String trouble = core.executor.machine.trouble();
     if (!health.serves() && !trouble.isEmpty() && core.checkpoints.isAtLimit()) {
-      return "the log waits for a checkpoint, but " + trouble;
+      return missingCheckpoint();
     }
     // A liar can sign any state. That matters only if the correct replicas cannot go on alone.
     String stall = health.serves() && silent().isEmpty() ? "" : core.divergence.stall();
@@ -439,7 +443,8 @@ final class HealthMonitor {
       return silent().isEmpty() ? stall : silent + "; " + stall;
     }
     return switch (health) {
-      case UP, ENDED, DISK_FAILS, NOT_MEMBER -> "";
+      case UP -> core.speed.relaxation();
+      case ENDED, DISK_FAILS, NOT_MEMBER -> "";
       case DEGRADED -> String.join("; ", weaknesses());
 
       case BEHIND -> core.missingEntries();

@@ -174,7 +174,11 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
   }
 
   private void send(Value command, CompletableFuture<Value> result) {
-    core.requests.append(command, relay(result, LogAdapter::ofCommand));
+    if (core.checkpoints.isBlocked()) {
+      overloaded(result, "command rejected: " + monitor.missingCheckpoint());
+    } else {
+      core.requests.append(command, relay(result, LogAdapter::ofCommand));
+    }
   }
 
   @Override

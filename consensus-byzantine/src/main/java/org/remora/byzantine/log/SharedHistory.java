@@ -142,7 +142,7 @@ public final class SharedHistory {
             proofs.signatures(),
             machine,
             new Unanswered());
-    executor.checks.amongLiars();
+    executor.begin();
     if (base.index() > 0) {
       executor.restore(stateOf(first));
     } else if (beginning != null) {

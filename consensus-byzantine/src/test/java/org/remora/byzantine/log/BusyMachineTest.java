@@ -119,7 +119,7 @@ class BusyMachineTest {
   void aLeaderThatIsEverSlowerDoesNotLengthenIt() {
     start((from, index) -> from == 1 ? 10 * index : 0, process -> process);
     scene.pass(20 * TIMEOUT);
-    assertThat(epoch()).isEqualTo(2);
+    assertThat(epoch()).isEqualTo(3);
     assertThat(scene.replicas).allMatch(r -> r.core.timeout.nanos() == Scene.LOG.patienceNanos());
   }
 }

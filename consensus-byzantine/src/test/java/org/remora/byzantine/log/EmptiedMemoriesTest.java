@@ -253,6 +253,11 @@ class EmptiedMemoriesTest {
     scene.run(() -> scene.replica(2).core.status.epoch() == 4, 50_000);
     assertThat(scene.replica(2).core.status.epoch()).isEqualTo(4);
     var command = scene.append(2, "first");
+    scene.pass(30);
+    if (!command.isDone()) { // The same actives get another epoch.
+      scene.replica(1).core.votes.want(7);
+      scene.replica(2).core.votes.want(7);
+    }
     scene.run(() -> command.isDone() || scene.replica(2).core.status.epoch() > 10, 50_000);
     reported.clear();
     scene.replica(1).core.votes.leave();

@@ -154,6 +154,17 @@ final class Executions {
     return false;
   }
 
+  /** The first step that the model rejects in one of the first seeds, in a run that stays safe. */
+  Optional<String> rejectedStep(long seeds, long eventsMax) {
+    Trial limited = trial.eventsMax(eventsMax);
+    return LongStream.rangeClosed(1, seeds)
+        .mapToObj(seed -> limited.run(draw(seed)))
+        .filter(run -> limited.require(ReplicasProgram.SAFETY).counterexample(run).isEmpty())
+        .flatMap(run -> limited.require(ReplicasProgram.MODEL).counterexample(run).stream())
+        .map(Counterexample::wrong)
+        .findFirst();
+  }
+
   /**
    * The first plan with disks that fails here, by safety or by progress, but not if all rules are
    * kept.

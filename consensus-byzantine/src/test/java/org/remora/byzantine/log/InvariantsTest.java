@@ -47,7 +47,8 @@ class InvariantsTest {
                     || (unsigned && message.kind() == Kind.SIGNED && message.index() > 0)
                 ? null
                 : message;
-    Scene scene = new Scene(Scene.LOG.withCheckpoints(3, 6), new Delays.Script() {}, losses, rules);
+    Scene scene =
+        new Scene(Scene.PATIENT.withCheckpoints(3, 6), new Delays.Script() {}, losses, rules);
     Invariants leader = new Invariants(scene.replica(1).core);
     scene.pass(20);
     for (int i = 0; i < 8 && leader.check() == null; i++) {

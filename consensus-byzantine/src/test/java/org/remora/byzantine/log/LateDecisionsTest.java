@@ -29,7 +29,7 @@ class LateDecisionsTest {
     int last = 10; // Process 1 leads epochs 1, 4, 7 and 10.
     Scene scene =
         new Scene(
-            Scene.LOG,
+            Scene.PATIENT,
             new Delays.Script() {
               @Override
               public boolean delaysWrite(int memory, long epoch, int register, Value value) {

@@ -15,7 +15,7 @@ import org.remora.memory.Value;
  * decide nothing.
  */
 class LongHistoriesTest {
-  private static final ByzantineLog LOG = Scene.LOG.withCheckpoints(3, 6);
+  private static final ByzantineLog LOG = Scene.PATIENT.withCheckpoints(3, 6);
   private static final int EPOCHS = 10; // Process 1 leads epochs 1, 4, 7 and 10.
 
   /** The index with which the last epoch begins at replica 2. */

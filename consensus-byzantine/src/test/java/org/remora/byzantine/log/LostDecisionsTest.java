@@ -268,6 +268,7 @@ class LostDecisionsTest {
     scene.pass(20);
     assertThat(signed).extracting(Message::index).containsExactly(1L);
 
+    scene.liars.add(2);
     Core liar = scene.replica(2).core;
     LogHead empty = new LogHead(2, 0, liar.history.identity());
     var signatures = new TreeMap<Integer, Value>();
@@ -286,6 +287,8 @@ class LostDecisionsTest {
     scene.pass(5);
     await(scene, 3, "second");
     scene.pass(20);
+    assertThat(String.valueOf(scene.model.rejected))
+        .startsWith(rules.certifiesExactly() ? "null" : "a certificate is made");
     return new Applied(scene, 1, 3);
   }
 

@@ -24,6 +24,7 @@ import org.remora.memory.Value;
 class OldHistoriesTest {
   private static Scene run(ByzantineLogRules rules) {
     Scene scene = new Scene(new Delays.Script() {}, rules);
+    scene.liars.add(1);
     scene.pass(20);
     scene.endEpoch();
     var decided = scene.append(2, "decided");
@@ -72,5 +73,6 @@ class OldHistoriesTest {
     Scene scene = run(BrokenRule.PREFER_THE_LONGEST.rules());
     assertThat(scene.replica(3).core.status.failure())
         .hasMessageContaining("two conflicting histories were decided");
+    assertThat(scene.model.rejected).startsWith("an active begins");
   }
 }

@@ -158,6 +158,7 @@ class RandomRunsTest {
         "STOP_IN_SILENCE",
         "REPLAY_UNCHECKED",
         "DROP_UNSTABLE_STATES",
+        "DECIDE_PAST_A_GAP",
         "DROP_SIGNED_TAIL",
         "APPLY_ALL_KEPT",
         "FORGET_BEFORE_STABLE",

@@ -79,6 +79,8 @@ final class ReplicasProgram implements Program {
   static final Requirement SAFETY =
       Requirement.of(
           "safety", run -> ((ReplicasProgram) run.program()).violation(run.world()).orElse(null));
+  static final Requirement MODEL =
+      Requirement.of("the model", run -> ((ReplicasProgram) run.program()).model.rejected);
   private static final Requirement LIVENESS =
       Requirement.of("liveness", run -> ((ReplicasProgram) run.program()).stall());
 
@@ -138,6 +140,7 @@ final class ReplicasProgram implements Program {
   private RandomDisks disks;
   private LyingMemories memories;
   private OutputMonitor monitor;
+  private ModelCheck model;
 
   /** The earlier runs of correct replicas. */
   private final List<ByzantineReplica> ended = new ArrayList<>();
@@ -155,7 +158,7 @@ final class ReplicasProgram implements Program {
             LogWorlds.of(processes, 3, (processes - 1) / 2, behaviours)
                 .setting("slow-checkpoints", 0, 1)
                 .setting("checkpoint-delays", 1, 200))
-        .require(SAFETY, LIVENESS)
+        .require(SAFETY, MODEL, LIVENESS)
         .eventsMax(RESTLESS_EVENTS + (1L + RollingRestart.MEMORIES_MAX) * CALM_EVENTS_MAX)
         .shrinkEventsMax(5_000_000);
   }
@@ -209,6 +212,7 @@ final class ReplicasProgram implements Program {
     monitor = new OutputMonitor(log.config(), memories::lies, ledger::fail);
     rolling = new RollingRestart(plan);
     liars = plan.byzantine().keySet();
+    model = new ModelCheck(log.config(), plan.memories(), liars::contains, memories::lies);
     if (hasLearners) {
       learners =
           new Learners(log, rules, ledger, liars, journal -> compare(0, journal), this::padded);
@@ -256,7 +260,10 @@ final class ReplicasProgram implements Program {
         monitor.watch(
             new MessageInterceptor(memories.deceive(member(process)), script),
             archive,
-            watched -> log.replica(watched, journal).archive(archive).rules(rules).start());
+            watched ->
+                model.watch(
+                    watched,
+                    held -> log.replica(held, journal).archive(archive).rules(rules).start()));
     journals.add(journal);
     correct.add(invariants.watch(replica));
     seen.add(new Seen(replica.core));
@@ -318,7 +325,7 @@ final class ReplicasProgram implements Program {
             if (count++ < most && correct.contains(replica)) {
               String command = self + "." + start + "." + count;
               ledger.append(command, replica.append(padded(command, coin)), why -> false);
-              ledger.read(command, replica.read(Value.EMPTY), why -> false);
+              ledger.read(command, model.read(replica), why -> false);
               clock.after(coin.below(pace), this);
             } else {
               ledger.close(work);

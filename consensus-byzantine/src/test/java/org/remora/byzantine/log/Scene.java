@@ -1,7 +1,9 @@
 package org.remora.byzantine.log;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -22,11 +24,20 @@ final class Scene {
   static final ByzantineLog LOG =
       ByzantineLog.of(0, 3).withRing(4).withPatienceNanos(100 * Clock.DELAY_NANOS);
 
+  /** For scripts that end each epoch themselves, while the leader lacks signatures. */
+  static final ByzantineLog PATIENT = LOG.withPatienceNanos(800 * Clock.DELAY_NANOS);
+
   final ByzantineLog log;
   final SimWorld world;
   final List<Delays> processes = new ArrayList<>();
   final List<ByzantineReplica> replicas = new ArrayList<>();
   final List<Journal> journals = new ArrayList<>();
+
+  /** The replicas that the {@link #model} takes for liars. */
+  final Set<Integer> liars = new HashSet<>();
+
+  final ModelCheck model;
+
   private final InvariantChecker invariants = new InvariantChecker();
 
   Scene(Delays.Script script, ByzantineLogRules rules) {
@@ -69,12 +80,13 @@ final class Scene {
       IntFunction<ByzantineLogRules> rules) {
     this.log = log;
     this.world = world;
+    model = new ModelCheck(log.config(), world.memories(), liars::contains, memory -> false);
     world.defineEverywhere(log.region());
     for (int p = 1; p <= log.processes(); p++) {
       Delays process = wrapper.apply(world.process(p));
       processes.add(process);
       journals.add(new Journal());
-      replicas.add(invariants.watch(log.join(process, journals.get(p - 1), rules.apply(p))));
+      replicas.add(join(process, rules.apply(p)));
     }
     world.onRestart(
         again -> {
@@ -82,10 +94,13 @@ final class Scene {
           processes.set(again.self() - 1, process);
           int number = again.self();
           journals.set(number - 1, new Journal());
-          replicas.set(
-              number - 1,
-              invariants.watch(log.join(process, journals.get(number - 1), rules.apply(number))));
+          replicas.set(number - 1, join(process, rules.apply(number)));
         });
+  }
+
+  private ByzantineReplica join(ProcessContext process, ByzantineLogRules rules) {
+    Journal journal = journals.get(process.self() - 1);
+    return invariants.watch(model.watch(process, held -> log.join(held, journal, rules)));
   }
 
   /** Whether a register holds a mark; else it is of a ring. */

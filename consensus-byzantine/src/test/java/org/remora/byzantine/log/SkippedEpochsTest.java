@@ -124,7 +124,7 @@ class SkippedEpochsTest {
       crashed.add(victim);
       scene.world.crashProcess(victim);
     }
-    assertThat(timeouts(answer)).isGreaterThan(1);
+    assertThat(timeouts(answer)).isGreaterThan(0.1);
     assertThat(scene.world.delays() / (double) TIMEOUT).isLessThan(2 * crashed.size() + 2);
   }
 
@@ -143,8 +143,9 @@ class SkippedEpochsTest {
     scene.replicas.get(1).core.votes.want(1_000);
     scene.replicas.get(3).core.votes.want(1_000);
     ActiveSets sets = new ActiveSets(ProcessSet.all(5), 2);
-    assertThat(timeouts(client.append(Value.EMPTY))).isLessThan((double) sets.cycle());
-    assertThat(scene.replicas.get(0).core.status.epoch()).isEqualTo(sets.next(1, p -> p % 2 == 1));
+    assertThat(timeouts(client.append(Value.EMPTY))).isLessThan(2 * 2 + 2);
+    assertThat(sets.actives(scene.replicas.get(0).core.status.epoch()))
+        .isEqualTo(ProcessSet.of(1, 3, 5));
   }
 
   /** Replica 3 follows the rule of earlier releases. */

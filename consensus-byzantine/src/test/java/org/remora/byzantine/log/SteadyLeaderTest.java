@@ -23,7 +23,7 @@ class SteadyLeaderTest {
   private boolean stalls;
   private DiskScene.Loss loss = (from, to, message) -> false;
 
-  /** The delays by which the proposals of replica 1 are late. */
+  /** The delays by which requests reach replica 1 late. */
   private int late;
 
   private void start() {
@@ -44,7 +44,7 @@ class SteadyLeaderTest {
             Scene.LOG,
             memories,
             (from, to, message, send) -> {
-              if (message.kind() == Kind.PROPOSE && from == 1 && late > 0) {
+              if (message.kind() == Kind.REQUEST && to == 1 && late > 0) {
                 scene.world.process(1).clock().after(late * D, send);
                 return null;
               }

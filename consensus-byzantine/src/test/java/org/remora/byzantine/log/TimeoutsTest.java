@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.memory.Clock;
 import org.remora.sim.Fault;
 
 /**
- * Tests that the timeout doubles after each cycle of epochs without a decision, and that the next
- * decision resets it. A restart in a high epoch must not raise it.
+ * Tests that the timeout doubles after each round of failed epochs without a decision, and that the
+ * next decision resets it. A restart in a high epoch must not raise it.
  */
 class TimeoutsTest {
   /** The leader of this epoch is process 1, and process 2 is the other active. */
@@ -47,30 +48,35 @@ class TimeoutsTest {
     assertThat(scene.replica(3).core.status.epoch()).isGreaterThan(EPOCH);
   }
 
-  /** The beginning of the epoch is slow, so that the timer is set again, and long. */
+  /** No epoch begins, until the timeout is far beyond that of a busy machine. */
   @Test
   void aDecisionShortensTheTimerThatIsSet() {
     List<Runnable> late = new ArrayList<>();
+    boolean[] stalls = {true};
     Scene scene =
         new Scene(
             Scene.LOG,
             (from, to, message, send) -> {
-              if (message.kind() == Kind.START && message.epoch() == EPOCH) {
+              if (message.kind() == Kind.START && message.epoch() > 1 && stalls[0]) {
                 late.add(send);
                 return null;
               }
               return message;
             });
-    enter(scene, EPOCH);
-    scene.passUntil(CRASH - 500);
+    scene.pass(20);
+    scene.endEpoch();
+    Core second = scene.replica(2).core;
+    scene.run(() -> second.timeoutNanos() >= 256 * Scene.LOG.patienceNanos(), 200_000);
+    scene.pass(100);
+    stalls[0] = false;
     late.forEach(Runnable::run);
-    var first = scene.append(2, "first");
-    scene.run(first::isDone, 20_000);
-    assertThat(scene.replica(2).core.status.epoch()).isEqualTo(EPOCH);
-    scene.passUntil(CRASH);
-    scene.world.crashProcess(1);
-    var second = scene.append(2, "second");
-    scene.passUntil(CRASH + 1_000);
-    assertThat(second).isDone();
+    scene.run(scene.append(2, "first")::isDone, 20_000);
+    int leader = second.status.leader();
+    long crashedAt = scene.world.now();
+    scene.world.crashProcess(leader);
+    var next = scene.append(1 + leader % 3, "second");
+    scene.run(next::isDone, 20_000);
+    assertThat(scene.world.now() - crashedAt).isLessThan(100 * Scene.LOG.patienceNanos());
+    assertThat(next).isDone();
   }
 }

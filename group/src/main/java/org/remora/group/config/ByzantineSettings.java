@@ -1,5 +1,6 @@
 package org.remora.group.config;
 
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.remora.byzantine.log.ByzantineLog;
 
@@ -43,7 +44,8 @@ final class ByzantineSettings {
     int standard = (int) TimeUnit.NANOSECONDS.toMillis(log.patienceNanos());
     int millis = number(part, "timeout-millis", standard, 1, TIMEOUT_MILLIS_MAX);
     int every = number(part, "checkpoint-entries", log.checkpointEvery(), 1, 1 << 20);
-    return log.withPatienceNanos(TimeUnit.MILLISECONDS.toNanos(millis))
+    return withFeatures(part, log)
+        .withPatienceNanos(TimeUnit.MILLISECONDS.toNanos(millis))
         .withLyingMemories(lying)
         .withRing(number(part, "ring", RING, 2, RING_MAX))
         .withEntryBytes(number(part, "entry-bytes", ENTRY_BYTES, BYTES_MIN, BYTES_MAX))
@@ -51,6 +53,23 @@ final class ByzantineSettings {
         .withCheckpointBytes(
             number(part, "checkpoint-bytes", log.checkpointBytes(), BYTES_MIN, 1 << 30))
         .withChunkBytes(number(part, "chunk-bytes", log.chunkBytes(), BYTES_MIN, BYTES_MAX));
+  }
+
+  private static ByzantineLog withFeatures(YamlMap part, ByzantineLog log) {
+    return part.has("features")
+        ? part.value("features", names -> log.withFeatures(List.of(names.strip().split("[\\s,]+"))))
+        : log;
+  }
+
+  /**
+   * Lowers f to the number of memories that a quorum can spare, if the section asks for that. No
+   * more machines can fail anyway.
+   */
+  static ByzantineLog fitted(YamlMap part, ByzantineLog log, int memories) {
+    int spare = memories - log.removedMemories().size() - log.quorum(memories);
+    return GroupFile.is("fit-faults", part) && log.lyingMemories() > 0
+        ? log.withFaults(Math.min(log.faults(), spare))
+        : log;
   }
 
   private static int lying(String text) {

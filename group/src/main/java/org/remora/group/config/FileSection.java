@@ -149,6 +149,12 @@ public enum FileSection {
       state | none | path | The final state of that group.
       lying-memories | 0 | memories | How many memories may lie: b of at least 3b + 1. With 0, all \
       are trusted. Only a successor changes it.
+      fit-faults | `false` | `true` or `false` | If memories may lie, f is at most the number of \
+      memories that a quorum can spare: 2 of 7 replicas, not 3. `init` writes `true` where replicas \
+      and memories share their machines. Only a successor changes it.
+      features | none | names | The [features](../UPGRADING.md#features) that are on from the first \
+      entry, so that no liar keeps them off. With `service-rules`, a typed service applies no \
+      command before f + 1 replicas have founded it. `init` writes all. It cannot be changed.
       timeout-millis | 200 | milliseconds | The time without a decision after which a replica asks \
       for another leader; at most 60,000. It may change with a rolling restart.
       ring | 16 | entries | Each leader's entries at a memory; 2 to 4,096.

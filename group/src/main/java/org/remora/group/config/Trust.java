@@ -14,17 +14,23 @@ import org.remora.socket.Endpoint;
 /**
  * Says whom a group trusts. Members with the same host in their addresses share a machine.
  *
- * @param byzantine whether fewer than half of the replicas may lie
+ * @param byzantine whether replicas may lie
+ * @param faults how many may
  * @param lyingMemories how many memories may lie
  */
 public record Trust(
-    boolean byzantine, List<Endpoint> replicas, List<Endpoint> memories, int lyingMemories) {
+    boolean byzantine,
+    List<Endpoint> replicas,
+    List<Endpoint> memories,
+    int faults,
+    int lyingMemories) {
   /** The trust of a group. */
   public static Trust of(Group group) {
     return new Trust(
         group.toleratesLies(),
         present(group.replicas(), group.removed()),
         present(group.memories(), group.removedMemories()),
+        group.toleratesLies() ? ByzantineGroup.of(group).log().faults() : 0,
         group.lyingMemories());
   }
 
@@ -40,7 +46,7 @@ public record Trust(
     if (!byzantine) {
       return "every machine: members may crash, but none may lie";
     }
-    String liars = faults() + " of " + replicas.size() + " replicas";
+    String liars = faults + " of " + replicas.size() + " replicas";
     if (lyingMemories == 0) {
       return "the host of every memory: " + liars + " may lie, but no memory";
     }
@@ -57,13 +63,9 @@ public record Trust(
 
   /** The hosts with more replicas or memories than may lie. Each of them can fork the log. */
   public Set<String> crowdedHosts() {
-    Set<String> hosts = new TreeSet<>(withMoreThan(faults(), replicas));
+    Set<String> hosts = new TreeSet<>(withMoreThan(faults, replicas));
     hosts.addAll(withMoreThan(lyingMemories, memories));
     return hosts;
-  }
-
-  private int faults() {
-    return (replicas.size() - 1) / 2;
   }
 
   private static List<String> withMoreThan(int most, List<Endpoint> members) {

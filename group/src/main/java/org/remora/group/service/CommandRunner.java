@@ -56,6 +56,9 @@ final class CommandRunner {
     if (core.isRestoring()) {
       throw new IllegalStateException("the group is restoring a backup");
     }
+    if (core.awaitsFounding()) {
+      throw new IllegalStateException("the group is not founded yet");
+    }
     return run(origin, index, command, false);
   }
 

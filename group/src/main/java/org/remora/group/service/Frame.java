@@ -24,6 +24,9 @@ public final class Frame {
   /** Whether the log has had a {@link Control#BEGIN}. */
   boolean begun;
 
+  /** Whether it had this frame from its beginning, and applies no command before it is founded. */
+  boolean foundsFirst;
+
   /** Whether the group may be a new one: no command has succeeded since it began. */
   boolean blank;
 
@@ -121,7 +124,7 @@ public final class Frame {
     }
     ValueWriter out =
         new ValueWriter()
-            .putByte(begun ? 1 : 0)
+            .putByte(foundsFirst ? 2 : begun ? 1 : 0)
             .putByte(blank ? 1 : 0)
             .putByte(founded ? 1 : 0)
             .putInt(version)
@@ -158,7 +161,9 @@ public final class Frame {
     Frame frame = new Frame();
     if (isFramed(snapshot)) {
       ValueReader in = new ValueReader(bytesOf(snapshot));
-      frame.begun = in.takeByte() == 1;
+      int beginning = in.takeByte();
+      frame.begun = beginning > 0;
+      frame.foundsFirst = beginning == 2;
       frame.blank = in.takeByte() == 1;
       frame.founded = in.takeByte() == 1;
       frame.version = in.takeInt();

@@ -90,7 +90,8 @@ final class HeapState implements ApplicationState {
         snapshots.testIfAtMost(TESTED_BYTES_MAX);
       } catch (IllegalArgumentException lossy) {
         if (!core.hasJoined || core.watcher != null) {
-          throw new LinkageError("no snapshot after " + name + ": " + lossy.getMessage(), lossy);
+          throw new LinkageError(
+              "no snapshot after " + name + " or an earlier command: " + lossy.getMessage(), lossy);
         }
         uses.put(name, TESTS_MAX);
         LoggerFactory.getLogger(Service.class)
@@ -159,7 +160,7 @@ final class HeapState implements ApplicationState {
       return Value.EMPTY;
     }
     // The copy also resets the new fields, whose values depend on when each replica was upgraded.
-    Object changed = program.restore(first == null ? migration.before().encodeState(get()) : first);
+    Object changed = program.restore(first == null ? before(migration) : first);
     Value encoded = Value.EMPTY;
     for (var steps = migration.steps().iterator(); steps.hasNext(); ) {
       steps.next().accept(changed);
@@ -175,6 +176,17 @@ final class HeapState implements ApplicationState {
       snapshots.bytes = Math.max(snapshots.bytes, first == null ? 0 : first.length());
     }
     return encoded;
+  }
+
+  private Value before(Migration migration) {
+    try {
+      return migration.before().encodeState(get());
+    } catch (IllegalArgumentException lossy) {
+      throw new IllegalStateException(
+          "the state before it cannot be saved, so a command must first replace this value: "
+              + lossy.getMessage(),
+          lossy);
+    }
   }
 
   @Override

@@ -154,6 +154,11 @@ public final class ServiceCore {
     return frame.hasLimits || !program.isInDatabase();
   }
 
+  /** Whether commands are refused. A liar's command could otherwise forestall the founding. */
+  boolean awaitsFounding() {
+    return frame.foundsFirst && !frame.founded;
+  }
+
   boolean isRestoring() {
     ProposalVotes.Vote chosen = frame.blank ? frame.proposals.chosen(voters) : null;
     return frame.partial || (chosen != null && chosen.kind() == ProposalVotes.Kind.RESTORE);
@@ -185,7 +190,7 @@ public final class ServiceCore {
     try {
       if (Control.is(command) && takesControl()) {
         result = control(origin, index, command);
-      } else if (changesLimits(origin, index, command) || switchesRulesOn(origin, command)) {
+      } else if (changesLimits(origin, index, command) || switchesRulesOn(origin, index, command)) {
         result = Value.EMPTY;
         listener.run();
       } else {
@@ -218,11 +223,17 @@ public final class ServiceCore {
     return false;
   }
 
-  private boolean switchesRulesOn(Origin origin, Value command) {
+  private boolean switchesRulesOn(Origin origin, long index, Value command) {
     boolean does = command.equals(Control.RULES_ON) && origin.equals(Control.LOG);
     if (does && !frame.hasRules) {
       frame.hasRules = true;
       agreed = Agreed.of(program, frame, voters);
+    }
+    if (does && index == 0 && !frame.founded) {
+      // No member of this log can run an earlier release, and it has had no command.
+      frame.begun = true;
+      frame.blank = true;
+      frame.foundsFirst = true;
     }
     return does;
   }

@@ -494,7 +494,8 @@ public final class ServiceDriver implements AutoCloseable {
         || (!frame.begun && voter != null && voter.isRestoring())) {
       return "too few replicas have the same backup and program";
     }
-    if (needsFounding && (wanted == ProposalVotes.Kind.FOUND || !core.isUsed)) {
+    if (core.awaitsFounding()
+        || (needsFounding && (wanted == ProposalVotes.Kind.FOUND || !core.isUsed))) {
       return "too few replicas run the same program to found the group";
     }
     // Without a shape, new commands cannot be told from old ones, and would precede the migration.

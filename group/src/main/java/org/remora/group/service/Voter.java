@@ -206,7 +206,7 @@ final class Voter {
    * @param mayOffer false to withdraw this replica's vote
    */
   @Nullable Value next(ProcessSet members, boolean mayOffer) {
-    wasNew |= !core.isUsed;
+    wasNew |= !core.isUsed || core.awaitsFounding();
     Frame frame = core.frame;
     if (!frame.begun) {
       return core.takesControl() ? begin(members) : null;

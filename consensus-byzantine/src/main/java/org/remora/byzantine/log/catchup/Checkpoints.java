@@ -89,6 +89,9 @@ public final class Checkpoints {
   /** The index of the last captured state while its size is unknown; else 0. */
   private long unsized;
 
+  /** Whether no replica could save the state of the last checkpoint. */
+  private boolean isUnsavable;
+
   /** The proof of the state that is being hashed, if that has become stable meanwhile. */
   private Value hashingProof = Value.EMPTY;
 
@@ -274,7 +277,17 @@ public final class Checkpoints {
         || executor.end() > index();
   }
 
+  /** Whether the log is at its limit, and has no checkpoint that could become stable. */
+  public boolean isBlocked() {
+    Snapshot newest = snapshots.newest();
+    return isUnsavable
+        && unsized == 0
+        && isAtLimit()
+        && (newest == null || newest.checkpoint.index() <= index());
+  }
+
   private void sized(Snapshot snapshot) {
+    isUnsavable = false;
     unsized = 0;
     interval = Math.max(config.checkpointBytes(), snapshot.bytes());
   }
@@ -321,6 +334,7 @@ public final class Checkpoints {
   /** All replicas skip this checkpoint, so all keep their interval. */
   private void skipped(long index) {
     unsized = index == unsized ? 0 : unsized;
+    isUnsavable = true;
     process.execute(
         () -> {
           if (!status.isStopped()) {

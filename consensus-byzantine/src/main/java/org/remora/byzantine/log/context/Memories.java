@@ -4,8 +4,6 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -77,11 +75,8 @@ public final class Memories {
   /** The highest epoch in which this run's mark has reached a quorum. */
   private long committed;
 
-  /** The places in the cycle of epochs at which this leader's last proposal had a change. */
-  private final BitSet tried = new BitSet();
-
-  /** If memories may lie: by place in the cycle, the memory of the last such change; 0 for all. */
-  private final Map<Integer, Integer> lastChanged = new TreeMap<>();
+  /** If memories may lie: the memory of this leader's last proposed change; 0 for all, or −1. */
+  private int lastChanged = -1;
 
   /** The memories whose seats this replica has wanted to change at any time in this epoch. */
   private final BitSet pursued = new BitSet();
@@ -104,7 +99,7 @@ public final class Memories {
     this.status = status;
     this.history = history;
     for (int memory = 1; memory <= process.memories(); memory++) {
-      budgets.add(new SeatBudget(process.clock(), config.patienceNanos(), sets.cycle()));
+      budgets.add(new SeatBudget(process.clock(), config.patienceNanos(), sets.round()));
       Memory first =
           rules.ignored(config.removedMemories()).contains(memory)
               ? new RemovedMemory(memory)
@@ -220,7 +215,6 @@ public final class Memories {
       if (!next.equals(roster)) {
         roster = next;
         changes++;
-        tried.clear();
       }
     }
   }
@@ -292,19 +286,14 @@ public final class Memories {
 
   /**
    * For the leader: the roster of the current epoch. An active may be unable to confirm a change.
-   * So after a change that has failed, the same actives are once asked for none.
+   * So after an epoch that has not begun, none is proposed.
    */
   public Roster propose(Roster base) {
     List<Integer> unsettled = unsettled(base);
-    if (unsettled.isEmpty()) {
+    if (unsettled.isEmpty() || !status.mayChangeRoster()) {
       return base;
     }
-    int place = (int) (status.epoch() % sets.cycle());
-    tried.flip(place);
-    if (!tried.get(place)) {
-      return base;
-    }
-    List<Integer> changed = config.trustsMemories() ? unsettled : inTurn(place, unsettled);
+    List<Integer> changed = config.trustsMemories() ? unsettled : inTurn(unsettled);
     return base.with(
         status.epoch(),
         clients.size(),
@@ -312,18 +301,14 @@ public final class Memories {
   }
 
   /**
-   * All seats the first time, and then one after the other. The actives may never agree on a liar's
-   * seat, and that must not hold up the others.
+   * All seats, and then one after the other. The actives may never agree on a liar's seat, and that
+   * must not hold up the others.
    */
-  private List<Integer> inTurn(int place, List<Integer> unsettled) {
-    Integer last = lastChanged.putIfAbsent(place, 0);
-    if (last == null) {
-      return unsettled;
-    }
-    int next =
-        unsettled.stream().filter(memory -> memory > last).findFirst().orElse(unsettled.get(0));
-    lastChanged.put(place, next);
-    return List.of(next);
+  private List<Integer> inTurn(List<Integer> unsettled) {
+    int last = lastChanged;
+    lastChanged =
+        last < 0 ? 0 : unsettled.stream().filter(memory -> memory > last).findFirst().orElse(0);
+    return lastChanged == 0 ? unsettled : List.of(lastChanged);
   }
 
   /** For another active: whether it wants each change that the leader proposes. */

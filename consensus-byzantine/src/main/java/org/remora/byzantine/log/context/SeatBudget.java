@@ -7,9 +7,9 @@ import org.remora.memory.Clock;
  * name new incarnations without end, and another one to each replica. Safety does not depend on
  * this class.
  *
- * <p>After three cycles of epochs the replica pauses its efforts for {@value #PAUSE_MIN} timeouts.
+ * <p>After three rounds of epochs the replica pauses its efforts for {@value #PAUSE_MIN} timeouts.
  * Each further pause is twice as long, up to {@value #PAUSE_MAX}. A correct memory is taken up
- * within two cycles, or after a pause.
+ * within these, or after a pause.
  */
 final class SeatBudget {
   private static final int PAUSE_MIN = 64;
@@ -25,10 +25,10 @@ final class SeatBudget {
   /** The length of the last pause, in timeouts. */
   private long pause;
 
-  SeatBudget(Clock clock, long timeoutNanos, long cycle) {
+  SeatBudget(Clock clock, long timeoutNanos, long round) {
     this.clock = clock;
     this.timeoutNanos = timeoutNanos;
-    epochsMax = 3 * cycle;
+    epochsMax = 3 * round;
   }
 
   /** Whether the replica asks for no change of the seat now. */

@@ -17,6 +17,11 @@ public final class Status {
   /** The highest epoch of which a certificate was seen. */
   private long begun = -1;
 
+  /** Whether this process has waited long in an epoch after that; and so before the current one. */
+  private boolean stalls;
+
+  private boolean hadStalled;
+
   /** The highest epoch in which an earlier run of this process may have signed something. */
   private long signedBefore = Long.MAX_VALUE;
 
@@ -62,6 +67,7 @@ public final class Status {
   /** Makes a higher epoch the current one. */
   public void enter(long number) {
     epoch = number;
+    hadStalled = stalls;
     leader = sets.leader(number);
     active = sets.actives(number).contains(self);
   }
@@ -69,6 +75,26 @@ public final class Status {
   /** A certificate of that epoch was seen. */
   public void begun(long number) {
     begun = Math.max(begun, number);
+    stalls &= !hasBegun();
+  }
+
+  /** The highest epoch of which a certificate was seen; −1 for none. */
+  public long lastBegun() {
+    return begun;
+  }
+
+  /** This process has waited for half of the timeout. */
+  public void waitedLong() {
+    stalls |= epoch > 0 && !hasBegun();
+  }
+
+  /**
+   * Whether the leader of this epoch may propose another roster. A lying memory can make correct
+   * actives disagree on that, so nobody is blamed if such an epoch does not begin. The next one has
+   * no such excuse.
+   */
+  public boolean mayChangeRoster() {
+    return !hadStalled;
   }
 
   /** A quorum of the memories was read, and their best certificate has this index. */

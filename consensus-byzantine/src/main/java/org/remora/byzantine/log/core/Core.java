@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.core;
 
+
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.catchup.AnswerLimits;
@@ -347,6 +348,9 @@ public final class Core {
 
     @Override
     public void vote() {
+      if (status.leads()) {
+        epoch.accuseSlowest();
+      }
       votes.timedOut(timer.nanos());
     }
   }
@@ -365,7 +369,9 @@ public final class Core {
     @Override
     public void late() {
       epoch.signatures.show();
-      if (epoch.hasFullRing()) {
+      // A correct leader then sends a certificate or names a signer, so that it is not blamed.
+      boolean waits = !status.leads() && status.hasBegun() && timer.isLate(requests.since());
+      if (epoch.hasFullRing() || waits) {
         epoch.relay.ask();
       }
       requests.spread();
@@ -507,9 +513,12 @@ public final class Core {
     }
     epoch.leave();
     fetcher.clear();
-    if (context.memories().leavesEpoch()) {
-      timer.excuseEpoch(); // Else a lying memory doubles the timeout again and again.
+    if (timer.isLate() || speed.isLate()) {
+      votes.blameLeader(); // With one correct vote, liars could end the epoch before all others.
     }
+    // Without the excuse, a lying memory would double the timeout again and again.
+    timer.leaves(context.memories().leavesEpoch());
+    speed.leaves();
     status.enter(number);
     epoch = new Epoch(context, parts);
     votes.entered(number);

@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.core;
 
+
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
@@ -81,7 +82,7 @@ public final class Lifecycle {
 
   /** Brings the replica to the state that its disk describes, or stops it. */
   void recover() {
-    core.executor.checks.amongLiars();
+    core.executor.begin();
     core.executor.machine.allowPauses(archive, () -> context.process().execute(this::pauseEnded));
     RequestExecutor.Predecessor before = beginning;
     beginning = null;

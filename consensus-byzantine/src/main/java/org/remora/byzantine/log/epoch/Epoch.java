@@ -59,6 +59,7 @@ public final class Epoch {
   private final Parts parts;
   private final EpochState state;
   private final EpochChange change;
+  private final SignerWatch watch;
 
   /** Null unless this process signs as an active and does not lead. */
   private final @Nullable Cosigner cosigner;
@@ -85,21 +86,10 @@ public final class Epoch {
         new EpochChange(
             context, state, history, parts.fetcher, parts.checkpoints, parts.mark, new Changed());
     NewEpoch newEpoch = new NewEpoch(context, history, parts.fetcher);
+    watch = new SignerWatch(context, state, parts, signatures);
     leading =
         status.leads()
-            ? new Leader(
-                context,
-                state,
-                newEpoch,
-                signatures,
-                history,
-                parts.disk,
-                parts.decider,
-                parts.checkpoints,
-                parts.mark,
-                parts.ring,
-                parts.batches,
-                this::proposed)
+            ? new Leader(context, state, newEpoch, signatures, watch, parts, this::proposed)
             : null;
     cosigner =
         leading == null && state.actives.contains(self)
@@ -117,6 +107,7 @@ public final class Epoch {
     @Override
     public void arrived() {
       parts.votes.arrived();
+      watch.arrived();
       if (cosigner != null) {
         cosigner.arrived();
       }
@@ -141,7 +132,9 @@ public final class Epoch {
   }
 
   private void signatureAdded() {
-    if (cosigner != null || relay.isAsked() || parts.pace.needsCertificate()) {
+    // A restarted replica has rejoined only with a certificate of its own.
+    boolean rejoins = leading == null && !status.hasRejoined();
+    if (cosigner != null || rejoins || relay.isAsked() || parts.pace.needsCertificate()) {
       signatures.show();
     } else if (leading != null) {
       leading.signed();
@@ -215,6 +208,11 @@ public final class Epoch {
     return leading != null && leading.hasFullRing();
   }
 
+  /** This process leads, and finds that the certificates come too slowly. */
+  public void accuseSlowest() {
+    watch.accuseSlowest();
+  }
+
   /** A request is waiting. */
   public void requested() {
     if (leading != null) {
@@ -260,6 +258,7 @@ public final class Epoch {
       }
       case SIGNED -> {
         if (state.actives.contains(from) && (from != state.leader || leading == null)) {
+          watch.signed(from, message.index());
           signatures.add(from, message.head(), message.signature());
           if (from == state.leader && cosigner != null) {
             cosigner.retry();

@@ -121,7 +121,9 @@ final class EpochChange {
       readMarks(
           marks -> {
             if (marks.head().epoch() == epoch.number
-                && (marks.head().index() > history.decided().index || !memories.isCommitted())) {
+                && (marks.head().index() > history.decided().index
+                    || !memories.isCommitted()
+                    || !status.hasRejoined())) {
               follow(marks.certificate(), marks.head());
             }
           });

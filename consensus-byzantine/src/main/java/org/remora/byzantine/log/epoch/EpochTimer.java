@@ -30,9 +30,8 @@ import org.remora.memory.Clock;
  * all others. After the whole timeout it votes to leave the epoch, unless slow memories explain the
  * wait.
  *
- * <p>The set of signers changes from epoch to epoch, and rotates through all possible sets ({@link
- * ActiveSets}). The timeout doubles after each full rotation without a decision. It is at least the
- * {@link Timeout}, which adapts to a busy machine.
+ * <p>The timeout doubles after each {@linkplain ActiveSets#round round} of epochs that have failed
+ * without a decision. It is at least the {@link Timeout}, which adapts to a busy machine.
  */
 public final class EpochTimer {
   private static final int DOUBLINGS_MAX = 10;
@@ -66,11 +65,13 @@ public final class EpochTimer {
   /** The highest index that a correct process has decided. */
   private long decidedElsewhere;
 
+  /** The number of epochs that have failed since the last decision. */
+  private long failures;
+
   /**
-   * The last epoch in which something was decided here; before the first decision, the first epoch
-   * that this process has entered.
+   * Whether this process has waited for half of the timeout in this epoch, and not decided since.
    */
-  private long lastUseful;
+  private boolean isLate;
 
   /**
    * The highest index of the {@linkplain #rumoured claims} that wait for a check; 0 if none does.
@@ -196,30 +197,52 @@ public final class EpochTimer {
 
   /** Something was decided here. A timer that was set for a longer timeout is set again. */
   public void decided() {
-    if (lastUseful < status.epoch()) {
-      lastUseful = status.epoch();
-      if (timer != null) {
-        timer.cancel();
-        timer = null;
-        watch();
-      }
+    boolean wasDoubled = failures >= sets.round();
+    failures = 0;
+    isLate = false;
+    if (wasDoubled && timer != null) {
+      timer.cancel();
+      timer = null;
+      watch();
     }
   }
 
-  /** The epoch ends for a reason that says nothing about the speed of the machines. */
-  public void excuseEpoch() {
-    lastUseful = status.epoch();
+  /** Whether this process has been waiting for at least half of the timeout. */
+  public boolean isLate() {
+    return isLate(since());
+  }
+
+  /** Whether a wait from this time on has lasted for half of the timeout. */
+  public boolean isLate(long since) {
+    return since < Long.MAX_VALUE && clock.now() - countsFrom(since) >= nanos() / 2;
+  }
+
+  /**
+   * This process is about to enter another epoch.
+   *
+   * @param isExcused whether a lying memory may have ended the current one
+   */
+  public void leaves(boolean isExcused) {
+    if (isExcused) {
+      failures = 0;
+      timeout.excuseEpoch();
+      timeout.left();
+    } else if (status.hasBegun() || (isLate && !status.mayChangeRoster())) {
+      failures += isLate ? 1 : 0;
+      timeout.left();
+    }
     timeout.excuseEpoch();
+    isLate = false;
   }
 
   /** This process has entered an epoch. All waiting starts anew. */
   public void entered() {
     // A new roster is progress, too. An idle log takes up a memory without any decision.
-    if (lastUseful == 0 || rosters != memories.changes()) {
+    if (rosters != memories.changes()) {
       rosters = memories.changes();
-      lastUseful = status.epoch();
+      failures = 0;
     }
-    timeout.entered();
+
     entered = clock.now();
     decided.restart(decidedElsewhere);
     covered.restart(0);
@@ -265,8 +288,25 @@ public final class EpochTimer {
 
   /** The current timeout. */
   public long nanos() {
-    long cycles = (status.epoch() - lastUseful) / sets.cycle();
-    return Math.max(timeout.nanos(), config.patienceNanos() << Math.min(cycles, DOUBLINGS_MAX));
+    long rounds = failures / sets.round();
+    return Math.max(timeout.nanos(), config.patienceNanos() << Math.min(rounds, DOUBLINGS_MAX));
+  }
+
+  /** This process has waited for at least half of the timeout. */
+  void waitedLong() {
+    isLate = true;
+    status.waitedLong();
+    timeout.late();
+  }
+
+  /** The wait after which this process votes. */
+  long voteNanos() {
+    return Math.max(nanos(), timeout.explainedNanos());
+  }
+
+  /** As {@link Pauses#shorten}. */
+  long countsFrom(long since) {
+    return timeout.pauses.shorten(since);
   }
 
   private void expired(long lateNanos) {
@@ -283,13 +323,12 @@ public final class EpochTimer {
       return;
     }
     long waited = clock.now() - since;
-    if (clock.now() - timeout.pauses.shorten(since)
-        >= Math.max(nanos(), timeout.explainedNanos())) {
+    if (clock.now() - countsFrom(since) >= voteNanos()) {
       listener.expired();
     }
     // Only the vote is put off. This process may have missed entries during its pause.
     if (waited >= nanos() / 2 && !timeout.pauses.isPaused()) {
-      timeout.late();
+      waitedLong();
       timeout.trips.measure();
       listener.late();
       if (missing() < Long.MAX_VALUE || !status.hasBegun()) {

@@ -60,6 +60,7 @@ final class Leader {
   private final EpochState epoch;
   private final NewEpoch newEpoch;
   private final SignatureCollector signatures;
+  private final SignerWatch watch;
   private final History history;
   private final Disk disk;
   private final Decider decider;
@@ -96,7 +97,6 @@ final class Leader {
   /**
    * The leader of one epoch.
    *
-   * @param batches supplies the requests for the next entry; empty if none is waiting
    * @param proposed gets the index of each new entry
    */
   Leader(
@@ -104,13 +104,8 @@ final class Leader {
       EpochState epoch,
       NewEpoch newEpoch,
       SignatureCollector signatures,
-      History history,
-      Disk disk,
-      Decider decider,
-      Checkpoints checkpoints,
-      CertificateWriter mark,
-      RingWriter ring,
-      Supplier<List<Request>> batches,
+      SignerWatch watch,
+      Epoch.Parts parts,
       LongConsumer proposed) {
     config = context.config();
     process = context.process();
@@ -122,13 +117,14 @@ final class Leader {
     this.epoch = epoch;
     this.newEpoch = newEpoch;
     this.signatures = signatures;
-    this.history = history;
-    this.disk = disk;
-    this.decider = decider;
-    this.checkpoints = checkpoints;
-    this.mark = mark;
-    this.ring = ring;
-    this.batches = batches;
+    this.watch = watch;
+    history = parts.history();
+    disk = parts.disk();
+    decider = parts.decider();
+    checkpoints = parts.checkpoints();
+    mark = parts.mark();
+    ring = parts.ring();
+    batches = parts.batches();
     gatherer = new EntryGatherer(context, batches, this::requested);
     this.proposed = proposed;
   }
@@ -216,6 +212,7 @@ final class Leader {
         .filter(active -> active != self)
         .forEach(active -> peers.send(active, first));
     ring.begin(epoch.number, this::acknowledged);
+    watch.sent(first.index());
     signatures.add(self, first.head(), first.signature());
     if (!rules.marksFirst()) {
       last = beginning;
@@ -312,6 +309,7 @@ final class Leader {
     ring.write(
         node.index,
         new RingEntry(epoch.number, node.index, node.entry, signed.signature, hash).encode());
+    watch.sent(node.index);
     signatures.add(self, signed.head, signed.signature);
   }
 
@@ -334,10 +332,14 @@ final class Leader {
 
   /** Decides, in order, the entries that a quorum of the memories has. */
   private void acknowledged() {
-    underWay.headMap(history.decided().index, true).clear();
+    // A decided entry may be missing in the rings, if a later epoch has decided it. A reader stops
+    // at that gap, and misses all entries after it. So only this epoch's marks can stand for one.
+    long skipped = rules.decidesWithoutGaps() ? mark.covered() : history.decided().index;
+    underWay.headMap(skipped, true).clear();
     Node decided = null;
     while (!underWay.isEmpty() && ring.isAtQuorum(underWay.firstKey())) {
       decided = underWay.pollFirstEntry().getValue();
+      watch.decided(decided.index);
     }
     if (decided != null) {
       decider.decide(decided);

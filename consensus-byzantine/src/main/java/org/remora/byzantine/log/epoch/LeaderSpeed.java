@@ -1,10 +1,12 @@
 package org.remora.byzantine.log.epoch;
 
+import java.util.Locale;
 import java.util.function.LongSupplier;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ActiveSets;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 
 /**
@@ -28,7 +30,7 @@ import org.remora.memory.Clock;
  * <p>The cause may be another active, which delays its signatures. The leader decides without them,
  * so its requests are not late. From a lead of one timeout on, a follower therefore asks for
  * certificates ({@link CertificateRelay}). The leader then judges, too, by the age of its oldest
- * entry without a certificate.
+ * entry without a certificate, and names the slowest signer.
  *
  * <p>Three rules protect correct leaders:
  *
@@ -38,26 +40,29 @@ import org.remora.memory.Clock;
  *   <li>A Byzantine sender may give a request to the followers but not to the leader, so that the
  *       leader seems slow. Normally a follower forwards only overdue requests to the leader. Once
  *       the lead reaches one timeout, well before the vote, it forwards each request without delay.
- *   <li>If replacing leaders has not helped, the follower assumes overload, under which every
- *       leader seems slow. It then doubles the allowed delay instead of voting. A steady overload
- *       therefore causes a bounded number of votes. The allowed delay is halved again once the
- *       samples have stayed far below it for a long time.
+ *   <li>If a whole {@linkplain ActiveSets#round round} of epochs was slow, one of them had only
+ *       correct actives, so the cause is overload. The allowed delay then doubles, up to half of
+ *       the timeout. A steady overload therefore causes a bounded number of votes. The delay is
+ *       halved again once the samples have stayed far below it for a long time.
  * </ul>
  *
- * <p>The last rule needs a test for whether replacing leaders has helped. In each epoch, a fixed
- * set of processes signs the log, and the leader is one of them. The epochs go through these sets
- * in a cycle ({@link ActiveSets}). In at least one epoch of each cycle, all signers are correct.
- * Suppose that a whole cycle has passed since the follower's first vote with the current allowed
- * delay, and the current leader is too slow as well. Then even a correct leader with correct
- * signers was replaced, so further votes are unlikely to help.
+ * <p>A liar can cause the overload. So the longer delay holds only while the log decides at least a
+ * quarter as many bytes as it did then.
  */
 public final class LeaderSpeed {
   private static final int SAMPLES = 8;
   private static final int TIMEOUTS_TO_VOTE = 3;
+
+  /** The followers replace a slow leader well within so many timeouts. */
+  private static final int KEPT = 32;
+
+  /** A single pause of a signer can exceed the leader's short lead, but shows as so few waits. */
+  private static final int WAITS_OF_A_PAUSE = 2;
+
   private static final int LEAD_TO_HALVE = 256 * SAMPLES;
 
-  /** After this many doublings the allowed delay is at least the timeout. */
-  public static final int DOUBLINGS_MAX = 6;
+  /** After this many doublings the allowed delay is half of the longest timeout. */
+  public static final int DOUBLINGS_MAX = 5 + Timeout.DOUBLINGS_MAX;
 
   /** Acts when requests are late. */
   public interface Listener {
@@ -75,6 +80,7 @@ public final class LeaderSpeed {
   }
 
   private final Config config;
+  private final ByzantineLogRules rules;
   private final Clock clock;
   private final ActiveSets sets;
   private final Status status;
@@ -91,6 +97,11 @@ public final class LeaderSpeed {
   /** The lead of late time over other time in this epoch, in nanoseconds; never negative. */
   private long lead;
 
+  /** The number of different late waits since the lead was 0, and the beginning of the last. */
+  private int waits;
+
+  private long lastWait;
+
   /** The late time since the last sample. */
   private long late;
 
@@ -102,8 +113,13 @@ public final class LeaderSpeed {
   /** The lead of samples within a quarter of the allowed delay over the others; never negative. */
   private int fast;
 
-  /** The epoch of the first vote with the current allowed delay; 0 if there was none. */
-  private long firstVote;
+  /** The number of slow epochs in a row, and whether only {@link Pace} found the last one slow. */
+  private long slowEpochs;
+
+  private long enteredAt;
+
+  private boolean onlyStarved;
+  private final Load load;
 
   /** The remaining samples after the end of help, in which a single late one renews it. */
   private int probation;
@@ -121,6 +137,7 @@ public final class LeaderSpeed {
   public LeaderSpeed(
       Context context, Timeout timeout, Pace pace, LongSupplier oldestRequest, Listener listener) {
     config = context.config();
+    rules = context.rules();
     clock = context.clock();
     sets = context.sets();
     status = context.status();
@@ -129,6 +146,7 @@ public final class LeaderSpeed {
     this.pace = pace;
     this.listener = listener;
     allowed = config.promptNanos();
+    load = new Load(clock, config.patienceNanos(), pace::decidedBytes);
   }
 
   /** How often the allowed delay is doubled. */
@@ -136,9 +154,64 @@ public final class LeaderSpeed {
     return doublings;
   }
 
+  /** Describes how far this judge is relaxed now, for an operator; empty if it is not. */
+  public String relaxation() {
+    if (!load.isAsHigh() || (doublings == 0 && pace.factor() == 1)) {
+      return "";
+    }
+    long nanos = Math.max(allowedNanos(doublings), pace.limitNanos());
+    return String.format(
+        Locale.ROOT,
+        "all leaders were slow under this load, so one may delay a request by %.1f ms",
+        nanos / 1e6);
+  }
+
+  /** Whether requests have been late for a timeout, or the leader's certificates for half of it. */
+  public boolean isLate() {
+    return lead >= toSpread();
+  }
+
+  private long toSpread() {
+    return status.leads() ? config.patienceNanos() / 2 : config.patienceNanos();
+  }
+
+  /** The leader judges only once a follower has asked. It must name a signer before they vote. */
+  private long toVote() {
+    long ofFollowers = Math.max(TIMEOUTS_TO_VOTE * config.patienceNanos(), timeout.nanos());
+    return status.leads() ? Math.max(toSpread(), ofFollowers / 6) : ofFollowers;
+  }
+
+  /** This process is about to enter another epoch. */
+  public void leaves() {
+    // A leader cannot tell whether it was too slow. It was not if the others have kept it for long.
+    boolean isUnknown =
+        status.leads() && !isLate() && clock.now() - enteredAt < KEPT * timeout.nanos();
+    if (status.hasBegun()
+        && !isUnknown) { // A liar can end the epochs of correct leaders early, so those must not
+      // count as slow.
+      slowEpochs = isLate() || !rules.relaxesAfterSlowEpochs() ? slowEpochs + 1 : 0;
+    }
+    if (slowEpochs >= sets.round()) {
+      slowEpochs = 0;
+      boolean wasRelaxed = load.isAsHigh();
+      load.remember();
+      if (wasRelaxed || (doublings == 0 && pace.factor() == 1)) {
+        pace.relax();
+        allow(onlyStarved ? doublings : Math.min(DOUBLINGS_MAX, doublings + 1));
+      }
+    }
+  }
+
+  private long allowedNanos(int times) {
+    long least = Math.max(config.promptNanos(), timeout.trips.explainedNanos());
+    return Math.max(least, Math.min(least << times, timeout.nanos() / 2));
+  }
+
   /** This process has entered an epoch. */
   public void entered() {
+    enteredAt = clock.now();
     lead = 0;
+    waits = 0;
     late = 0;
     oldest = Long.MAX_VALUE;
     voted = false;
@@ -152,7 +225,7 @@ public final class LeaderSpeed {
    * requests to all, because the other followers may have none by which to judge the leader.
    */
   public boolean spreads(boolean own) {
-    return lead >= config.patienceNanos() && (own || !voted);
+    return isLate() && (own || !voted);
   }
 
   /** The oldest request may have changed. Schedules the next sample if one waits. */
@@ -185,32 +258,36 @@ public final class LeaderSpeed {
     look();
     long age = oldest < Long.MAX_VALUE ? looked - timeout.pauses.shorten(oldest) : 0;
     // The time for which this process itself has stood still does not count against the leader.
-    long lateTime = doublings == DOUBLINGS_MAX ? 0 : Math.max(0, late - overdue);
-    boolean onlyStarved = 2 * lateTime <= pause;
-    if (pace.sample(timeout.trips.last()) && doublings < DOUBLINGS_MAX) {
+    long lateTime = Math.max(0, late - overdue);
+    boolean isRelaxed = load.isAsHigh();
+    boolean isOverdue = 2 * lateTime > pause;
+    if (pace.sample(timeout.trips.last(), isRelaxed)) {
       lateTime = Math.max(lateTime, pause - overdue);
     }
+    onlyStarved = 2 * lateTime > pause ? !isOverdue : onlyStarved;
     late = 0;
-    allowed = Math.max(config.promptNanos(), timeout.trips.explainedNanos()) << doublings;
-    if (lateTime > 0 || age > config.promptNanos() << doublings) {
+    allowed = allowedNanos(isRelaxed ? doublings : 0);
+    if (lateTime > 0 || age > config.promptNanos() << (isRelaxed ? doublings : 0)) {
       timeout.trips.measure();
     }
     fast = age <= allowed / 4 && lateTime < pause / 2 ? fast + 1 : Math.max(0, fast - 1);
     if (fast == LEAD_TO_HALVE) {
       allow(Math.max(0, doublings - 1));
     }
-    long toSpread = config.patienceNanos();
-    long toVote = Math.max(TIMEOUTS_TO_VOTE * toSpread, timeout.nanos());
+    long toSpread = toSpread();
+    long toVote = toVote();
     long before = lead;
     lead = Math.max(0, Math.min(toVote, lead + 2 * lateTime - pause));
+    waits = lead == 0 ? 0 : waits + (lateTime > 0 && oldest != lastWait ? 1 : 0);
+    lastWait = oldest;
     if (relapses(2 * lateTime > pause) || (lead >= toSpread && lateTime > 0)) {
       listener.askForCertificates();
     }
     if (!voted && before < toSpread && lead >= toSpread) {
       listener.spread();
-    } else if (!voted && lead == toVote) {
-      tooSlow(onlyStarved);
-    } else if (lead == toVote && looked - votedAt >= config.patienceNanos()) {
+    } else if (lead == toVote
+        && (!status.leads() || waits > WAITS_OF_A_PAUSE)
+        && (!voted || looked - votedAt >= config.patienceNanos())) {
       vote(); // A held vote lapses, and the message that releases one may get lost.
     }
     watch();
@@ -231,19 +308,6 @@ public final class LeaderSpeed {
     return isLate;
   }
 
-  private void tooSlow(boolean onlyStarved) {
-    if (firstVote > 0 && status.epoch() - firstVote >= sets.cycle()) {
-      pace.suspend();
-      allow(onlyStarved ? doublings : doublings + 1);
-      lead = 0;
-      return;
-    }
-    if (firstVote == 0) {
-      firstVote = status.epoch();
-    }
-    vote();
-  }
-
   private void vote() {
     voted = true;
     votedAt = looked;
@@ -252,7 +316,7 @@ public final class LeaderSpeed {
 
   private void allow(int times) {
     doublings = times;
-    firstVote = 0;
+
     fast = 0;
   }
 }

@@ -32,8 +32,10 @@ public final class Pace {
   /** Senders beyond this number share their counts. */
   private static final int SENDERS = 1024;
 
-  /** For so many timeouts nobody counts as starved after {@link #suspend}. */
-  private static final int SUSPENSION = 4096;
+  /** For so many timeouts {@link #relax} holds. */
+  private static final int RELAXED_TIMEOUTS = 4096;
+
+  private static final int FACTOR_MAX = 1024;
 
   private static final long NONE = Long.MAX_VALUE;
 
@@ -54,7 +56,12 @@ public final class Pace {
 
   private long roundTrip;
   private long step;
-  private long suspendedAt = NONE;
+
+  /** By how much the limit is relaxed, since when, and whether the load calls for that now. */
+  private int factor = 1;
+
+  private long relaxedAt;
+  private boolean isRelaxed;
 
   /** Whether the next certificate begins a step, and when the last step began. */
   private boolean due;
@@ -91,7 +98,15 @@ public final class Pace {
   }
 
   private long limit(long unit) {
-    return Math.max(config.jitterNanos(), STEPS * unit);
+    return Math.max(config.jitterNanos(), STEPS * unit) * (isRelaxed ? factor : 1);
+  }
+
+  long decidedBytes() {
+    return history.decided().bytes;
+  }
+
+  int factor() {
+    return factor;
   }
 
   /** A request was applied. It has waited since a time, at which so many bytes were decided. */
@@ -106,10 +121,10 @@ public final class Pace {
   }
 
   /** Whether a sender was starved since the last call. The round trip is 0 if it is unknown. */
-  boolean sample(long roundTripNanos) {
-    boolean judges =
-        suspendedAt == NONE || (clock.now() - suspendedAt) / SUSPENSION > config.patienceNanos();
-    boolean found = starved && judges && context.rules().judgesEachSender();
+  boolean sample(long roundTripNanos, boolean isLoadAsHigh) {
+    factor = (clock.now() - relaxedAt) / RELAXED_TIMEOUTS > config.patienceNanos() ? 1 : factor;
+    isRelaxed = isLoadAsHigh;
+    boolean found = starved && context.rules().judgesEachSender();
     roundTrip = roundTripNanos;
     // A step that was measured in a busy moment must not excuse a liar for good.
     boolean isOld = step > 0 && clock.now() - began >= config.patienceNanos();
@@ -119,11 +134,10 @@ public final class Pace {
     return found;
   }
 
-  /**
-   * Even correct leaders were too slow, so steps are no measure for these machines or this load.
-   */
-  void suspend() {
-    suspendedAt = clock.now();
+  /** Even correct leaders were too slow, so a request may take four times as long. */
+  void relax() {
+    factor = Math.min(FACTOR_MAX, 4 * factor);
+    relaxedAt = clock.now();
   }
 
   /** From now on, a sender is starved if its next request is slow. */

@@ -1,9 +1,11 @@
 package org.remora.byzantine.log.epoch;
 
+import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Context;
@@ -15,6 +17,7 @@ import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.memory.CertificateWriter;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
 /**
@@ -119,6 +122,25 @@ public final class SignatureCollector {
         return;
       }
     }
+  }
+
+  /** The other actives that have not validly signed what the leader has signed at an index. */
+  ProcessSet lacking(long index) {
+    SortedMap<Integer, Share> shares = byIndex.getOrDefault(index, Collections.emptySortedMap());
+    Share leaders = shares.get(epoch.leader);
+    if (leaders == null) {
+      return ProcessSet.none();
+    }
+    LogHead head = new LogHead(epoch.number, index, leaders.hash);
+    Roster roster = Roster.attachedTo(leaders.signature);
+    IntPredicate hasSigned =
+        signer -> {
+          Value signature = signature(signer, head);
+          return signature != null
+              && Roster.attachedTo(signature).equals(roster)
+              && proofs.isSigned(signer, head, signature);
+        };
+    return ProcessSet.of(epoch.cosigners.stream().filter(hasSigned.negate()).toArray());
   }
 
   private boolean show(LogHead head, SortedMap<Integer, Share> shares) {

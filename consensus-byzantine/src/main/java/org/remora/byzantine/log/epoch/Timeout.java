@@ -11,7 +11,7 @@ import org.remora.memory.Clock;
  * <ul>
  *   <li>A timer of this process ran more than a quarter of the timeout late.
  *   <li>A round trip to a quorum of the memories took more than an eighth of the timeout.
- *   <li>A whole cycle of short epochs has ended, and in each this process waited for half of the
+ *   <li>A whole round of short epochs has ended, and in each this process waited for half of the
  *       timeout. One of these epochs had only correct actives, so they too were too slow.
  * </ul>
  *
@@ -35,7 +35,7 @@ public final class Timeout {
 
   private final long configured;
   private final Clock clock;
-  private final long cycle;
+  private final long round;
 
   /** The number of doublings after the last observation, and its time. */
   private int doublings;
@@ -56,7 +56,7 @@ public final class Timeout {
     configured = context.config().patienceNanos();
     clock = context.clock();
     pauses = new Pauses(clock);
-    cycle = context.sets().cycle();
+    round = context.sets().round();
     trips = new RoundTrips(context, this::answered);
   }
 
@@ -105,8 +105,8 @@ public final class Timeout {
     late = false;
   }
 
-  /** This process has entered another epoch. */
-  void entered() {
+  /** This process leaves an epoch that it has not just skipped. */
+  void left() {
     if (!late || calmSince(lateAt) > 0) {
       inARow = 0;
     } else {
@@ -114,7 +114,7 @@ public final class Timeout {
     }
     late = false;
     enteredAt = clock.now();
-    if (inARow >= cycle) {
+    if (inARow >= round) {
       inARow = 0;
       raise();
     }

@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.format;
 
+import java.util.List;
 import org.remora.byzantine.Certificate;
 import org.remora.memory.OwnSlot;
 import org.remora.memory.ProcessSet;
@@ -25,7 +26,8 @@ public record Config(
     int lyingMemories,
     String regionName,
     ProcessSet removed,
-    ProcessSet removedMemories) {
+    ProcessSet removedMemories,
+    List<String> features) {
   /** Upper bound for the numbers of a request and a signature of its own. */
   public static final int REQUEST_BYTES = 128;
 

@@ -23,8 +23,8 @@ public record Message(Kind kind, long epoch, long index, Value hash, Value body,
   /** Says what the fields of a message mean. */
   public enum Kind {
     /**
-     * The sender wishes for {@code epoch}. If memories may lie, {@code body} has the signed wishes
-     * that it knows.
+     * The sender wishes for {@code epoch}. If memories may lie, {@code body} begins with the signed
+     * wishes that it knows. Its complaints follow, which releases up to 0.4 do not read.
      */
     WISH(1),
     /** To the leader: the sender's {@link EpochReport} for {@code epoch} is in {@code body}. */

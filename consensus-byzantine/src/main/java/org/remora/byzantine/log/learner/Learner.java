@@ -129,7 +129,7 @@ public final class Learner {
     executor =
         new RequestExecutor(
             config, rules, process.signer(), proofs.signatures(), machine, new Results());
-    executor.checks.amongLiars();
+    executor.begin();
     submissions = new Submissions(config, clock, rules, exchanges, this::rejected);
     sources = new Sources(config, clock, carrier, needed, this::rejected, submissions::resend);
     reports = new Reports(config, rules, sources, proofs.identity());

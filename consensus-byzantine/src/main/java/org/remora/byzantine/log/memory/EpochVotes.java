@@ -14,13 +14,18 @@ import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Suspects;
 import org.remora.memory.Clock;
 import org.remora.memory.EarlierRuns;
+import org.remora.memory.MalformedValueException;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
 
 /**
  * Handles the votes to move to a later epoch, that is, to another leader. Such a vote is called a
@@ -30,6 +35,9 @@ import org.remora.memory.Value;
  * their own. A process joins the wish for an epoch that b + 1 memories report, so that one of them
  * does not lie. It enters the epoch once a quorum has. If memories may lie, {@link SignedWishes}
  * come first.
+ *
+ * <p>A replica that has waited in vain also complains about the culprit. The replicas then skip the
+ * epochs whose actives are {@link Suspects}.
  */
 public final class EpochVotes {
   private final Config config;
@@ -45,6 +53,19 @@ public final class EpochVotes {
   private final int quorum;
   private final LongConsumer reached;
   private final SignedWishes wishes;
+  private final Complaints complaints;
+
+  /** The epoch that the administrator has last asked for. */
+  private long chosen;
+
+  /** When this process has begun to count the epochs that it skips, and their number. */
+  private long skipsSince;
+
+  private int skips;
+  private long enteredAt;
+
+  /** {@link Complaints#changes} at the last wish. */
+  private long sent;
 
   /** By process, the highest epoch that it has wished for. */
   private final long[] told;
@@ -91,6 +112,7 @@ public final class EpochVotes {
    */
   public EpochVotes(Context context, SignedWishes wishes, LongConsumer reached) {
     this.wishes = wishes;
+    complaints = new Complaints(context);
     config = context.config();
     process = context.process();
     memories = context.memories();
@@ -218,7 +240,14 @@ public final class EpochVotes {
   public void want(long epoch) {
     if (epoch >= told[self]) {
       told[self] = Math.max(epoch, wishes.proven());
-      peers.broadcast(Message.of(Kind.WISH, told[self], wishes.sign(told[self])));
+      Value signed = wishes.sign(told[self]);
+      Value reasons = complaints.encode(config.reportsBytes() - signed.length());
+      sent = complaints.changes();
+      peers.broadcast(
+          Message.of(
+              Kind.WISH,
+              told[self],
+              new ValueWriter().putBytes(signed).putBytes(reasons).toValue()));
       wishes.store();
       askAll();
       repeatLater();
@@ -246,10 +275,91 @@ public final class EpochVotes {
    */
   public void entered(long epoch) {
     heldUntil = Long.MIN_VALUE;
-    if (epoch > told[self]) {
-      want(epoch);
+    enteredAt = clock.now();
+    if (skipsSuspects()) {
+      return;
+    }
+    if (epoch > told[self] || sent < complaints.changes()) {
+      want(Math.max(epoch, told[self]));
     } else {
       askAll();
+    }
+  }
+
+  /**
+   * Wishes past an epoch that has not begun yet, if its actives are suspect. After a failure only
+   * the best ones will do. Otherwise all plausible ones get their turn, because a liar that nobody
+   * suspects may keep a memory out of the roster.
+   *
+   * <p>A replica skips at most n times in a timeout, so replicas with different complaints cannot
+   * chase each other.
+   */
+  private boolean skipsSuspects() {
+    long epoch = status.epoch();
+    // A passive replica may notice only late that the epoch has begun.
+    boolean isNew = !status.hasBegun() && clock.now() - enteredAt <= config.turnNanos();
+    if (epoch == 0 || epoch == chosen || told[self] > epoch || !isNew) {
+      return false;
+    }
+    Suspects suspects = complaints.suspects();
+    long better = followsFailure() ? suspects.firstBest(epoch) : suspects.firstPlausible(epoch);
+    if (clock.now() - skipsSince >= config.patienceNanos()) {
+      skipsSince = clock.now();
+      skips = 0;
+    }
+    if (better == epoch || ++skips > config.processes()) {
+      return false;
+    }
+    want(better);
+    return true;
+  }
+
+  /** Whether a replica has complained since the last epoch that has begun. */
+  public boolean followsFailure() {
+    return complaints.existsSince(status.lastBegun());
+  }
+
+  /** Whether a process has wished for the current epoch, as each one does when it enters. */
+  public boolean hasAnnounced(int process) {
+    return told[process] >= status.epoch();
+  }
+
+  /** Whether this process has lately complained about another one. */
+  public boolean accuses(int process) {
+    return complaints.accuses(process);
+  }
+
+  /** This process is an active, and others have failed it. All replicas leave the epoch then. */
+  public void accuse(ProcessSet culprits) {
+    culprits.stream().forEach(complaints::accuse);
+    var unused = followComplaint();
+  }
+
+  /**
+   * Leaves an epoch at the word of one active. A liar gains nothing by that word: as an active it
+   * can end the epoch by silence, and it makes itself a suspect.
+   */
+  private boolean followComplaint() {
+    if (told[self] > status.epoch() + 1 || !complaints.divides(status.epoch())) {
+      return false;
+    }
+    long best = complaints.suspects().firstBest(status.epoch() + 1);
+    boolean isNews = best > told[self] || sent < complaints.changes();
+    if (isNews) {
+      want(best);
+    }
+    return isNews;
+  }
+
+  /**
+   * This process has waited long in the current epoch. It blames the leader, unless an active has
+   * named another culprit, or the epoch {@linkplain Status#mayChangeRoster may fail} by a memory.
+   */
+  public void blameLeader() {
+    if (status.epoch() > 0
+        && !complaints.divides(status.epoch())
+        && (status.hasBegun() || !status.mayChangeRoster())) {
+      complaints.accuse(status.leader());
     }
   }
 
@@ -264,12 +374,8 @@ public final class EpochVotes {
   }
 
   /**
-   * As {@link #leave}, after at least a timeout in this epoch. Skips the epochs with a silent
-   * active: one that has not wished for the current epoch, as each process does when it enters.
-   *
-   * <p>The wishes of all correct processes have arrived by now, if the timeout is long enough. So
-   * no correct process wishes past an epoch with only correct actives, and the f others cannot move
-   * a memory past it. Each cycle of epoch numbers therefore still has such an epoch that is tried.
+   * As {@link #leave}, after at least a timeout in this epoch. Complains about the leader, and
+   * about each process that has not {@linkplain #hasAnnounced announced} this epoch.
    *
    * <p>A passive replica holds this vote until another replica has voted. It may only be catching
    * up, and a vote cannot be withdrawn: it would count for the rest of the epoch. This saves no
@@ -292,9 +398,13 @@ public final class EpochVotes {
 
   private void vote() {
     heldUntil = Long.MIN_VALUE;
-    long current = status.epoch();
-    boolean skips = current > 0 && rules.skipsSilentActives();
-    want(Math.max(told[self], skips ? sets.next(current, p -> told[p] >= current) : current + 1));
+    blameLeader();
+    config.replicas().stream().filter(p -> !hasAnnounced(p)).forEach(complaints::accuse);
+    // A wish counts for all epochs before it. So one that may stay alone must not reach far, or the
+    // liars could lead the memories through all those epochs.
+    if (!followComplaint()) {
+      leave();
+    }
   }
 
   /**
@@ -320,6 +430,7 @@ public final class EpochVotes {
    */
   public void chosen(long epoch) {
     if (epoch > status.epoch() && epoch - status.epoch() <= sets.cycle()) {
+      chosen = epoch;
       want(epoch);
     }
   }
@@ -358,14 +469,29 @@ public final class EpochVotes {
     return ascending[ascending.length - 1 - config.faults()];
   }
 
-  /** Another process shows {@link SignedWishes}. */
-  public void shown(int from, Value signed) {
-    long before = wishes.proven();
-    if (!wishes.add(signed)) {
+  /** Another process shows {@link SignedWishes} and {@link Complaints}. */
+  public void shown(int from, Value body) {
+    long provenBefore = wishes.proven();
+    long changesBefore = complaints.changes();
+    if (!add(new ValueReader(body))) {
       peers.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);
     }
-    if (wishes.proven() > before) {
+    boolean hasWished =
+        complaints.changes() > changesBefore && (followComplaint() || skipsSuspects());
+    if (wishes.proven() > provenBefore && !hasWished) {
       want(told[self]);
+    }
+  }
+
+  private boolean add(ValueReader in) {
+    try {
+      boolean isValid = wishes.add(in);
+      if (isValid) {
+        complaints.add(in);
+      }
+      return isValid;
+    } catch (MalformedValueException garbage) {
+      return false;
     }
   }
 

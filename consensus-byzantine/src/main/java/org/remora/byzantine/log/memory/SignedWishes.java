@@ -56,17 +56,17 @@ public final class SignedWishes {
   /** Takes the wishes that an earlier run has stored. */
   void recover() {
     if (context.rules().keepsWishes()) {
-      add(disk.wishes());
+      add(new ValueReader(disk.wishes()));
     }
   }
 
   /** Adds this replica's wish. Returns all wishes, for {@link #add} at the others. */
   Value sign(long epoch) {
-    if (!areNeeded() || epoch <= 1) {
+    if (!areNeeded()) {
       return Value.EMPTY;
     }
     int self = context.self() - 1;
-    if (epoch > epochs[self]) {
+    if (epoch > Math.max(1, epochs[self])) {
       epochs[self] = epoch;
       signatures[self] = signer.sign(Statement.Kind.WISH, 0, epoch, Value.EMPTY);
     }
@@ -85,12 +85,11 @@ public final class SignedWishes {
    * Takes the wishes that are higher than the known ones. False if no correct replica sends these
    * bytes.
    */
-  boolean add(Value wishes) {
-    if (!areNeeded() || wishes.length() == 0) {
+  boolean add(ValueReader reader) {
+    if (!areNeeded() || reader.isAtEnd()) {
       return true;
     }
     try {
-      ValueReader reader = new ValueReader(wishes);
       for (int i = 0; i < epochs.length; i++) {
         long epoch = reader.takeLong();
         Value signature = reader.takeValue();

@@ -2,6 +2,7 @@ package org.remora.byzantine.log.request;
 
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -94,6 +95,8 @@ public final class RequestPool {
   /** In order of arrival. */
   private final Map<RequestId, Waiting> known = new LinkedHashMap<>();
 
+  private final Turns<Waiting> turns = new Turns<>();
+
   /** A random number that distinguishes the requests of this run from those of earlier runs. */
   private long run;
 
@@ -172,8 +175,8 @@ public final class RequestPool {
     /** {@link Listener#decidedBytes} when it arrived. */
     long bytesThen;
 
-    /** Whether this process, as leader of the current epoch, has put the request into an entry. */
-    boolean appended;
+    /** Its place while it waits for an entry of this process, as leader of the current epoch. */
+    Turns.@Nullable Turn turn;
 
     /** The process or client that the request came from, and its cost there. */
     final int source;
@@ -268,6 +271,7 @@ public final class RequestPool {
     Waiting waiting = new Waiting(request, source, held.cost(request), answer, clock.now());
     known.put(id(request), waiting);
     held.add(source, waiting.bytes);
+    queue(waiting);
     waiting.bytesThen = listener.decidedBytes();
     // The leader may ignore the late replica. Many copies would add to an overload, though.
     boolean helps =
@@ -283,10 +287,18 @@ public final class RequestPool {
     return waiting;
   }
 
+  private void queue(Waiting waiting) {
+    int sender = rules.servesSendersInTurn() ? waiting.request.client() : 0;
+    waiting.turn = status.leads() ? turns.add(sender, waiting.bytes, waiting) : null;
+  }
+
   private @Nullable Waiting remove(RequestId id) {
     Waiting waiting = known.remove(id);
     if (waiting != null) {
       held.remove(waiting.source, waiting.bytes);
+      if (waiting.turn != null) {
+        turns.remove(waiting.turn);
+      }
       copyWindow = Math.min(copyWindow + waiting.bytes, config.waitingBytes());
       if (waiting.sent) {
         sentBytes -= waiting.bytes;
@@ -401,17 +413,23 @@ public final class RequestPool {
 
   /** Takes the requests for the next entry; empty if none is waiting. */
   public List<Request> take() {
-    List<Request> taken = new ArrayList<>();
+    List<Waiting> next = new ArrayList<>();
     int bytes = Entry.HEADER_BYTES;
-    for (Waiting waiting : known.values()) {
-      if (!waiting.appended && executor.isOpen(id(waiting.request))) {
+    for (Iterator<Waiting> all = turns.iterator(); all.hasNext(); ) {
+      Waiting waiting = all.next();
+      if (executor.isOpen(id(waiting.request))) {
         bytes += waiting.request.bytes();
         if (bytes > config.entryBytes()) {
           break;
         }
-        waiting.appended = true;
-        taken.add(waiting.request);
+        next.add(waiting);
       }
+    }
+    List<Request> taken = new ArrayList<>(next.size());
+    for (Waiting waiting : next) {
+      turns.take(Objects.requireNonNull(waiting.turn));
+      waiting.turn = null;
+      taken.add(waiting.request);
     }
     return taken;
   }
@@ -420,12 +438,13 @@ public final class RequestPool {
   public void entered() {
     long now = clock.now();
     unsent.clear();
+    turns.clear();
     sentBytes = 0;
     copyWindow = COPIED_BYTES;
     window = config.entryBytes();
     for (Waiting waiting : known.values()) {
       waiting.since = now;
-      waiting.appended = false;
+      queue(waiting);
       waiting.sent = false;
       waiting.spreads = 0;
       if (waiting.answer != null && !status.leads() && now >= waiting.travelsUntil) {
@@ -604,5 +623,6 @@ public final class RequestPool {
     }
     known.clear();
     unsent.clear();
+    turns.clear();
   }
 }

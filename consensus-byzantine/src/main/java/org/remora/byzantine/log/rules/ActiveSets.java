@@ -18,6 +18,7 @@ import org.remora.memory.ProcessSet;
  */
 public final class ActiveSets {
   private final int processes;
+  private final int faults;
 
   /** The numbers of the processes, ascending. */
   private final int[] numbers;
@@ -32,6 +33,7 @@ public final class ActiveSets {
   public ActiveSets(ProcessSet members, int faults) {
     numbers = members.stream().toArray();
     processes = numbers.length;
+    this.faults = faults;
     for (int pattern = 1; pattern < 1 << processes; pattern += 2) {
       if (Integer.bitCount(pattern) == faults + 1 && isLowestRotation(pattern)) {
         patterns.add(pattern);
@@ -53,6 +55,14 @@ public final class ActiveSets {
   /** The number of epochs in a cycle: by its end every set has been active. */
   public long cycle() {
     return (long) patterns.size() * processes;
+  }
+
+  /**
+   * The number of epochs in a <em>round</em>: the liars cannot make so many fail in a row. Each
+   * failure adds a complaint by or about a liar, and {@link Suspects} then avoids that pair.
+   */
+  public long round() {
+    return Math.max(1, Math.min(cycle(), faults * processes));
   }
 
   /** The leader of an epoch, from epoch 1 on. */

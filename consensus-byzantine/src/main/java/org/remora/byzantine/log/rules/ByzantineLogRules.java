@@ -473,10 +473,33 @@ public class ByzantineLogRules extends ClientRules {
   }
 
   /**
-   * Whether a replica wishes past the epochs with a silent active. Otherwise f crashes can cost one
+   * Whether a replica complains about those that it has waited for. Otherwise f faults can cost one
    * timeout for each set of f + 1 replicas.
    */
   public boolean skipsSilentActives() {
+    return true;
+  }
+
+  /**
+   * Whether only slow epochs count towards a longer allowed delay. Otherwise a liar that ends the
+   * epochs of correct leaders may be slow for good.
+   */
+  public boolean relaxesAfterSlowEpochs() {
+    return true;
+  }
+
+  /**
+   * Whether the leader takes senders in turn. Otherwise a request waits for a liar's whole quota.
+   */
+  public boolean servesSendersInTurn() {
+    return true;
+  }
+
+  /**
+   * Whether the leader decides an entry alone only if its rings or marks of this epoch have all
+   * earlier ones at a quorum. Otherwise the next epoch's readers stop at a gap before that entry.
+   */
+  public boolean decidesWithoutGaps() {
     return true;
   }
 

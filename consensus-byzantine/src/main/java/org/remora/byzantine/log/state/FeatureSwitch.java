@@ -43,6 +43,14 @@ public final class FeatureSwitch {
     return table;
   }
 
+  /** Switches on the features with which the log begins, as of entry 0. */
+  void begin(Applier machine) {
+    for (String feature : config.features()) {
+      table = table.with(feature, 0, rules.release());
+      machine.switchedOn(feature, 0);
+    }
+  }
+
   /** This replica's signature for a feature. */
   public Value endorse(String feature) {
     return signatures.sign(Statement.Kind.FEATURE, 0, 0, Value.of(feature));

@@ -42,7 +42,7 @@ public final class MachineChecks {
   }
 
   /** Gives the machine the replicas, before anything is applied or restored. */
-  public void amongLiars() {
+  void amongLiars() {
     if (applier.checked != null) {
       applier.checked.amongLiars(config.replicas());
     }

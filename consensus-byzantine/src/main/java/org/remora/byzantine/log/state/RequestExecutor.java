@@ -155,6 +155,12 @@ public final class RequestExecutor {
     }
   }
 
+  /** Tells the machine of the replicas and features, before anything is applied or restored. */
+  public void begin() {
+    checks.amongLiars();
+    features.begin(machine);
+  }
+
   private NavigableMap<Long, Applied> sessions(int sender) {
     return bySender.computeIfAbsent(sender, any -> new TreeMap<>());
   }

@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.context;
 
+import java.util.List;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
@@ -31,7 +32,8 @@ public final class Rig {
           0,
           "log",
           ProcessSet.none(),
-          ProcessSet.none());
+          ProcessSet.none(),
+          List.of());
 
   public final SimWorld world = SimWorld.of(3, 3).build();
   public final History history = new History(Statement.digest(Value.EMPTY));

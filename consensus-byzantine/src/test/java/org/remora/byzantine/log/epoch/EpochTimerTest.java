@@ -81,10 +81,16 @@ class EpochTimerTest implements EpochTimer.Listener {
   }
 
   @Test
-  void theTimeoutDoublesAfterACycleOfEpochsWithoutADecision() {
-    context.status().enter(3);
-    assertThat(timer.nanos()).isEqualTo(Rig.TIMEOUT);
-    context.status().enter(4);
+  void theTimeoutDoublesAfterARoundOfFailedEpochsHoweverManyAreSkipped() {
+    for (long epoch = 10; epoch <= 30; epoch += 10) {
+      assertThat(timer.nanos()).isEqualTo(Rig.TIMEOUT);
+      timer.expects(1);
+      rig.pass(Rig.TIMEOUT);
+      timer.leaves(false);
+      context.status().enter(epoch);
+      context.status().begun(epoch);
+      timer.entered();
+    }
     assertThat(timer.nanos()).isEqualTo(2 * Rig.TIMEOUT);
   }
 }

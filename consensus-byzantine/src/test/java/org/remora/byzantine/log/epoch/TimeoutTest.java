@@ -48,12 +48,12 @@ class TimeoutTest {
       if (epoch % 3 != 0) {
         timeout.late();
       }
-      timeout.entered();
+      timeout.left();
     }
     assertThat(timeout.nanos()).isEqualTo(TIMEOUT);
     for (int epoch = 31; epoch <= 33; epoch++) {
       timeout.late();
-      timeout.entered();
+      timeout.left();
     }
     assertThat(timeout.nanos()).isEqualTo(2 * TIMEOUT);
   }

@@ -37,7 +37,8 @@ class HeldWritesTest {
           1,
           "log",
           ProcessSet.none(),
-          ProcessSet.none());
+          ProcessSet.none(),
+          List.of());
 
   /** How many of 200 writes take more than a round trip to reach a quorum. */
   private static int delayed(ByzantineLogRules rules) {
