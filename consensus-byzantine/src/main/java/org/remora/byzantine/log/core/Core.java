@@ -1,6 +1,5 @@
 package org.remora.byzantine.log.core;
 
-
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.catchup.AnswerLimits;
@@ -526,6 +525,7 @@ public final class Core {
     requests.entered();
     speed.entered();
     epoch.begin();
+    lifecycle.entered();
     reads.entered();
     early.replay(number, this::handle);
     observer.run();

@@ -1,6 +1,5 @@
 package org.remora.byzantine.log.core;
 
-
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +55,7 @@ public final class Lifecycle {
   private long goal;
 
   private boolean fills;
+  private boolean hasFoundEpoch;
 
   /** The reason for a clean stop that waits for the last state; null before that. */
   private @Nullable Throwable closing;
@@ -298,6 +298,8 @@ public final class Lifecycle {
       return;
     }
     status.signedUpTo(highest);
+    hasFoundEpoch = true;
+    entered();
     rejoining.found(highest);
     // This run signs nothing in that epoch, so an active need not wait for a timeout. The epoch
     // needs no signature of a passive replica.
@@ -340,6 +342,19 @@ public final class Lifecycle {
     core.requests.append(Value.BOTTOM, placed);
   }
 
+  private void resign() {
+    if (status.epoch() > 0 && status.isActive()) {
+      core.peers.broadcast(Note.RESIGNS.with(new ValueWriter().putLong(status.epoch())));
+    }
+  }
+
+  /** Spares the others a timeout in an epoch that needs a signature which this run may not give. */
+  void entered() {
+    if (hasFoundEpoch && !status.maySignIn(status.epoch())) {
+      resign();
+    }
+  }
+
   /** Stops cleanly. The disk of a checked machine first gets the state after the last entry. */
   public void close(Throwable why) {
     if (closing != null || status.isStopped()) {
@@ -347,9 +362,7 @@ public final class Lifecycle {
     }
     closing = why;
     core.divergence.sendOutcomes();
-    if (status.epoch() > 0 && status.isActive()) {
-      core.peers.broadcast(Note.RESIGNS.with(new ValueWriter().putLong(status.epoch())));
-    }
+    resign();
     if (disk.findsLoss()) {
       core.checkpoints.kept(); // This process may have the only copy of the state.
     }

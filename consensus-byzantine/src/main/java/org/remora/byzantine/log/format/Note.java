@@ -19,7 +19,7 @@ public enum Note {
   NEEDS_STATE(4),
   /** Answers {@link #NEEDS_STATE} with the entry that has ended the log. */
   ENDED(5),
-  /** The sender stops in good order, in this epoch. */
+  /** The sender signs nothing more in this epoch: it stops in good order, or has restarted. */
   RESIGNS(6);
 
   private final int code;

@@ -408,8 +408,8 @@ public final class EpochVotes {
   }
 
   /**
-   * Another process stops in good order. If the epoch needs its signature, this process wishes for
-   * the next epoch without it, and saves the timeout.
+   * Another process stops in good order, or may not sign after a restart. If the epoch needs its
+   * signature, this process wishes for the next epoch without it, and saves the timeout.
    *
    * <p>A liar gains nothing: as an active it can end the epoch by silence, and each skipped epoch
    * has it as an active. The word of a passive must not count, or one liar could end every epoch.
@@ -417,8 +417,8 @@ public final class EpochVotes {
   public void resigns(int from, long epoch) {
     if (from != self
         && epoch > 0
-        && epoch == status.epoch()
-        && told[self] <= epoch
+        && epoch >= status.epoch()
+        && told[self] == epoch
         && (sets.actives(epoch).contains(from) || !rules.letsOnlyActivesResign())) {
       want(sets.next(epoch, process -> process != from));
     }
