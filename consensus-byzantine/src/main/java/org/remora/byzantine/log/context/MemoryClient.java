@@ -67,7 +67,8 @@ final class MemoryClient {
     for (; next != null; next = next.successor()) {
       current = next;
     }
-    followed = true;
+    // One that has never answered here may have served only the predecessor of this log.
+    followed |= answeredIn >= 0;
     answeredIn = -1;
     List<Runnable> lost = List.copyOf(inFlight);
     inFlight.clear();

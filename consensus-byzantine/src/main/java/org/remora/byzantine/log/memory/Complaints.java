@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Complaints {
   private static final Logger LOG = LoggerFactory.getLogger(Complaints.class);
-  private static final int TIMEOUTS = 1024;
+  private static final int TIMEOUTS = 256;
   private static final int BYTES_MAX =
       2 + Long.BYTES + Integer.BYTES + Certificate.SIGNATURE_BYTES_MAX;
 
