@@ -3,10 +3,10 @@ package org.remora.campaign;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.remora.group.Member;
 import org.remora.group.StateLimit;
 import org.remora.log.FaultStatus;
-import org.remora.log.LogStatus;
 
 /** The oracles that look at a whole group, and not at an answer. */
 final class FinalChecks {
@@ -84,7 +84,14 @@ final class FinalChecks {
 
   /** An idle group writes nothing, and sends little. The crash log's reads write nothing either. */
   void checkIdle() throws IOException {
-    run.pause(Duration.ofSeconds(12));
+    // A typed service compares its replicas 3 s after a command, and 10 s later for each MB.
+    boolean mayBeLarge =
+        Stream.of(Feature.STATE_LIMIT, Feature.EVENT_BURSTS, Feature.LARGE_COMMANDS)
+            .anyMatch(run.plan::has);
+    run.pause(Duration.ofSeconds(mayBeLarge ? 40 : 10));
+    // A broken link can deliver a rival's claim late. The leader renews its term when it is asked.
+    var unused = run.leader();
+    run.pause(Duration.ofSeconds(2));
     long writes = run.writes;
     List<Long> before =
         group.machines.stream().map(machine -> machine.host.bytesReceived()).toList();
@@ -99,19 +106,14 @@ final class FinalChecks {
           Oracle.COST,
           () -> machine + " is idle, and receives " + rate + " bytes a second");
     }
-    long idleWrites = run.writes - writes;
-    long term = term();
     for (Caller caller : group.layout.byzantine ? List.<Caller>of() : run.callers) {
       run.await(run.deadline(), Oracle.RECOVERS, "a read at " + caller, caller.read());
     }
-    // A broken link can deliver a rival's claim late. An idle leader notices that at the next read.
-    boolean isNewTerm = !run.plan.steps().isEmpty() && idleWrites == 0 && term() != term;
     // A pending migration needs a recent time, so the clocks go on.
     boolean isUpgrading =
         group.replicas().stream().map(machine -> machine.version).distinct().count() > 1;
     run.require(
         run.writes == writes
-            || isNewTerm
             || (run.application.hasClock() && (group.layout.byzantine || isUpgrading)),
         Oracle.COST,
         () ->
@@ -119,9 +121,5 @@ final class FinalChecks {
                 + (run.writes - writes)
                 + " changes on its disks; the last one is "
                 + run.lastWrite);
-  }
-
-  private long term() {
-    return run.leader().flatMap(run::status).map(LogStatus::term).orElse(0L);
   }
 }

@@ -292,6 +292,7 @@ final class LedgerApplication extends Application {
         run.serveBeside(any, Duration.ofMinutes(1), CampaignRun.SERVED);
       }
       case UPGRADE -> {
+        awaitFounding();
         for (Machine each : run.group.replicas()) {
           if (each.version == 1 && own.nextInt(4) > 0) {
             restart(each, 2, own);
@@ -299,6 +300,7 @@ final class LedgerApplication extends Application {
         }
       }
       case GO_BACK -> {
+        awaitFounding();
         // Only a member that goes back too late may stop.
         run.faults.expectStop(any, "upgrade this member", () -> any.version = 2);
         restart(any, 1, own);
@@ -432,6 +434,13 @@ final class LedgerApplication extends Application {
               || event.millis() >= set.millis() + delays.get(-event.id()),
           Oracle.TIMERS,
           () -> "the timer of command " + -event.id() + " has fired early");
+    }
+  }
+
+  /** A group that is not founded yet takes the program of any member, and has none to upgrade. */
+  private void awaitFounding() throws IOException {
+    if (run.latencies.isEmpty()) {
+      run.recover();
     }
   }
 }

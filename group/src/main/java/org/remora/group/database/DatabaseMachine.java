@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.group.Database;
+import org.remora.group.StateLimit;
 import org.remora.group.database.Notes.Receipt;
 import org.remora.group.database.Notes.RefusedException;
 import org.remora.group.service.ApplicationState;
@@ -114,6 +115,8 @@ public final class DatabaseMachine implements CoreMachine {
       super(text, null, false, false);
     }
   }
+
+  private static final String FULL = new StateLimit.FullException("").toString();
 
   /** Ends a command that needs a rewind first. The core lets a linkage error pass. */
   private static final class RewindNeeded extends LinkageError {
@@ -301,9 +304,16 @@ public final class DatabaseMachine implements CoreMachine {
         orStop(() -> isLevelBefore(next) ? commit(next, frame, step) : repeat(next, frame));
     bytesSinceRequest += receipt.bytes();
     if (receipt.failed()) {
-      throw new Refusal(receipt.value().asText());
+      throw failure(receipt.value().asText());
     }
     return receipt.value();
+  }
+
+  /** A client of the Byzantine log learns only the class, and must be able to tell a full state. */
+  private static RuntimeException failure(String text) {
+    return text.startsWith(FULL)
+        ? new StateLimit.FullException(text.substring(FULL.length()))
+        : new Refusal(text);
   }
 
   private boolean isLevelBefore(Position next) throws RefusedException {
