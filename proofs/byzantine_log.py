@@ -165,8 +165,8 @@ def chosen(s, epoch, history):
 
 
 def at_quorum(s, quorum, epoch, holds):
-    """The quorum counts in that epoch's roster, and something holds at its correct memories."""
-    return every([m], member(m, quorum), both(counts(roster_of(s, epoch), m), when(Not(lies(m)), holds(m))))
+    """The quorum's correct memories count in that epoch's roster, and something holds at them."""
+    return every([m], good(m, quorum), both(counts(roster_of(s, epoch), m), holds(m)))
 
 
 def counted(s, quorum, epoch):

@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -62,8 +61,8 @@ final class CampaignRun {
   /** The time that each answered command took, in the order of the answers. */
   final List<Duration> latencies = new ArrayList<>();
 
-  /** Says whether a violation ends the run. */
-  Predicate<Oracle.Violation> isFatal = found -> true;
+  /** Whether the run is ending, so that failures are no violations any more. */
+  private boolean isOver;
 
   /** The longest pause between two requests. */
   long paceMillis;
@@ -76,7 +75,7 @@ final class CampaignRun {
 
   @Nullable Path lastWrite;
 
-  /** The first violation that ends the run. */
+  /** The first violation, which ends the run. */
   private Oracle.@Nullable Violation violation;
 
   /** When the group was last whole. */
@@ -139,7 +138,7 @@ final class CampaignRun {
     }
   }
 
-  /** Takes the plan's steps. Returns the first fatal violation. */
+  /** Takes the plan's steps. Returns the first violation. */
   Optional<Oracle.Violation> play() {
     return play(
         () -> {
@@ -167,7 +166,7 @@ final class CampaignRun {
         situations.add(Coverage.NO_FAULT_AT_ALL);
       }
       tick();
-      isFatal = found -> false; // All processes end now.
+      isOver = true; // All processes end now.
     } catch (Ended early) {
       note(violation == null ? "the run ends" : violation.toString());
     } catch (IOException | RuntimeException | AssertionError thrown) {
@@ -204,9 +203,8 @@ final class CampaignRun {
 
   /** Notes a violation. The logs catch what a callback throws, so the run ends at its next tick. */
   void require(boolean holds, Oracle oracle, Supplier<String> otherwise) {
-    if (!holds && violation == null) {
-      Oracle.Violation found = new Oracle.Violation(oracle, otherwise.get());
-      violation = isFatal.test(found) ? found : null;
+    if (!holds && violation == null && !isOver) {
+      violation = new Oracle.Violation(oracle, otherwise.get());
     }
   }
 
@@ -217,7 +215,7 @@ final class CampaignRun {
 
   /** Ends the run without further checks. */
   void end() {
-    isFatal = found -> false; // The open requests fail when the machines end.
+    isOver = true; // The open requests fail when the machines end.
     throw new Ended();
   }
 
@@ -276,6 +274,12 @@ final class CampaignRun {
     for (Duration end = now().plus(time); now().compareTo(end) < 0; ) {
       tick();
     }
+  }
+
+  /** As {@link #pause}, and not longer. */
+  void pauseExactly(Duration time) throws IOException {
+    group.cluster.runFor(time);
+    tick(() -> true);
   }
 
   private void tick() throws IOException {

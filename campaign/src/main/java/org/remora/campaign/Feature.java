@@ -46,7 +46,7 @@ enum Feature {
   DIVERGENCE,
   /** A disk has less free room than the commands will take. */
   SHORT_OF_DISK,
-  /** A liar delays the commands while it leads, and otherwise loses its memory again and again. */
+  /** See {@link AdaptingLiars}. */
   SLOW_LEADER,
   SLOW_SNAPSHOT,
 
@@ -108,7 +108,7 @@ enum Feature {
     return compareTo(first) >= 0 && compareTo(last) <= 0;
   }
 
-  /** In how many runs of 24 it is on. The rare ones are slow, or end in a known fault. */
+  /** In how many runs of 24 it is on. The rare ones are slow, or end the run. */
   int share() {
     return switch (this) {
       case SLOW_LEADER, SHORT_OF_DISK -> 1;
@@ -124,7 +124,7 @@ enum Feature {
     return switch (this) {
       case EARLY_LIAR, LEARNER, LIAR -> layout.byzantine;
       case RESTORED_MACHINE -> layout == Layout.THREE;
-      case SLOW_LEADER -> layout == Layout.BYZANTINE_FOUR;
+      case SLOW_LEADER -> layout == Layout.BYZANTINE_FOUR || layout == Layout.BYZANTINE_SEVEN;
       case DIVERGENCE -> layout.tolerated() > 0;
       case SHORT_OF_DISK -> layout.isApart(); // A journal needs hundreds of MiB.
       default -> !isAmong(LAGGING_STORES, RESIZE) || layout.tolerated() > 0;

@@ -15,7 +15,8 @@ enum Layout {
   BYZANTINE_LONE_MEMORY(true, 3, 4, 3),
   BYZANTINE_TRUSTED_MEMORIES(true, 3, 6, 3),
   BYZANTINE_SIX(true, 6, 6, 1),
-  BYZANTINE_SEVEN(true, 5, 7, 1);
+  BYZANTINE_SEVEN(true, 7, 7, 1),
+  BYZANTINE_FIVE_OF_SEVEN(true, 5, 7, 1);
 
   /** The line that the file of an earlier release lacks. */
   static final String FEATURES =

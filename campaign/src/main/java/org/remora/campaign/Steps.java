@@ -38,7 +38,7 @@ final class Steps {
               .forEach(
                   each -> run.faults.inject(Feature.STOP, each, run.plan.upTo(5_000, own), own));
       case BACKUP -> backUp(own);
-      case SLOW_LEADER -> run.liars.leadSlowly(own);
+      case SLOW_LEADER -> new AdaptingLiars(run, own).lie(own.nextInt(8) == 0 ? 5 : 1);
       case LIAR -> run.liars.begin(own);
       case LAGGING_STORES -> {
         Machine fast =

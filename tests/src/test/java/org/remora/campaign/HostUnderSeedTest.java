@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.group.Member;
 import org.remora.tests.support.Seeds;
@@ -49,7 +51,7 @@ class HostUnderSeedTest {
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"ONE", "BYZANTINE_SIX", "BYZANTINE_SEVEN"})
+      names = {"ONE", "BYZANTINE_SIX", "BYZANTINE_SEVEN", "BYZANTINE_FIVE_OF_SEVEN"})
   void aMemberOutlivesAReplacementAndEachRunIsTheSame(Layout layout) throws IOException {
     assertIterableEquals(play(layout), play(layout));
   }
@@ -65,5 +67,23 @@ class HostUnderSeedTest {
           run.operator.replace(run.group.machines.get(5), false);
         };
     assertThat(run.play(steps)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "BYZANTINE_FOUR, 200",
+    "BYZANTINE_LONE_MEMORY, 1000",
+    "BYZANTINE_TRUSTED_MEMORIES, 1000"
+  })
+  void aReplacementDelaysNoCommandForLong(Layout layout, long millisMax) throws IOException {
+    CampaignRun run = begin(layout);
+    Deployment.Edit steps =
+        () -> {
+          run.latencies.clear();
+          run.operator.replace(run.group.machines.get(2), false);
+          run.work(Duration.ofSeconds(2));
+        };
+    assertThat(run.play(steps)).isEmpty();
+    assertThat(Collections.max(run.latencies)).isLessThan(Duration.ofMillis(millisMax));
   }
 }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -26,19 +27,11 @@ class ProductCampaignTest {
   /** So many runs must reach everything that {@link Coverage} counts. */
   private static final int RUNS_FOR_COVERAGE = 50_000;
 
-  /** Plays a run with the members' log. A known fault is only counted. */
+  /** Plays a run with the members' log. */
   @SuppressWarnings("try") // The log only has to be open.
   static Optional<Oracle.Violation> play(CampaignRun run) {
-    run.isFatal =
-        found -> {
-          KnownFault fault = KnownFault.of(run.plan, found).orElse(null);
-          if (fault != null && run.situations.add(fault.name())) {
-            run.note(fault + ": " + found.what());
-          }
-          return fault == null || fault.endsRun;
-        };
     try (MemberLog log = new MemberLog(line -> logged(run, line))) {
-      return run.play().filter(found -> KnownFault.of(run.plan, found).isEmpty());
+      return run.play();
     }
   }
 
@@ -86,7 +79,7 @@ class ProductCampaignTest {
         Integer.getInteger(
             "remora.campaign.runs", Integer.getInteger("remora.campaign.schedules", 10_000) / 4);
     Coverage coverage = new Coverage(Subjects.ALL);
-    Stream.of(KnownFault.values()).map(KnownFault::name).forEach(coverage::expect);
+
     for (long seed = Seeds.SEED; seed < Seeds.SEED + runs; seed++) {
       Plan plan = Subjects.plan(seed);
       coverage.add(check(plan, plan.parts()));
@@ -110,19 +103,17 @@ class ProductCampaignTest {
     assertThat(isFound).isTrue();
   }
 
-  /** This test fails when a fault is mended: then remove that fault. */
   @Search
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = {"BYZANTINE_FOUR", "BYZANTINE_SEVEN"})
   @Timeout(value = 1, unit = TimeUnit.HOURS)
-  void eachKnownFaultIsFound(KnownFault fault) throws IOException {
-    assertFound(
-        fault::mayOccurIn,
-        plan -> {
-          CampaignRun run = new CampaignRun(plan, file -> file);
-          var unused = play(run);
-          return run.situations.contains(fault.name());
-        });
+  void liarsThatAdaptForThousandsOfTimeoutsSlowNoClient(Layout layout) throws IOException {
+    Plan plan = Subjects.fixed(Seeds.SEED, Subjects.STORE, layout, Feature.CLIENTS);
+    CampaignRun run = new CampaignRun(plan, file -> file);
+    int stretches = Integer.getInteger("remora.campaign.stretches", 20);
+    assertThat(run.play(() -> new AdaptingLiars(run, new Random(Seeds.SEED)).lie(stretches)))
+        .isEmpty();
+    run.story.stream().filter(line -> line.contains("median")).forEach(System.out::println);
   }
 
   /** Without this test, the runs could pass because no power cut ever meets an answered command. */

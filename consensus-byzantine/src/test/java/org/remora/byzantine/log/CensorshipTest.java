@@ -11,6 +11,7 @@ import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /** Tests that a request that reaches one correct replica is ordered. */
 class CensorshipTest {
@@ -48,7 +49,7 @@ class CensorshipTest {
             ReplicasProgram.trial(3, broken, List.of(Liar.CENSORS_ONE_REQUEST))
                 .eventsMax(30_000)
                 .shrinkEventsMax(1)
-                .find(1, 100))
+                .find(1, Seeds.enoughFor(100)))
         .get()
         .asString()
         .contains("liveness");

@@ -95,19 +95,21 @@ final class ModelState {
   boolean atQuorum(Roster roster, Predicate<Place> holds) {
     return IntStream.rangeClosed(1, memories)
             .filter(number -> !config.removedMemories().contains(number))
-            .filter(number -> !roster.seat(number).pending())
             .filter(number -> lies.test(number) || holdsAt(number, roster.seat(number), holds))
             .count()
         >= config.quorum(memories);
   }
 
   private boolean holdsAt(int number, Roster.Seat seat, Predicate<Place> holds) {
-    return isFirst.keySet().stream()
-        .filter(place -> place.number == number)
-        .filter(
-            place ->
-                seat.incarnation() == 0 ? isFirst(place) : seat.incarnation() == place.incarnation)
-        .anyMatch(holds);
+    return !seat.pending()
+        && isFirst.keySet().stream()
+            .filter(place -> place.number == number)
+            .filter(
+                place ->
+                    seat.incarnation() == 0
+                        ? isFirst(place)
+                        : seat.incarnation() == place.incarnation)
+            .anyMatch(holds);
   }
 
   /** Whether a replica's marks of an epoch are at a quorum, and so good. */

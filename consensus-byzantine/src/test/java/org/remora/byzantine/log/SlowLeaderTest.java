@@ -219,4 +219,50 @@ class SlowLeaderTest {
     assertThat(follower.speed.doublings()).isLessThan(doublings);
     assertThat(epoch()).isEqualTo(settled);
   }
+
+  /** All leaders are slow while the client sends much. Afterwards only replica 1 is. */
+  @Test
+  void aLongerDelayHoldsOnlyUnderItsLoadAndShows() {
+    leaveItToTheFollowers();
+    boolean[] overloaded = {true};
+    start(LOG, (from, index) -> overloaded[0] || from == 1 ? TIMEOUT / 12 : 0);
+    ByzantineClient client = scene.client(1, 1);
+    every(TIMEOUT / 10, () -> client.append(Value.of(new byte[overloaded[0] ? 2_000 : 0])));
+    pass(60);
+    long settled = epoch();
+    pass(20);
+    assertThat(epoch()).isEqualTo(settled);
+    var relaxed = scene.replicas.get(replica(3).status.leader() % 3).asLog().summary();
+    pass(2);
+    assertThat(relaxed.join().detail()).contains("all leaders were slow under this load");
+
+    scene.replicas.forEach(each -> each.core.votes.chosen(settled + 3 - (settled + 2) % 3));
+    pass(4);
+    assertThat(replica(3).status.leader()).isOne();
+    overloaded[0] = false;
+    pass(10);
+    assertThat(replica(3).status.leader()).isNotEqualTo(1);
+    assertThat(scene.replicas).allMatch(each -> each.core.speed.relaxation().isEmpty());
+  }
+
+  /**
+   * Each correct leader's epoch ends at once, as a memory that restarts again and again ends it.
+   */
+  @Test
+  void epochsThatEndEarlyRelaxNothing() {
+    leaveItToTheFollowers();
+    start(LOG, (from, index) -> from == 1 ? TIMEOUT / 4 : 0);
+    load(scene.client(1, 1));
+    every(
+        TIMEOUT,
+        () -> {
+          if (replica(3).status.leader() > 1) {
+            long next = epoch() + 1;
+            scene.replicas.forEach(each -> each.core.votes.chosen(next));
+          }
+        });
+    pass(60);
+    assertThat(epoch()).isGreaterThan(20);
+    assertThat(scene.replicas).allMatch(each -> each.core.speed.doublings() == 0);
+  }
 }

@@ -193,8 +193,8 @@ class StarvationTest {
             BrokenRule.BEAR_A_FULL_RING,
             2,
             "command at replica 1",
-            128,
-            late((to, kind) -> kind == Kind.SIGNED || kind == Kind.CERTIFIED ? 900 : 0, 0)));
+            256,
+            late((to, kind) -> kind == Kind.SIGNED || kind == Kind.CERTIFIED ? 240 : 0, 0)));
   }
 
   private static void certifyToTheLeader(Core liar) {

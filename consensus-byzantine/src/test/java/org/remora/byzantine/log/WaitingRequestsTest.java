@@ -67,4 +67,16 @@ class WaitingRequestsTest {
         .asString()
         .contains("quota");
   }
+
+  @Test
+  void aShortRequestDoesNotWaitForAnotherSendersBacklog() {
+    ByzantineLog log = ByzantineLog.of(0, 3).withRing(4).withEntryBytes(1_024);
+    Scene scene = new Scene(log, (from, to, message, send) -> message);
+    scene.pass(20);
+    for (int i = 0; i < 100; i++) {
+      scene.append(1, "x".repeat(800) + i);
+    }
+    scene.run(scene.append(2, "short")::isDone, 100_000);
+    assertThat(scene.journals.get(1).applied.indexOf("short")).isBetween(0, 2 * log.ring());
+  }
 }

@@ -160,8 +160,10 @@ abstract class Role {
 
   /** A replica, with or without its memory. */
   static final class OfReplica extends Role {
-    private static final long PROBE_PAUSE_MILLIS = 1_000;
-    private static final int PROBES_FOR_ALL = 4;
+    /** The pause before the second probe. It doubles up to a second. */
+    private static final long PROBE_PAUSE_MILLIS = 125;
+
+    private static final int PROBES_FOR_ALL = 6;
 
     private final MemberStarter starter;
     private final int self;
@@ -233,7 +235,7 @@ abstract class Role {
           if (probes == 1) {
             say("waits for the memories to run and follow; until then they refuse it");
           }
-          if (stops.test(PROBE_PAUSE_MILLIS) || follow(null)) {
+          if (stops.test(PROBE_PAUSE_MILLIS << Math.min(probes - 1, 3)) || follow(null)) {
             return false;
           }
         }

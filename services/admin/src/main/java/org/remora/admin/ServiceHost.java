@@ -20,6 +20,7 @@ import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.Service;
 import org.remora.group.config.Successions;
+import org.remora.log.internal.LogEnd;
 import org.remora.memory.Host;
 import org.remora.memory.platform.Platform;
 
@@ -42,6 +43,15 @@ import org.remora.memory.platform.Platform;
 public final class ServiceHost implements AutoCloseable {
   private static final long START_POLL_MILLIS = 10;
   private static final long POLL_MILLIS = 250;
+
+  /** The service pauses until its members have noticed that their log has ended. */
+  private static final long END_POLL_MILLIS = 50;
+
+  private static final int POLLS_AT_END = 40;
+
+  /** A memory has no log of its own to look at. */
+  private static final long MEMORY_FOLLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
   private static final long FOLLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Role role;
@@ -293,6 +303,7 @@ public final class ServiceHost implements AutoCloseable {
     private @Nullable Host memory;
     private @Nullable FutureTask<Boolean> preparation;
     private boolean hasMoved;
+    private long pollsAtEnd;
 
     /** Runs until the host is closed or the group has a successor. */
     void complete() throws Exception {
@@ -300,7 +311,7 @@ public final class ServiceHost implements AutoCloseable {
         memory = own;
         if (role.service == null) {
           try (HttpPort metrics = role.serveMetrics(Objects.requireNonNull(own))) {
-            watch(() -> false, POLL_MILLIS);
+            watch(() -> false, role.follower == null ? POLL_MILLIS : END_POLL_MILLIS);
           }
         } else if (role.awaitGroup(role.service)) {
           serve(role.service);
@@ -329,7 +340,7 @@ public final class ServiceHost implements AutoCloseable {
           isOpen = true;
           preparation = new FutureTask<>(() -> prepare(service));
           platform.startThread("remora-prepare " + role.name, true, preparation);
-          watch(() -> false, POLL_MILLIS);
+          watch(() -> false, role.follower == null ? POLL_MILLIS : END_POLL_MILLIS);
         }
       }
     }
@@ -353,7 +364,8 @@ public final class ServiceHost implements AutoCloseable {
             preparation != null && preparation.isDone() ? preparation : null;
         Optional<String> why = failure();
         // A replica that has missed a replacement fails at the successor's memories, so ask first.
-        if (why.isPresent() || platform.nanoTime() - askedAt >= FOLLOW_NANOS) {
+        long period = member == null ? MEMORY_FOLLOW_NANOS : FOLLOW_NANOS;
+        if (why.isPresent() || isAtEnd() || platform.nanoTime() - askedAt >= period) {
           hasMoved = (why.isPresent() || role.mayHaveMoved(member)) && role.follow(member);
           if (hasMoved) {
             return false;
@@ -370,6 +382,16 @@ public final class ServiceHost implements AutoCloseable {
         }
       }
       return true;
+    }
+
+    /** Whether the log has ended a moment ago. Not for longer: its successor may never come. */
+    private boolean isAtEnd() {
+      boolean hasEnded =
+          Optional.ofNullable(member)
+              .flatMap(running -> running.log().feature(LogEnd.class))
+              .flatMap(LogEnd::note)
+              .isPresent();
+      return hasEnded && ++pollsAtEnd <= POLLS_AT_END;
     }
 
     private Optional<String> failure() {

@@ -6,7 +6,6 @@ import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ActiveSets;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 
 /**
@@ -80,7 +79,7 @@ public final class LeaderSpeed {
   }
 
   private final Config config;
-  private final ByzantineLogRules rules;
+
   private final Clock clock;
   private final ActiveSets sets;
   private final Status status;
@@ -137,7 +136,7 @@ public final class LeaderSpeed {
   public LeaderSpeed(
       Context context, Timeout timeout, Pace pace, LongSupplier oldestRequest, Listener listener) {
     config = context.config();
-    rules = context.rules();
+
     clock = context.clock();
     sets = context.sets();
     status = context.status();
@@ -189,7 +188,7 @@ public final class LeaderSpeed {
     if (status.hasBegun()
         && !isUnknown) { // A liar can end the epochs of correct leaders early, so those must not
       // count as slow.
-      slowEpochs = isLate() || !rules.relaxesAfterSlowEpochs() ? slowEpochs + 1 : 0;
+      slowEpochs = isLate() ? slowEpochs + 1 : 0;
     }
     if (slowEpochs >= sets.round()) {
       slowEpochs = 0;

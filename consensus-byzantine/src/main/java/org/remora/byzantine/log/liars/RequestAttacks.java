@@ -40,7 +40,8 @@ public final class RequestAttacks {
       long epoch = liar.status.epoch();
       if (liar.status.leads() && epoch > done[0]) {
         done[0] = epoch;
-        int victim = 1 + liar.context.self() % liar.context.config().processes();
+        // The previous replica is passive, so it cannot end the epoch alone.
+        int victim = 1 + Math.floorMod(liar.context.self() - 2, liar.context.config().processes());
         liar.peers.send(victim, request(liar, GAP + epoch % GAP));
       }
     };

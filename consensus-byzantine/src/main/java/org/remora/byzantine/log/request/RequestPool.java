@@ -288,8 +288,9 @@ public final class RequestPool {
   }
 
   private void queue(Waiting waiting) {
-    int sender = rules.servesSendersInTurn() ? waiting.request.client() : 0;
-    waiting.turn = status.leads() ? turns.add(sender, waiting.bytes, waiting) : null;
+
+    waiting.turn =
+        status.leads() ? turns.add(waiting.request.client(), waiting.bytes, waiting) : null;
   }
 
   private @Nullable Waiting remove(RequestId id) {

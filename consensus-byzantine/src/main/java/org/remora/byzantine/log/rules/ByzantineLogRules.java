@@ -481,21 +481,6 @@ public class ByzantineLogRules extends ClientRules {
   }
 
   /**
-   * Whether only slow epochs count towards a longer allowed delay. Otherwise a liar that ends the
-   * epochs of correct leaders may be slow for good.
-   */
-  public boolean relaxesAfterSlowEpochs() {
-    return true;
-  }
-
-  /**
-   * Whether the leader takes senders in turn. Otherwise a request waits for a liar's whole quota.
-   */
-  public boolean servesSendersInTurn() {
-    return true;
-  }
-
-  /**
    * Whether the leader decides an entry alone only if its rings or marks of this epoch have all
    * earlier ones at a quorum. Otherwise the next epoch's readers stop at a gap before that entry.
    */
