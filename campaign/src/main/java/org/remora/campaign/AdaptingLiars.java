@@ -74,13 +74,27 @@ final class AdaptingLiars {
     times.forEach(List::clear);
     run.losses.allowAll();
     run.note(liars + " adapt their lies for " + stretches * STRETCH + " timeouts");
-    Tactic best = Tactic.draw(own);
+    // First, slow signers that end each epoch before they are named.
+    Tactic best = new Tactic(Duration.ofMillis(4), Duration.ofMillis(4), true);
     Duration worst = Duration.ZERO;
     for (int tries = 0; tries < (GRACE + stretches * STRETCH) / TRY; tries++) {
       Tactic tactic = own.nextBoolean() ? best : Tactic.draw(own);
       call(TRY, tactic);
       int calls = times.get(0).size();
       Duration median = median(times.get(0), calls - TRY * CALLS_PER_TIMEOUT, calls);
+      System.out.println(
+          "DBG "
+              + run.now()
+              + " "
+              + liars
+              + " "
+              + tactic
+              + " median "
+              + median.toNanos() / 1000
+              + " leader "
+              + leader
+              + " epoch "
+              + epoch);
       if (tactic.equals(best) || median.compareTo(worst) > 0) {
         best = tactic;
         worst = median;

@@ -108,7 +108,7 @@ class ProductCampaignTest {
   @EnumSource(names = {"BYZANTINE_FOUR", "BYZANTINE_SEVEN"})
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void liarsThatAdaptForThousandsOfTimeoutsSlowNoClient(Layout layout) throws IOException {
-    Plan plan = Subjects.fixed(Seeds.SEED, Subjects.STORE, layout, Feature.CLIENTS);
+    Plan plan = Subjects.fixed(Seeds.SEED, Subjects.LEDGER, layout, Feature.CLIENTS);
     CampaignRun run = new CampaignRun(plan, file -> file);
     int stretches = Integer.getInteger("remora.campaign.stretches", 20);
     assertThat(run.play(() -> new AdaptingLiars(run, new Random(Seeds.SEED)).lie(stretches)))

@@ -20,7 +20,10 @@ import org.remora.ordering.config.Blocks;
 /** Each member joins one channel, and then sends envelopes and votes to cut blocks. */
 public final class OrderingWorkload implements Workload {
   private static final RecordedChannel CHANNEL = RecordedChannel.read();
-  private static final Set<Rule> RULES = EnumSet.allOf(Rule.class);
+
+  /** The settings below name the first replicas for good, so a later one would count as removed. */
+  private static final Set<Rule> RULES = EnumSet.complementOf(EnumSet.of(Rule.FORGET_REPLACED));
+
   private static final long SERIAL = 1;
 
   private final Chains.Settings settings;

@@ -284,6 +284,11 @@ public final class Memories {
     return !unsettled(roster).isEmpty();
   }
 
+  /** Whether each seat that this replica wants to change has taken many epochs already. */
+  public boolean isDisputed() {
+    return unsettled(roster).stream().allMatch(memory -> budgets.get(memory - 1).isDisputed());
+  }
+
   /**
    * For the leader: the roster of the current epoch. An active may be unable to confirm a change.
    * So after an epoch that has not begun, none is proposed.

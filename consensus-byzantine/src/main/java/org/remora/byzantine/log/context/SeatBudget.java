@@ -15,6 +15,9 @@ final class SeatBudget {
   private static final int PAUSE_MIN = 64;
   private static final int PAUSE_MAX = 4096;
 
+  /** A correct memory needs two epochs, unless another fault comes between. */
+  private static final int USUAL_EPOCHS = 6;
+
   private final Clock clock;
   private final long timeoutNanos;
   private final long epochsMax;
@@ -39,6 +42,11 @@ final class SeatBudget {
   /** The epochs since the last pause. */
   long spent() {
     return epochs % epochsMax;
+  }
+
+  /** Whether the seat has lately taken more epochs than that of a correct memory does. */
+  boolean isDisputed() {
+    return spent() >= USUAL_EPOCHS && !hasPassed(PAUSE_MIN);
   }
 
   /** An epoch has ended while the replica asked for a change of the seat. */

@@ -18,6 +18,12 @@ public final class RosterWatch {
   /** An epoch lasts so many looks, so that every replica can write its mark and catch up. */
   private static final int LOOKS_BEFORE_VOTE = 4;
 
+  /**
+   * The same for a disputed seat. It is longer than the replicas need to name a slow active.
+   * Otherwise a lying memory could end each epoch before that, and its slow replica would stay.
+   */
+  private static final int LOOKS_IN_DISPUTE = 24;
+
   /** A replica that has just started may not have read the roster before so many looks. */
   private static final int LOOKS_BEFORE_ERROR = 16;
 
@@ -66,7 +72,8 @@ public final class RosterWatch {
     if (!memories.isCommitted() || memories.wantsChange()) {
       catchUp.run();
     }
-    if (memories.wantsChange() && looksInEpoch >= LOOKS_BEFORE_VOTE) {
+    if (memories.wantsChange()
+        && looksInEpoch >= (memories.isDisputed() ? LOOKS_IN_DISPUTE : LOOKS_BEFORE_VOTE)) {
       looksInEpoch = 0;
       votes.leave();
     }
