@@ -242,7 +242,7 @@ public interface Group {
   /** The name of the group's service, if it has one. */
   Optional<String> service();
 
-  /** Whether the group runs the Byzantine log, on which fewer than half of the replicas may lie. */
+  /** Whether the group runs the Byzantine log, on which some replicas may lie. */
   boolean toleratesLies();
 
   /** How many memories may lie: the setting {@code lying-memories}. With 0, all are trusted. */

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient;
 import org.remora.admin.AdminException;
 import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.OrderingLoader;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
 import org.remora.crash.log.StateMachine;
@@ -73,7 +74,9 @@ final class BackupAction implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    OrderingLimits.refuseBackup(parent.group());
+    if (stores == null || !parent.group().toleratesLies()) {
+      OrderingLimits.refuseBackup(parent.group());
+    }
     if (fromSurvivor && (stores != null || parent.group().toleratesLies())) {
       throw new BadInputException(
           stores != null
@@ -110,7 +113,10 @@ final class BackupAction implements Callable<Integer> {
   }
 
   private void rebuild(Group group, List<Path> named, Path to) throws IOException {
-
+    if (OrderingLimits.appliesTo(group)) {
+      offline = OrderingLoader.load().backUp(group, named, to);
+      return;
+    }
     StateMachine machine;
     if (isStore()) {
       machine = StoreService.machineOf(group);

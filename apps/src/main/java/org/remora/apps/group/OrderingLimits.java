@@ -162,8 +162,9 @@ final class OrderingLimits {
   static void refuseBackup(Group file) {
     if (appliesTo(file)) {
       throw new BadInputException(
-          "the ordering service has no backup and restore, because its log's state contains no"
-              + " blocks; copy a stopped member's directory instead, as ordering/repair.md describes");
+          "a running ordering service has no backup and restore, because its log's state contains no"
+              + " blocks. ordering/repair.md says how to copy its data, and how a Byzantine group"
+              + " continues after the loss of its memories");
     }
   }
 

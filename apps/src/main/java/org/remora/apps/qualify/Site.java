@@ -40,6 +40,7 @@ final class Site {
           "administrator",
           "succeeds",
           "state",
+          "backup",
           "features",
           "fit-faults");
 

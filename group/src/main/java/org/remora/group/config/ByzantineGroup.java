@@ -103,6 +103,8 @@ public final class ByzantineGroup {
       String run = settings.has("run") ? settings.value("run", text -> text) : "";
       // Servers that differ in this setting would diverge, so it is part of the identity.
       run += GroupFile.is("limit-servers", settings) ? "\nlimit-servers" : "";
+      // So would orderers with different backups. A backup's name has the hash of its bytes.
+      run += settings.has("backup") ? "\nbackup " + settings.path("backup").getFileName() : "";
       // A successor has another region, so that a memory may keep its store.
       made =
           ByzantineLog.of(predecessor == null ? 0 : predecessor.log.number() + 1, replicas)
@@ -359,6 +361,13 @@ public final class ByzantineGroup {
   /** The first of this group's predecessors; this group if it has none. */
   ByzantineGroup first() {
     return predecessor == null ? this : predecessor.first();
+  }
+
+  /** The backup with which this log begins. A successor has a final state instead. */
+  public Optional<Path> backup() {
+    return predecessor == null && settings.has("backup")
+        ? Optional.of(settings.path("backup"))
+        : Optional.empty();
   }
 
   /** The file with the final state of the predecessor. */

@@ -147,6 +147,8 @@ public enum FileSection {
       take the room of all. It cannot be added later.
       succeeds | none | path | The file of the group that this one continues. It needs `state`.
       state | none | path | The final state of that group.
+      backup | none | path | The [backup](../ordering/repair.md#after-the-loss-of-the-memories) with \
+      which a new ordering service begins. It cannot be changed.
       lying-memories | 0 | memories | How many memories may lie: b of at least 3b + 1. With 0, all \
       are trusted. Only a successor changes it.
       fit-faults | `false` | `true` or `false` | If memories may lie, f is at most the number of \

@@ -3,6 +3,7 @@ package org.remora.ordering;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -24,11 +25,15 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
+import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.Ownership;
 import org.remora.memory.Value;
+import org.remora.ordering.chain.Beginning;
 import org.remora.ordering.chain.ChainException;
 import org.remora.ordering.chain.Chains;
+import org.remora.ordering.chain.DetachedState;
 import org.remora.ordering.config.Refusal;
+import org.remora.ordering.ledger.Adoption;
 import org.remora.ordering.ledger.Ledgers;
 import org.remora.ordering.server.Certificates;
 import org.remora.ordering.server.Channels;
@@ -258,10 +263,19 @@ public final class Orderer implements AutoCloseable {
       previous = group;
       certificates = new Certificates(settings);
       files.add(certificates);
+      Chains.Settings place =
+          Chains.Settings.of(group, self, settings.cutsEarly(), settings.checksExpiry());
+      String log = Ownership.firstNameOf(group);
+      Path backup = group.toleratesLies() ? ByzantineGroup.of(group).backup().orElse(null) : null;
+      if (backup != null) {
+        DetachedState first = new DetachedState(place);
+        Beginning.restore(backup, first.machine());
+        Adoption.adopt(settings.directory(), log, first.ledgers());
+      }
       ledgers =
           Ledgers.open(
               settings.directory(),
-              Ownership.firstNameOf(group),
+              Adoption.nameFor(settings.directory(), log),
               settings.reserveBytes(),
               certificates.forLedgers());
       files.add(ledgers);
@@ -270,11 +284,15 @@ public final class Orderer implements AutoCloseable {
       }
       chains =
           new Chains(
-              Replicas.settings(group, self, settings),
+              place,
               ledgers,
               certificates::signer,
               (channel, envelopes, bytes, fillNanos) -> metrics.cut(channel, fillNanos));
-      return own(chains).machine();
+      StateMachine machine = own(chains).machine();
+      if (backup != null) {
+        Beginning.restore(backup, machine);
+      }
+      return machine;
     }
 
     /** A successor does not replay this log, so blocks that still wait for the disk matter. */

@@ -7,13 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.remora.crash.log.Reconfigurable;
 import org.remora.group.Group;
 import org.remora.group.Member;
-import org.remora.group.config.ByzantineGroup;
 import org.remora.memory.ProcessSet;
 import org.remora.ordering.chain.Chains;
 import org.remora.ordering.server.Certificates;
@@ -41,17 +39,6 @@ final class Replicas {
 
   private static ProcessSet numbers(Group group) {
     return ProcessSet.all(group.replicas().size()).without(group.removed());
-  }
-
-  static Chains.Settings settings(Group group, int self, OrdererSettings own) {
-    SortedMap<Integer, ByteString> keys = new TreeMap<>();
-    if (group.toleratesLies()) {
-      var all = ByzantineGroup.of(group).verifier();
-      numbers(group).stream().forEach(n -> keys.put(n, ByteString.copyFrom(all.key(n).toBytes())));
-    }
-    int faults = Math.max(0, keys.size() - 1) / 2;
-    return new Chains.Settings(
-        self, keys, faults, group.toleratesLies(), own.cutsEarly(), own.checksExpiry());
   }
 
   /** One thread calls this regularly. */

@@ -5,6 +5,7 @@ import static org.remora.tests.support.Await.await;
 import com.google.common.net.InetAddresses;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.hyperledger.fabric.protos.common.Block;
+import org.jspecify.annotations.Nullable;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
 import org.remora.ordering.OrdererSettings.Port;
@@ -41,8 +43,29 @@ final class Orderers implements AutoCloseable {
   /** The same, with further settings of the group file. */
   Orderers(Path directory, int size, boolean byzantine, Map<String, Object> settings)
       throws IOException {
+    this(directory, size, byzantine, settings, null);
+  }
+
+  /** A new Byzantine group with the Fabric keys, addresses and blocks of an old one. */
+  Orderers(Orderers old, Path backup) throws IOException {
+    this(
+        old.directory,
+        old.group.replicas().size(),
+        true,
+        Map.of("service", "ordering", "byzantine.backup", backup.toString()),
+        old.network);
+  }
+
+  private Orderers(
+      Path directory,
+      int size,
+      boolean byzantine,
+      Map<String, Object> settings,
+      @Nullable DevelopmentNetwork kept)
+      throws IOException {
     this.directory = directory;
-    GroupBuilder builder = Group.builder().key(new byte[32]).directory(directory.resolve("data"));
+    Path own = kept == null ? directory : Files.createTempDirectory(directory, "group");
+    GroupBuilder builder = Group.builder().key(new byte[32]).directory(own.resolve("data"));
     settings.forEach(builder::set);
     List<InetSocketAddress> endpoints = new ArrayList<>();
     for (int number = 1; number <= size; number++) {
@@ -51,9 +74,11 @@ final class Orderers implements AutoCloseable {
       builder.set("memories." + number + ".fsync", "none"); // no test cuts the power
       endpoints.add(address(Ports.reserve()));
     }
-    group = (byzantine ? builder.byzantineTrial(directory.resolve("keys"), 1) : builder).build();
-    network = DevelopmentNetwork.generate(endpoints);
-    network.writeTo(directory);
+    group = (byzantine ? builder.byzantineTrial(own.resolve("keys"), 1) : builder).build();
+    network = kept == null ? DevelopmentNetwork.generate(endpoints) : kept;
+    if (kept == null) {
+      network.writeTo(directory);
+    }
   }
 
   static InetSocketAddress address(int port) {

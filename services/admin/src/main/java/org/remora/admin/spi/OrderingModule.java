@@ -12,6 +12,7 @@ import org.remora.admin.ServiceHost;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.group.MemberStarter;
+import org.remora.group.OfflineBackup;
 import org.remora.group.StoreReport;
 import org.remora.memory.Value;
 
@@ -64,6 +65,14 @@ public interface OrderingModule {
    * Verifies an orderer's directory of blocks. Returns a report for each channel, or one for all.
    */
   List<StoreReport> inspect(Path directory);
+
+  /**
+   * Writes a backup from the stores of a stopped Byzantine group, as {@link OfflineBackup#write}
+   * does. Its notes also have each channel's height, and the steps that continue the channels.
+   */
+  default OfflineBackup backUp(Group group, List<Path> stores, Path file) throws IOException {
+    throw new IOException("this ordering service makes no backups");
+  }
 
   /** A configuration block of a channel, from a file. */
   record Block(Path file, String channel, Value bytes) {}

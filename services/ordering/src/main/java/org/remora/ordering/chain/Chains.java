@@ -18,7 +18,10 @@ import java.util.stream.IntStream;
 import org.hyperledger.fabric.protos.common.Block;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.Group;
+import org.remora.group.config.ByzantineGroup;
 import org.remora.log.Log;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.ordering.chain.ChainException.Reason;
 import org.remora.ordering.chain.Commands.Frame;
@@ -95,6 +98,18 @@ public final class Chains implements AutoCloseable {
         boolean cutsEarly,
         boolean checksExpiry) {
       this(self, withoutKeys(replicas), faults, toleratesLies, cutsEarly, checksExpiry);
+    }
+
+    /** The settings of a group's replica. */
+    public static Settings of(Group group, int self, boolean cutsEarly, boolean checksExpiry) {
+      SortedMap<Integer, ByteString> keys = new TreeMap<>();
+      if (group.toleratesLies()) {
+        ByzantineGroup all = ByzantineGroup.of(group);
+        ProcessSet.all(group.replicas().size()).without(group.removed()).stream()
+            .forEach(n -> keys.put(n, ByteString.copyFrom(all.verifier().key(n).toBytes())));
+      }
+      int faults = Math.max(0, keys.size() - 1) / 2;
+      return new Settings(self, keys, faults, group.toleratesLies(), cutsEarly, checksExpiry);
     }
 
     private static SortedMap<Integer, ByteString> withoutKeys(int replicas) {

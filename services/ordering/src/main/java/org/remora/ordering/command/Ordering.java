@@ -3,6 +3,7 @@ package org.remora.ordering.command;
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,15 +11,23 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.hyperledger.fabric.protos.common.Block;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.spi.OrderingModule;
+import org.remora.byzantine.log.format.Config;
 import org.remora.group.Group;
+import org.remora.group.OfflineBackup;
 import org.remora.group.StoreReport;
 import org.remora.group.StoreReport.State;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LockFile;
 import org.remora.ordering.OrdererSettings;
+import org.remora.ordering.chain.Beginning;
+import org.remora.ordering.chain.Chains;
+import org.remora.ordering.chain.DetachedState;
 import org.remora.ordering.config.Blocks;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.Refusal;
@@ -89,6 +98,32 @@ public final class Ordering implements OrderingModule {
       String problem = "cannot check " + directory + ": " + IoErrors.cause(e, "no such file");
       return List.of(report(directory, State.NOT_CHECKED, List.of(problem), List.of()));
     }
+  }
+
+  @Override
+  public OfflineBackup backUp(Group group, List<Path> stores, Path file) throws IOException {
+    ByzantineGroup keys = ByzantineGroup.of(group);
+    int any =
+        ProcessSet.all(group.replicas().size()).without(group.removed()).stream()
+            .min()
+            .orElseThrow();
+    DetachedState state = new DetachedState(Chains.Settings.of(group, any, false, true));
+    if (keys.backup().isPresent()) {
+      Beginning.restore(keys.backup().get(), state.machine());
+    }
+    OfflineBackup made;
+    try (OutputStream out = Files.newOutputStream(file)) {
+      made = OfflineBackup.write(group, state.machine(), stores, out);
+    }
+    List<String> notes = new ArrayList<>(made.notes());
+    state
+        .heights()
+        .forEach((name, height) -> notes.add("channel " + name + " has height " + height));
+    notes.add(
+        "If no peer has a greater height, a new group can continue: name the file "
+            + Beginning.nameOf(file)
+            + ", and follow ordering/repair.md.");
+    return new OfflineBackup(made.entry(), made.hasMore(), made.unread(), notes);
   }
 
   /** Missing blocks alone are no damage: an orderer that was behind had not fetched them yet. */

@@ -1,0 +1,74 @@
+package org.remora.ordering.chain;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.hyperledger.fabric.protos.common.Block;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.StateMachine;
+import org.remora.ordering.ledger.ChannelKey;
+
+/** The state of all channels outside an orderer. It stores no block. Not thread-safe. */
+public final class DetachedState {
+  private final int self;
+  private final Machine machine;
+  private @Nullable Directory directory;
+
+  /** The initial state, as the orderer with these settings would have it. */
+  public DetachedState(Chains.Settings settings) {
+    self = settings.self();
+    machine =
+        new Machine(
+            settings, Chains.RULES, new Verdicts(Chains.RULES, Runnable::run, 0), new Watcher());
+  }
+
+  /** It takes commands and snapshots. */
+  public StateMachine machine() {
+    return machine;
+  }
+
+  /** By name, the number of blocks of each channel. */
+  public SortedMap<String, Long> heights() {
+    SortedMap<String, Long> heights = new TreeMap<>();
+    if (directory != null) {
+      directory.chains().forEach(chain -> heights.put(chain.name, chain.height()));
+    }
+    return heights;
+  }
+
+  /** The same for the ledgers that this orderer keeps. */
+  public Map<ChannelKey, Long> ledgers() {
+    Map<ChannelKey, Long> heights = new LinkedHashMap<>();
+    if (directory != null) {
+      for (Chain chain : directory.chains()) {
+        long serial = chain.ledgerSerial(self);
+        if (serial != 0) {
+          heights.put(new ChannelKey(chain.name, serial, chain.identity()), chain.height());
+        }
+      }
+    }
+    return heights;
+  }
+
+  private final class Watcher implements Machine.Observer {
+    @Override
+    public void began(Chain chain, Block first) {}
+
+    @Override
+    public void cut(Chain chain, Block block) {}
+
+    @Override
+    public void changed(Directory now, boolean restored) {}
+
+    @Override
+    public void applied(Directory now) {
+      directory = now;
+    }
+
+    @Override
+    public Runnable barrier() {
+      return () -> {};
+    }
+  }
+}
