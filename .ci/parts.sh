@@ -24,6 +24,8 @@ prepare() {
   # The Python client of ZooKeeper, with its own tests.
   /usr/bin/python3 -c 'import kazoo, pytest_timeout, gevent, eventlet, puresasl, objgraph, mock' 2>/dev/null ||
     packages+=(python3-{kazoo,pytest,pytest-timeout,gevent,eventlet,pure-sasl,objgraph,mock})
+  # The prover of the models, and the linter for their sources.
+  /usr/bin/python3 -c 'import z3, pyflakes' 2>/dev/null || packages+=(python3-{z3,pyflakes})
   [ -e /etc/ssl/certs/ca-certificates.crt ] || packages+=(ca-certificates)
   if [ ${#packages[@]} -gt 0 ]; then
     export DEBIAN_FRONTEND=noninteractive
@@ -54,6 +56,16 @@ part_default() {
 part_lint() {
   # Without that property, -q would hide the compiler's warnings, which fail this build.
   ./mvnw -q -Dorg.slf4j.simpleLogger.log.org.apache.maven.plugin.compiler=warn -Plint,peers,outside verify
+}
+
+# Each model counts as one test, and so does each of its rules.
+part_proofs() {
+  local status=0 line
+  /usr/bin/python3 -m pyflakes proofs/prove proofs/*.py
+  proofs/prove | tee "$out/proofs" || status=$?
+  count "$(grep -vc '^FAILED ' "$out/proofs")" "$(grep -c '^FAILED ' "$out/proofs")" 0
+  while IFS= read -r line; do failure "${line#FAILED }"; done < <(grep '^FAILED ' "$out/proofs")
+  return "$status"
 }
 
 part_search() {

@@ -5,7 +5,7 @@ and a memory. A term stands for its leader, so a restart is just another term. d
 out.
 """
 
-from z3 import BoolSort, BoolVal, Const, Consts, DeclareSort, Int, Ints, IntSort, Not
+from z3 import BoolSort, BoolVal, Consts, DeclareSort, Int, Ints, IntSort, Not
 
 from prover import Proof, State, assign, both, either, every, function, insert, relation, rule, when
 
