@@ -149,7 +149,9 @@ class ModelCheckTest {
             .mapToObj(i -> run(Seeds.SEED + i, null))
             .toList();
     assertThat(results).allMatch(result -> result.rejected == null && !result.hasForked);
-    assertThat(results).anyMatch(result -> result.entries > 40);
+    assertThat(results.stream().mapToLong(Result::entries).average().orElseThrow())
+        .as("entries, so that each ring is used several times")
+        .isGreaterThan(12);
   }
 
   static Stream<LogMutation> modelled() throws IOException {
