@@ -61,8 +61,8 @@ final class CampaignRun {
   /** The time that each answered command took, in the order of the answers. */
   final List<Duration> latencies = new ArrayList<>();
 
-  /** Whether the run is ending, so that failures are no violations any more. */
-  private boolean isOver;
+  /** Whether failures are no violations: the run is ending, or the log may fork. */
+  boolean isExcused;
 
   /** The longest pause between two requests. */
   long paceMillis;
@@ -166,7 +166,7 @@ final class CampaignRun {
         situations.add(Coverage.NO_FAULT_AT_ALL);
       }
       tick();
-      isOver = true; // All processes end now.
+      isExcused = true; // All processes end now.
     } catch (Ended early) {
       note(violation == null ? "the run ends" : violation.toString());
     } catch (IOException | RuntimeException | AssertionError thrown) {
@@ -203,7 +203,7 @@ final class CampaignRun {
 
   /** Notes a violation. The logs catch what a callback throws, so the run ends at its next tick. */
   void require(boolean holds, Oracle oracle, Supplier<String> otherwise) {
-    if (!holds && violation == null && !isOver) {
+    if (!holds && violation == null && !isExcused) {
       violation = new Oracle.Violation(oracle, otherwise.get());
     }
   }
@@ -215,7 +215,7 @@ final class CampaignRun {
 
   /** Ends the run without further checks. */
   void end() {
-    isOver = true; // The open requests fail when the machines end.
+    isExcused = true; // The open requests fail when the machines end.
     throw new Ended();
   }
 

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import org.remora.campaign.internal.Damage;
 import org.remora.log.LogStatus;
 import org.remora.sim.cluster.SimMachine;
@@ -121,14 +120,13 @@ final class Losses {
 
   /** The log may fork. Then only a store that a majority contradicts may be barred. */
   void restoreMachine(Random own) throws IOException {
-    Predicate<Oracle.Violation> usual = run.isFatal;
     Machine victim =
         damageAndRestartTwo(
             Feature.KILL,
             own,
             (machine, older) -> {
               run.note(machine + " returns from an older copy");
-              run.isFatal = found -> false;
+              run.isExcused = true;
               Deployment.delete(machine.data());
               for (Map.Entry<String, byte[]> file : older.entrySet()) {
                 Path path = machine.data().resolve(file.getKey());
@@ -143,7 +141,7 @@ final class Losses {
         own);
     faults.held.clear();
     run.work(Duration.ofSeconds(8));
-    run.isFatal = usual;
+    run.isExcused = false;
     List<Machine> barred = new ArrayList<>();
     for (Machine machine : group.machines) {
       Path bar = machine.data().resolve("replica/barred");

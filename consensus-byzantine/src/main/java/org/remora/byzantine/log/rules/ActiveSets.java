@@ -62,7 +62,7 @@ public final class ActiveSets {
    * failure adds a complaint by or about a liar, and {@link Suspects} then avoids that pair.
    */
   public long round() {
-    return Math.max(1, Math.min(cycle(), faults * processes));
+    return Math.max(1, Math.min(cycle(), (long) faults * processes));
   }
 
   /** The leader of an epoch, from epoch 1 on. */
