@@ -59,7 +59,7 @@ public final class Suspects {
     for (int set : left) {
       for (int p = 1; Integer.bitCount(set) == smallest && p < scores.length; p++) {
         // An accuser has at least not crashed.
-        scores[p] += (set >> p & 1) * (2 + (accused >> p & 1));
+        scores[p] += (set >> p & 1) * (2L + (accused >> p & 1));
       }
     }
   }

@@ -14,7 +14,6 @@ import java.util.Map;
 import org.hyperledger.fabric.protos.common.Block;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.spi.OrderingModule;
-import org.remora.byzantine.log.format.Config;
 import org.remora.group.Group;
 import org.remora.group.OfflineBackup;
 import org.remora.group.StoreReport;
