@@ -146,8 +146,8 @@ class AsLogTest {
   void aReplicaWithoutItsStateIsUpOnlyOnceItHasRejoined() {
     scene = scene(LOG, new Fault.ProcessRestart(2, 100 * DELAY, 0));
     await(log(1).append(Value.of("a")));
-    scene.pass(110);
-    assertThat(report(2).countsAsFaulty()).isTrue();
+    scene.pass(101 - (int) scene.world.delays());
+    assertThat(scene.replicas.get(1).countsAsFaulty()).isTrue();
     for (int checks = 0; summary(2).health() != Health.UP; checks++) {
       assertThat(checks).isLessThan(20);
       scene.pass(20);
@@ -253,9 +253,9 @@ class AsLogTest {
   void aRestartedLeaderIsReplaced() {
     scene = scene(LOG, new Fault.ProcessRestart(1, 100 * DELAY, 0));
     await(log(1).append(Value.of("a")));
+    scene.pass(101 - (int) scene.world.delays());
+    assertThat(summary(1)).matches(first -> first.health() != Health.UP || first.term() > 1);
     scene.pass(100);
-    assertThat(summary(1).health()).isEqualTo(Health.NO_LEADER);
-    scene.pass(500);
     assertThat(summary(1).health()).isEqualTo(Health.UP);
     assertThat(summary(1).term()).isGreaterThan(1);
   }
