@@ -35,7 +35,7 @@ public final class Adoption {
     Optional<String> owner = owner(directory);
     if (owner.isPresent() && !owner.get().equals(log)) {
       throw new IOException(
-          "log %s continues the blocks in %s, so log %s would fork their channels"
+          "log %s continues the blocks in %s, so log %s would fork their channels. Use the new group's file, with its line 'backup'"
               .formatted(owner.get(), directory, log));
     }
     return owner.isPresent() ? IdentityFile.read(directory).orElse(log) : log;
