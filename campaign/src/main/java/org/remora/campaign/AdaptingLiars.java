@@ -82,19 +82,6 @@ final class AdaptingLiars {
       call(TRY, tactic);
       int calls = times.get(0).size();
       Duration median = median(times.get(0), calls - TRY * CALLS_PER_TIMEOUT, calls);
-      System.out.println(
-          "DBG "
-              + run.now()
-              + " "
-              + liars
-              + " "
-              + tactic
-              + " median "
-              + median.toNanos() / 1000
-              + " leader "
-              + leader
-              + " epoch "
-              + epoch);
       if (tactic.equals(best) || median.compareTo(worst) > 0) {
         best = tactic;
         worst = median;

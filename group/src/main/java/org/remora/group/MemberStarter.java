@@ -446,6 +446,12 @@ public final class MemberStarter {
   private MemberParts startByzantine(ByzantineGroup byzantine, StateMachine machine, Resources held)
       throws IOException {
     Starts.requirePresent(group, self);
+    if (byzantine.backup().isPresent() && !restores) {
+      throw new GroupException(
+          "this service cannot begin with the setting 'backup' of "
+              + group
+              + ": remove it, and use 'remora client restore'");
+    }
     if (listener != null) {
       LOG.warn("replica {}: the Byzantine log does not notify a ReplicaListener", self);
     }

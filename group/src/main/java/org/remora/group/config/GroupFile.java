@@ -664,10 +664,6 @@ public final class GroupFile implements Group {
     }
     requireModule("byzantine", "org.remora.byzantine.log.ByzantineLog", "consensus-byzantine");
     YamlMap part = top.map("byzantine", FileSection.BYZANTINE);
-    if (part.has("backup") && !service().orElse("").equals("ordering")) {
-      throw part.mistake(
-          "backup", "only the ordering service has this setting; use 'remora client restore'");
-    }
     ByzantineGroup predecessor = step == null ? null : step.before().byzantine();
     if (step == null && part.has("succeeds")) {
       if (successors == SUCCESSIONS_MAX) {

@@ -113,11 +113,18 @@ public final class Orderer implements AutoCloseable {
           "an orderer needs a store, because its channels must outlive a restart: give its group a"
               + " directory");
     }
+    if (backupOf(member.group()) != null) {
+      member.forRestore();
+    }
     Parts parts = new Parts(member.group(), member.number(), settings, then);
     Orderer orderer =
         new Orderer(ServiceHost.start(member.defaultHeartbeat(HEARTBEAT), parts), parts);
     parts.orderer.complete(orderer);
     return orderer;
+  }
+
+  private static @Nullable Path backupOf(Group group) {
+    return group.toleratesLies() ? ByzantineGroup.of(group).backup().orElse(null) : null;
   }
 
   /** The host in which it runs. */
@@ -266,7 +273,7 @@ public final class Orderer implements AutoCloseable {
       Chains.Settings place =
           Chains.Settings.of(group, self, settings.cutsEarly(), settings.checksExpiry());
       String log = Ownership.firstNameOf(group);
-      Path backup = group.toleratesLies() ? ByzantineGroup.of(group).backup().orElse(null) : null;
+      Path backup = backupOf(group);
       if (backup != null) {
         DetachedState first = new DetachedState(place);
         Beginning.restore(backup, first.machine());

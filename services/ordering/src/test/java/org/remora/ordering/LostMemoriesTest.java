@@ -12,8 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.crash.log.StateMachine;
 import org.remora.group.OfflineBackup;
 import org.remora.ordering.chain.Beginning;
+import org.remora.ordering.chain.Chains;
+import org.remora.ordering.chain.DetachedState;
 import org.remora.ordering.command.Ordering;
 import org.remora.tests.support.Integration;
 
@@ -70,6 +73,10 @@ class LostMemoriesTest {
     extend(first.startAll(false));
     assertThatThrownBy(() -> new Orderers(first, old).startAll(false))
         .hasMessageContaining("blocks that the backup knows");
+    StateMachine other =
+        new DetachedState(Chains.Settings.of(first.group, 1, false, true)).machine();
+    assertThatThrownBy(() -> new Orderers(first, old).group.member(1).start(other))
+        .hasMessageContaining("cannot begin with the setting 'backup'");
     Files.move(backUp(first), old, StandardCopyOption.REPLACE_EXISTING);
     assertThatThrownBy(() -> new Orderers(first, old).startAll(false))
         .hasMessageContaining("its name must be");
