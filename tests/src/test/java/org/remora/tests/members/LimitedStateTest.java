@@ -183,12 +183,19 @@ class LimitedStateTest {
   void growthIsRefusedByTheSmallestHeap(boolean lies, boolean tree) throws IOException {
     byzantine = lies;
     isTree = tree;
-    startAll("auto", 3, 3, 2);
+    startAll("auto", 3, lies ? 2 : 3, 2);
     awaitLimit(2);
     fill();
     assertThat(limit(1).size()).isBetween(2 * MIB - 400, 2 * MIB);
 
     start(3, "auto", 1);
+    if (lies) {
+      cluster.runFor(Duration.ofSeconds(10));
+      assertThat(limit(1).bytes())
+          .as("beside one small heap, which may be a lie")
+          .hasValue(2 * MIB);
+      start(2, "auto", 1);
+    }
     awaitLimit(1);
     openSession();
     assertThat(write(Ops.SET_DATA, "/0", LARGE + 1)).isFalse();
