@@ -210,6 +210,16 @@ class ByzantineFaultsTest {
   }
 
   @Test
+  void moreThreadsThanTheClientHasRoomForWait() throws Exception {
+    try (ByzantineStoreGroup group = new ByzantineStoreGroup(directory);
+        ByzantineStoreClient writer = client(group)) {
+      List<Thread> threads = load(writer, null, 100, 1);
+      awaitWrites(1);
+      end(threads);
+    }
+  }
+
+  @Test
   void nothingIsLost() throws Exception {
     try (ByzantineStoreGroup group = new ByzantineStoreGroup(directory);
         ByzantineStoreClient writer = client(group);

@@ -74,6 +74,7 @@ public final class SignedClient implements AutoCloseable {
   private static final int ADDITIONS_MAX = ByzantineClient.REQUESTS_MAX / 2;
 
   private static final Duration FOLLOW_PAUSE = Duration.ofMillis(250);
+  private static final Duration ROOM_PAUSE = Duration.ofMillis(5);
 
   private volatile List<InetSocketAddress> replicas;
   private final Duration patience;
@@ -440,13 +441,13 @@ public final class SignedClient implements AutoCloseable {
   }
 
   /**
-   * Appends a command.
+   * Appends a command. If too many requests are unanswered, it waits for room within its time-out.
    *
    * @return the result of the state machine
    * @throws AdminException if the replicas refuse, or do not answer
    */
   public Value append(Value command) throws AdminException, InterruptedException {
-    return await(() -> client.append(command));
+    return awaitWithRoom(() -> client.append(command));
   }
 
   /**
@@ -455,7 +456,31 @@ public final class SignedClient implements AutoCloseable {
    * @throws AdminException if the replicas refuse, or do not answer
    */
   public Value read(Value question) throws AdminException, InterruptedException {
-    return await(() -> client.read(question));
+    return awaitWithRoom(() -> client.read(question));
+  }
+
+  /** One late request uses up the room when later ones overtake it, however few threads call. */
+  private Value awaitWithRoom(Supplier<CompletableFuture<Value>> call)
+      throws AdminException, InterruptedException {
+    CompletableFuture<@Nullable Void> room = new CompletableFuture<>();
+    try {
+      return await(
+          () -> {
+            CompletableFuture<Value> answer = room.thenCompose(none -> call.get());
+            lookForRoom(room);
+            return answer;
+          });
+    } finally {
+      room.cancel(false); // A call that has failed while it waited is never sent.
+    }
+  }
+
+  private void lookForRoom(CompletableFuture<@Nullable Void> room) {
+    if (client.room() > 0) {
+      room.complete(null);
+    } else if (!room.isDone()) {
+      thread.after(ROOM_PAUSE.toNanos(), () -> lookForRoom(room));
+    }
   }
 
   private <T> T await(Supplier<CompletableFuture<T>> call)
