@@ -462,24 +462,27 @@ public final class SignedClient implements AutoCloseable {
   /** One late request uses up the room when later ones overtake it, however few threads call. */
   private Value awaitWithRoom(Supplier<CompletableFuture<Value>> call)
       throws AdminException, InterruptedException {
-    CompletableFuture<@Nullable Void> room = new CompletableFuture<>();
+    AtomicBoolean waits = new AtomicBoolean(true);
     try {
       return await(
           () -> {
-            CompletableFuture<Value> answer = room.thenCompose(none -> call.get());
-            lookForRoom(room);
-            return answer;
+            CompletableFuture<@Nullable Void> room = new CompletableFuture<>();
+            lookForRoom(room, waits);
+            return room.thenCompose(none -> call.get());
           });
     } finally {
-      room.cancel(false); // A call that has failed while it waited is never sent.
+      waits.set(false);
     }
   }
 
-  private void lookForRoom(CompletableFuture<@Nullable Void> room) {
+  private void lookForRoom(CompletableFuture<@Nullable Void> room, AtomicBoolean waits) {
+    if (!waits.get()) {
+      return; // The call has failed, and is never sent.
+    }
     if (client.room() > 0) {
       room.complete(null);
-    } else if (!room.isDone()) {
-      thread.after(ROOM_PAUSE.toNanos(), () -> lookForRoom(room));
+    } else {
+      thread.after(ROOM_PAUSE.toNanos(), () -> lookForRoom(room, waits));
     }
   }
 
