@@ -210,7 +210,8 @@ class MachineProcessesTest {
       assertThat(shop.succeed("machine list"))
           .doesNotContain("memory-1")
           .hasLineCount(6)
-          .contains("memory-2 tcp:" + shop.hosts.get(-2), "\n2 tcp:" + shop.hosts.get(2));
+          .contains("memory-2 tcp:" + shop.hosts.get(-2))
+          .startsWith("2 tcp:" + shop.hosts.get(2));
     }
   }
 
