@@ -169,7 +169,7 @@ final class ModelCheck {
     private void reports(EpochReport report, long epoch) {
       LogHead head = LogHead.claimed(report.certificate());
       require("a certificate is made", state.certifies(report.certificate()), head);
-      if (state.rosters.containsKey(epoch)) {
+      if (state.hasBegun(epoch)) {
         return; // The epoch has begun without this report.
       }
       long stable = state.stableIndex(report.stable());

@@ -140,6 +140,17 @@ final class ModelState {
     return isValid;
   }
 
+  /** Whether all correct actives have signed its beginning. The liars then have a certificate. */
+  boolean hasBegun(long epoch) {
+    return rosters.containsKey(epoch)
+        || sets.actives(epoch).stream()
+            .filter(liar.negate())
+            .allMatch(
+                active ->
+                    signed.stream()
+                        .anyMatch(each -> each.replica == active && each.head.epoch() == epoch));
+  }
+
   long stableIndex(Value proof) {
     Certificate certificate = Certificate.decode(proof, Checkpoint.BYTES, config.processes());
     return certificate == null ? 0 : Checkpoint.decode(certificate.content()).index();
