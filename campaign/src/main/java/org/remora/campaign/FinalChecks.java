@@ -109,12 +109,8 @@ final class FinalChecks {
     for (Caller caller : group.layout.byzantine ? List.<Caller>of() : run.callers) {
       run.await(run.deadline(), Oracle.RECOVERS, "a read at " + caller, caller.read());
     }
-    // A pending migration needs a recent time, so the clocks go on.
-    boolean isUpgrading =
-        group.replicas().stream().map(machine -> machine.version).distinct().count() > 1;
     run.require(
-        run.writes == writes
-            || (run.application.hasClock() && (group.layout.byzantine || isUpgrading)),
+        run.writes == writes || (run.application.hasClock() && group.layout.byzantine),
         Oracle.COST,
         () ->
             "an idle group has made "

@@ -106,6 +106,8 @@ class IdleTest {
       Site.get(group.any().submit(new Draw()));
       group.upgrade(1, second).awaitReady(ofSeconds(60));
       group.upgrade(2, second).awaitReady(ofSeconds(60));
+      group.simulation().runFor(ofSeconds(15));
+      assertQuiet(group);
       group.kill(3);
       group.simulation().runFor(ofSeconds(30));
       Site.get(group.member(1).upgradeWithout(3));

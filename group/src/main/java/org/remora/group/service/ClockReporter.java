@@ -154,8 +154,7 @@ final class ClockReporter {
       position = core.frame.position;
       activeAt = elapsed;
     }
-    // A pending migration may run at any vote, and needs a recent time.
-    isQuiet = mayBeQuiet && core.agreed.isOwn() && elapsed - activeAt >= QUIET_MILLIS;
+    isQuiet = mayBeQuiet && elapsed - activeAt >= QUIET_MILLIS;
     long period = core.program.usesTime() && !isQuiet ? core.program.clockMillis() : Long.MAX_VALUE;
     // A program without a context answers reports too, because upgraded members need a majority.
     if (core.hasReadTime || isAwaited || !agreed.seed.equals(seed)) {

@@ -60,7 +60,6 @@ public final class ServiceDriver implements AutoCloseable {
   private final @Nullable Voter voter;
 
   private final VoteSender votes;
-
   private final VoteSender comparisons;
   private final CompletableFuture<@Nullable Void> upgraded;
   private final CompletableFuture<ClosedReplicaException> stopped = new CompletableFuture<>();
@@ -113,7 +112,6 @@ public final class ServiceDriver implements AutoCloseable {
     this.node = node;
     this.log = log;
     this.memberFailure = memberFailure;
-
     voter =
         log.origin().kind() == Origin.Kind.CLIENT
             ? null
@@ -419,13 +417,14 @@ public final class ServiceDriver implements AutoCloseable {
       if (phase == Phase.RUNNING) {
         time.report(members);
         if (!votes.isBusy()) {
-          votes.send(voter.next(members, time.hasTime() && core.upgrades.failure.isEmpty()));
+          boolean mayOffer = time.hasTime() && core.upgrades.failure.isEmpty();
+          votes.send(time.whenTimely(voter.next(members, mayOffer)));
         }
         compareLater();
       }
     } else if (voter != null && !core.voters.mayLie() && requests.timely.holdsAny()) {
-      time.report(
-          members); // This replica is no member, but the members of a quiet group answer it.
+      // This replica is no member, but the members of a quiet group answer it.
+      time.report(members);
     }
   }
 

@@ -40,6 +40,8 @@ final class TimeDriver {
 
   private int reportsWhileWaiting;
 
+  private boolean holdsVote;
+
   /** The seed of the last report that a learner has counted, and when it did. */
   private Value seed = Value.EMPTY;
 
@@ -87,7 +89,13 @@ final class TimeDriver {
   }
 
   private boolean isAwaited() {
-    return !hasTime() || timely.holdsAny();
+    return !hasTime() || timely.holdsAny() || holdsVote;
+  }
+
+  /** A vote, or null while it must wait: it may start a migration, which needs a recent time. */
+  @Nullable Value whenTimely(@Nullable Value vote) {
+    holdsVote = vote != null && needsTime() && clock.hasStalled();
+    return holdsVote ? null : vote;
   }
 
   /** Sends a report if one is due. */
