@@ -12,7 +12,7 @@ import java.util.Objects;
  * @param applied the index of the last entry that it has applied
  * @param health whether it is likely to answer requests
  * @param detail the reason for any health but {@link Health#UP}, for people. With {@code UP} it is
- *     empty, unless an overload has relaxed a Byzantine log's defence against slow leaders
+ *     empty, unless a Byzantine log has relaxed a defence, such as its timeout
  */
 public record LogStatus(
     int process, boolean leads, int leader, long term, long applied, Health health, String detail) {

@@ -5,7 +5,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.core.Core;
@@ -422,6 +425,24 @@ final class HealthMonitor {
     return all;
   }
 
+  /** The defences that give way now. They are no weakness, because a busy group needs that. */
+  private Stream<String> relaxations() {
+    long timeout = core.timeoutNanos();
+    List<Integer> disputed = core.context.memories().disputed();
+    return Stream.of(
+            core.speed.relaxation(),
+            timeout > config.patienceNanos()
+                ? "the machines were busy, so the timeout has grown to %d ms"
+                    .formatted(TimeUnit.NANOSECONDS.toMillis(timeout))
+                : "",
+            disputed.isEmpty()
+                ? ""
+                : "the admission of memories "
+                    + disputed
+                    + " is slowed or paused, because it has taken many epochs")
+        .filter(each -> !each.isEmpty());
+  }
+
   String missingCheckpoint() {
     return "the log waits for a checkpoint, but " + core.executor.machine.trouble();
   }
@@ -443,10 +464,9 @@ final class HealthMonitor {
       return silent().isEmpty() ? stall : silent + "; " + stall;
     }
     return switch (health) {
-      case UP -> core.speed.relaxation();
+      case UP, DEGRADED ->
+          Stream.concat(weaknesses().stream(), relaxations()).collect(Collectors.joining("; "));
       case ENDED, DISK_FAILS, NOT_MEMBER -> "";
-      case DEGRADED -> String.join("; ", weaknesses());
-
       case BEHIND -> core.missingEntries();
       case CUT_OFF ->
           hasSigners()

@@ -350,7 +350,11 @@ class LyingMemoryTest {
           scene.pass(2_000);
           long before = epoch(scene);
           scene.pass(4_000);
-          return epoch(scene) == before && scene.completes(3, "command");
+          var status = scene.replicas.get(2).asLog().summary();
+          return epoch(scene) == before
+              && scene.completes(3, "command")
+              && status.isDone()
+              && status.join().detail().contains("is slowed or paused");
         });
   }
 

@@ -121,6 +121,9 @@ class SteadyLeaderTest {
       scene.pass(2 * TIMEOUT);
     }
     assertThat(scene.replica(2).core.timeoutNanos()).isEqualTo(8 * TIMEOUT * D);
+    var status = scene.replica(2).asLog().summary();
+    scene.run(status::isDone, 10 * TIMEOUT);
+    assertThat(status.join().detail()).contains("the timeout has grown");
     late = 6 * TIMEOUT;
     scene.pass(6 * TIMEOUT);
     assertThat(wishes()).containsOnly(1L);

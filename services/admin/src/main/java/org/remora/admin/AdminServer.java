@@ -57,7 +57,7 @@ import org.remora.memory.Value;
  * POST /upgrade-service/V      at a typed service: 200 once the group runs version V, or 409. Each
  *                              further /N is a replica that the switch does not wait for
  * POST /reset-time/MILLIS      likewise: sets the agreed time back. MILLIS is the caller's time
- * POST /sessions                200 and the number of a new session, which takes an entry
+ * POST /sessions               200 and the number of a new session, which takes an entry
  * POST /requests               at a Byzantine {@link Member}: answers a {@link SignedClient}
  * GET  /successions/…          likewise: the ends of earlier logs, after a replacement
  * </pre>

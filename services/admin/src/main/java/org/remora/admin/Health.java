@@ -7,7 +7,7 @@ import org.remora.log.LogStatus;
  * The health of a log and its service together.
  *
  * @param word the name of the log's health, or {@link #WAITING}
- * @param detail the reason for any word but UP, for people
+ * @param detail as {@link LogStatus#detail}, or what the service waits for
  */
 record Health(String word, boolean serves, String detail) {
   /** The log serves, but the service does not. */

@@ -284,6 +284,12 @@ public final class Memories {
     return !unsettled(roster).isEmpty();
   }
 
+  /** The memories whose admission this replica has slowed or paused. */
+  public List<Integer> disputed() {
+    return those(
+        memory -> budgets.get(memory - 1).isDisputed() || budgets.get(memory - 1).isPaused());
+  }
+
   /** Whether each seat that this replica wants to change has taken many epochs already. */
   public boolean isDisputed() {
     return unsettled(roster).stream().allMatch(memory -> budgets.get(memory - 1).isDisputed());

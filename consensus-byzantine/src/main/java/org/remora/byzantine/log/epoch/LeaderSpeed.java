@@ -79,7 +79,6 @@ public final class LeaderSpeed {
   }
 
   private final Config config;
-
   private final Clock clock;
   private final ActiveSets sets;
   private final Status status;
@@ -136,7 +135,6 @@ public final class LeaderSpeed {
   public LeaderSpeed(
       Context context, Timeout timeout, Pace pace, LongSupplier oldestRequest, Listener listener) {
     config = context.config();
-
     clock = context.clock();
     sets = context.sets();
     status = context.status();
@@ -185,9 +183,8 @@ public final class LeaderSpeed {
     // A leader cannot tell whether it was too slow. It was not if the others have kept it for long.
     boolean isUnknown =
         status.leads() && !isLate() && clock.now() - enteredAt < KEPT * timeout.nanos();
-    if (status.hasBegun()
-        && !isUnknown) { // A liar can end the epochs of correct leaders early, so those must not
-      // count as slow.
+    if (status.hasBegun() && !isUnknown) {
+      // A liar can end the epochs of correct leaders early, so those must not count as slow.
       slowEpochs = isLate() ? slowEpochs + 1 : 0;
     }
     if (slowEpochs >= sets.round()) {
@@ -315,7 +312,6 @@ public final class LeaderSpeed {
 
   private void allow(int times) {
     doublings = times;
-
     fast = 0;
   }
 }

@@ -288,7 +288,6 @@ public final class RequestPool {
   }
 
   private void queue(Waiting waiting) {
-
     waiting.turn =
         status.leads() ? turns.add(waiting.request.client(), waiting.bytes, waiting) : null;
   }
