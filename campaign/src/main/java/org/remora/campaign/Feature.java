@@ -24,6 +24,8 @@ enum Feature {
   SUBSCRIBERS,
   TIMERS,
   REFUSALS,
+  /** Commands change the state, and then throw or leave a value that cannot be saved. */
+  UNDO,
   LARGE_COMMANDS,
   EVENT_BURSTS,
   /** A switch waits for the operator. */
@@ -113,6 +115,7 @@ enum Feature {
     return switch (this) {
       case SLOW_LEADER, SHORT_OF_DISK -> 1;
       case EARLY_LIAR, CLOCK_SLIP, RESTORED_MACHINE, STATE_LIMIT -> 2;
+      case UNDO -> 4;
       case IDLE, COUNTED_COPIES, LASTING_FAULT, SWAPPED_VOLUMES, NEW_ADDRESS -> 6;
       case BRISK -> 20;
       case FREQUENT_SNAPSHOTS -> 16;

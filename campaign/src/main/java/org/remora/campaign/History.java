@@ -157,8 +157,8 @@ final class History {
 
     private void applied(Applied mine) {
       if (machine != null) {
-        if (restored
-            != null) { // Commands that change nothing leave several positions with one snapshot.
+        if (restored != null) {
+          // Commands that change nothing leave several positions with one snapshot.
           position =
               positionsOf(restored).stream()
                   .filter(at -> at < applied.size() && applied.get(at).equals(mine))

@@ -82,6 +82,7 @@ public final class Service<S> {
     Senders<S> senders = (sender, command, state) -> true;
     @Nullable Duration clockPeriod;
     int eventBytes;
+    boolean undoes;
     boolean migratesInContext;
 
     /** The snapshot with which a new group begins; null for the initial state. */
@@ -210,7 +211,20 @@ public final class Service<S> {
   }
 
   /**
-   * * This service with commands that also run when the state has reached its {@code state-limit}.
+   * This service with commands that fail without a trace, as in a database. A command is undone if
+   * it throws, if its result cannot be encoded, or if it leaves a value in the state that cannot be
+   * saved. Its sender gets the refusal, and the group goes on.
+   *
+   * <p>Each command then encodes the whole state three times and decodes it once, on the event
+   * loop. So this suits small states. A failed command also restores the state, as a restart does.
+   * A running group begins to undo at its switch.
+   */
+  public Service<S> withUndo() {
+    return with(next -> next.undoes = true);
+  }
+
+  /**
+   * This service with commands that also run when the state has reached its {@code state-limit}.
    * Name those that delete data. All others are then refused, except for timers.
    *
    * @param commands a sealed interface stands for all its subtypes
@@ -241,7 +255,7 @@ public final class Service<S> {
   /**
    * This service with a hook that rebuilds the transient fields. It runs on the initial state,
    * after each restore and after each migration, and must change no other field. A service with a
-   * transient field needs one if it has versions, a context or typed refusals.
+   * transient field needs one if it has versions, a context, typed refusals or undo.
    */
   @SuppressWarnings("unchecked") // It gets only states.
   public Service<S> afterRestore(Consumer<? super S> hook) {
@@ -417,7 +431,8 @@ public final class Service<S> {
                   options.events,
                   options.decisions == null ? null : DecisionTable.class,
                   options.whenFull,
-                  options.eventBytes));
+                  options.eventBytes,
+                  options.undoes));
       known =
           new Program(
               schema,

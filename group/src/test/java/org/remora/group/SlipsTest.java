@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.OverloadedException;
 import org.remora.log.LogStatus;
 import org.remora.tests.support.Search;
@@ -114,6 +115,14 @@ class SlipsTest {
     BLUE
   }
 
+  static final class TooLate extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    TooLate(String message) {
+      super(message);
+    }
+  }
+
   enum Pick implements Command<Shop, String> {
     GROUPING,
     SET_OF,
@@ -132,7 +141,8 @@ class SlipsTest {
         case SORTED -> new TreeMap<>(groups).toString();
         case HALF -> {
           shop.orders.add("half");
-          throw new IllegalStateException("too late");
+          shop.index.add("half");
+          throw new TooLate("too late");
         }
       };
     }
@@ -181,6 +191,62 @@ class SlipsTest {
     @Override
     public Integer applyTo(Team team) {
       return new Assign(false).applyTo(team);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void withUndoAnUnsavableValueIsARefusalAtItsSender(boolean byzantine) throws Exception {
+    Service<Team> plain = Service.of(Team::new, Assign.class, Size.class);
+    try (var group = Tills.seeded(TestGroup.of(3, plain), byzantine).withoutReplay().start()) {
+      List<Replicated<Team>> upgraded =
+          List.of(group.upgrade(1, plain.withUndo()), group.upgrade(2, plain.withUndo()));
+      // The switch comes while the state cannot be saved. Member 3 undoes with its old program.
+      for (int i = 0; i <= 8; i++) {
+        group.any().submit(new Assign(i == 8)).get();
+      }
+      for (var done : upgraded.stream().map(member -> member.upgradeWithout(3)).toList()) {
+        done.get();
+      }
+      group.any().submit(new Assign(true)).get();
+      group.any().submit(new Assign(false)).get();
+      for (int i = 0; i < 20; i++) {
+        assertThatThrownBy(group.member(1 + i % 3).submit(new Assign(true))::get)
+            .cause()
+            .isInstanceOf(CommandFailedException.class)
+            .hasMessageContainingAll("is undone", "Team.onCall");
+      }
+      assertThat(group.member(3).read(new Size()).get()).isEqualTo("ArrayList of 1");
+    }
+  }
+
+  record Size() implements Query<Team, String> {
+    @Override
+    public String answer(Team team) {
+      return team.onCall.getClass().getSimpleName() + " of " + team.onCall.size();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void withUndoACommandMayThrowAfterAChange(boolean isTyped) throws Exception {
+    Service<Shop> shop =
+        Service.of(Shop::new, Pick.class, Orders.class)
+            .afterRestore(restored -> restored.index.addAll(restored.orders))
+            .withUndo();
+    Service<Shop> service = isTyped ? shop.withRefusal(TooLate.class) : shop;
+    try (var group = TestGroup.of(3, service).seed(1).start()) {
+      assertThatThrownBy(group.any().submit(Pick.HALF)::get)
+          .cause()
+          .isInstanceOf(isTyped ? TooLate.class : CommandFailedException.class);
+      assertThat(group.any().read(new Orders()).get()).isEqualTo("[] []");
+    }
+  }
+
+  record Orders() implements Query<Shop, String> {
+    @Override
+    public String answer(Shop shop) {
+      return shop.orders + " " + shop.index;
     }
   }
 

@@ -11,12 +11,26 @@ import org.remora.group.Service;
 /** The campaign's service. It notes each command and timer, so that a loss or a repeat shows. */
 class Ledger {
   static final Class<?>[] FIRST = {
-    Note.class, Expire.class, Plain.class, Refuse.class, Count.class, Notes.class, Bug.class
+    Note.class,
+    Expire.class,
+    Plain.class,
+    Refuse.class,
+    Slip.class,
+    Count.class,
+    Notes.class,
+    Bug.class
   };
 
   /** Has a typed refusal where the first program throws another exception. */
   static final Class<?>[] SECOND = {
-    Note.class, Expire.class, Plain.class, RefuseTyped.class, Count.class, Notes.class, Bug.class
+    Note.class,
+    Expire.class,
+    Plain.class,
+    RefuseTyped.class,
+    Slip.class,
+    Count.class,
+    Notes.class,
+    Bug.class
   };
 
   private static final List<Service<Ledger>> ON_HEAP =
@@ -26,6 +40,9 @@ class Ledger {
               .withEvents(Noted.class)
               .withRefusal(Refusal.class)
               .version(2, (Ledger ledger) -> ledger.migrations++));
+
+  private static final List<Service<Ledger>> WITH_UNDO =
+      ON_HEAP.stream().map(Service::withUndo).toList();
 
   /** The ids of the commands, in their order. A timer has the negative id of its command. */
   List<Long> notes = new ArrayList<>();
@@ -38,8 +55,8 @@ class Ledger {
   /** Is 0, except after a {@link Bug}. */
   private int noise;
 
-  static Service<Ledger> program(int version) {
-    return ON_HEAP.get(version - 1);
+  static Service<Ledger> program(int version, boolean undoes) {
+    return (undoes ? WITH_UNDO : ON_HEAP).get(version - 1);
   }
 
   /** The position counts the notes, from 1. */
@@ -100,6 +117,19 @@ class Ledger {
     @Override
     public Long applyTo(Ledger ledger) {
       throw new Refusal("refused");
+    }
+  }
+
+  /** Does all that a note does, and then fails. */
+  record Slip(long id, boolean throwsItself) implements Command.InContext<Ledger, Receipt> {
+    @Override
+    public Receipt applyTo(Ledger ledger, Context context) {
+      Receipt receipt = new Note(id, 0, 0, "", false).applyTo(ledger, context);
+      if (throwsItself) {
+        throw new IllegalStateException("too late");
+      }
+      ledger.kept = new ArrayList<>(ledger.kept) {}; // No snapshot can hold a subclass.
+      return receipt;
     }
   }
 

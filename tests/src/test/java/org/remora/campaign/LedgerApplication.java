@@ -17,12 +17,14 @@ import java.util.concurrent.CompletionException;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Client;
+import org.remora.group.Command;
 import org.remora.group.DatabaseMember;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.Query;
 import org.remora.group.Replicated;
+import org.remora.group.Service;
 import org.remora.group.ServiceAccess;
 import org.remora.group.StateLimit;
 import org.remora.group.Subscription;
@@ -72,10 +74,19 @@ final class LedgerApplication extends Application {
     return new LedgerApplication(run, new HashMap<>());
   }
 
+  /** A full state would make each undo slow. */
+  private boolean undoes() {
+    return plan.has(Feature.UNDO) && !plan.has(Feature.STATE_LIMIT);
+  }
+
+  private Service<Ledger> program(int version) {
+    return Ledger.program(version, undoes());
+  }
+
   @Override
   AutoCloseable start(Machine machine, MemberStarter starter) throws IOException {
     if (databases == null) {
-      return starter.start(Ledger.program(machine.version));
+      return starter.start(program(machine.version));
     }
     // The database is on the member's disk, and is lost with it.
     if (machine.files().isEmpty()) {
@@ -88,7 +99,7 @@ final class LedgerApplication extends Application {
 
   @Override
   StateMachine twin() {
-    return Ledger.program(1).machine();
+    return program(1).machine();
   }
 
   @Override
@@ -98,16 +109,16 @@ final class LedgerApplication extends Application {
 
   @Override
   long positionOf(Iterator<Value> parts) {
-    StateMachine machine = Ledger.program(2).machine();
+    StateMachine machine = program(2).machine();
     machine.restore(parts);
     Ledger.Count count = new Ledger.Count();
-    return Ledger.program(2).result(count, machine.query(Ledger.program(2).encode(count)));
+    return program(2).result(count, machine.query(program(2).encode(count)));
   }
 
   @Override
   Requests at(Caller caller, Member member) {
     return caller.machine == null
-        ? new Session(caller, Replicated.of(member, Ledger.program(newest())), newest())
+        ? new Session(caller, Replicated.of(member, program(newest())), newest())
         : new Session(caller, ofLedger(member), caller.machine.runningVersion);
   }
 
@@ -118,14 +129,14 @@ final class LedgerApplication extends Application {
 
   @Override
   StateMachine ofLearner() {
-    return Ledger.program(newest()).machine();
+    return program(newest()).machine();
   }
 
   @Override
   Requests client(Caller caller, Group group, int key) throws IOException {
     Client<?> client =
         databases == null
-            ? group.client(Ledger.program(1), key)
+            ? group.client(program(1), key)
             : group.client(StoredLedger.inDatabase(1), key);
     return new Session(caller, ofLedger(client.withTimeout(Duration.ofHours(1))), 1);
   }
@@ -158,7 +169,13 @@ final class LedgerApplication extends Application {
 
     @Override
     public CompletableFuture<?> command() {
-      return plan.has(Feature.REFUSALS) && random.nextInt(7) == 0 ? refuse() : note();
+      if (undoes() && random.nextInt(7) == 0) {
+        refused.add(++lastId);
+        return refuse(new Ledger.Slip(lastId, databases != null || random.nextBoolean()));
+      }
+      return plan.has(Feature.REFUSALS) && random.nextInt(7) == 0
+          ? refuse(version == 1 ? new Ledger.Refuse() : new Ledger.RefuseTyped())
+          : note();
     }
 
     private CompletableFuture<?> note() {
@@ -219,9 +236,9 @@ final class LedgerApplication extends Application {
           () -> "a command at " + caller + " saw a time after its answer");
     }
 
-    private CompletableFuture<?> refuse() {
+    private CompletableFuture<?> refuse(Command<Ledger, ?> command) {
       return service
-          .submit(version == 1 ? new Ledger.Refuse() : new Ledger.RefuseTyped())
+          .submit(command)
           .handle(
               (none, thrown) -> {
                 Throwable why = Caller.cause(thrown);
@@ -285,7 +302,7 @@ final class LedgerApplication extends Application {
     switch (kind) {
       case EARLY_LIAR -> {
         run.group.cluster.runUntil(any::hasStarted, CampaignRun.SERVED);
-        Value command = Ledger.program(1).encode(new Ledger.Plain());
+        Value command = program(1).encode(new Ledger.Plain());
         run.group.cluster.runUntil(
             any.member().orElseThrow().log().append(command)::isDone, CampaignRun.SERVED);
         run.faults.inject(Feature.KILL, any, Duration.ofMinutes(1), own);
@@ -412,7 +429,7 @@ final class LedgerApplication extends Application {
     run.require(
         Set.copyOf(notes).size() == notes.size(), Oracle.ONE_HISTORY, () -> "a command ran twice");
     run.require(
-        notes.stream().noneMatch(refused::contains),
+        notes.stream().map(Math::abs).noneMatch(refused::contains),
         Oracle.ONE_HISTORY,
         () -> "a refused command has run");
     run.require(contents.migrations() <= 1, Oracle.ONE_HISTORY, () -> "the migration ran twice");
@@ -427,6 +444,8 @@ final class LedgerApplication extends Application {
                 Oracle.ONE_HISTORY,
                 () -> "the answered command " + id + " is not at position " + receipt.position()));
     for (Ledger.Noted event : events.values()) {
+      run.require(
+          !refused.contains(event.id()), Oracle.EVENTS, () -> "a refused command has an event");
       Ledger.Receipt set = receipts.get(-event.id());
       run.require(
           set == null

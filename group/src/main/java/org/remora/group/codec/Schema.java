@@ -60,6 +60,7 @@ public final class Schema {
   private static final String RESULT = "result ";
   private static final String WHEN_FULL = "when-full ";
   private static final String EVENT_BYTES = "event-bytes ";
+  private static final String UNDO = "undo commands";
 
   /** The heap that an element of a collection takes, besides its encoding. Never change it. */
   private static final int ITEM_BYTES = 96;
@@ -89,6 +90,7 @@ public final class Schema {
    * @param part a class inside the state that some requests are for; else null
    * @param whenFull the commands that also run when the state is full
    * @param eventBytes the size of the kept events; 0 for the default
+   * @param undoes whether a failed command's changes of the heap are undone
    */
   public record Declared(
       @Nullable Supplier<?> states,
@@ -99,7 +101,8 @@ public final class Schema {
       List<Class<?>> events,
       @Nullable Class<?> part,
       List<Class<?>> whenFull,
-      int eventBytes) {}
+      int eventBytes,
+      boolean undoes) {}
 
   /** A class of commands or queries. */
   public record Kind(String name, Value header, Codec fields, Codec result, boolean isForPart) {}
@@ -162,6 +165,9 @@ public final class Schema {
     if (program.eventBytes > 0) {
       roots.put(EVENT_BYTES + program.eventBytes, Types.of(String.class));
     }
+    if (program.undoes) {
+      roots.put(UNDO, Types.of(String.class));
+    }
     shape = new Shape(roots, program.comparators.keySet(), program.conversions, part -> true);
     current = withoutRemoved(roots, types);
     hasRemovals = !current.encode().equals(shape.encode());
@@ -221,6 +227,11 @@ public final class Schema {
         .filter(root -> root.startsWith(EVENT_BYTES))
         .map(root -> Integer.valueOf(root.substring(EVENT_BYTES.length())))
         .findFirst();
+  }
+
+  /** Whether a shape asks that failed commands are undone on the heap. */
+  public static boolean undoes(Shape known) {
+    return known.has(UNDO);
   }
 
   /** The class of the state, as the requests declare it. */
@@ -283,7 +294,7 @@ public final class Schema {
   }
 
   private static boolean isSetting(String root) {
-    return root.startsWith(WHEN_FULL) || root.startsWith(EVENT_BYTES);
+    return root.startsWith(WHEN_FULL) || root.startsWith(EVENT_BYTES) || root.equals(UNDO);
   }
 
   private static boolean isOfQuery(Shape shape, String root) {
@@ -311,7 +322,8 @@ public final class Schema {
             program.events.stream().map(same).toList(),
             program.part,
             program.whenFull.stream().map(same).toList(),
-            program.eventBytes));
+            program.eventBytes,
+            program.undoes));
   }
 
   /** The classes of the state and of the requests. */

@@ -63,7 +63,7 @@ final class DatabaseState implements ApplicationState {
   }
 
   @Override
-  public void checkGrowth() {
+  public void checkOutcome() {
     if (bytesBefore < 0) {
       return;
     }

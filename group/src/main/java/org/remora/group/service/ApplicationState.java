@@ -42,8 +42,8 @@ public interface ApplicationState {
    */
   void admit(Value command, BooleanSupplier isExempt);
 
-  /** Called after an admitted command. It may refuse the command if it {@link #canUndo}. */
-  void checkGrowth();
+  /** Called after a command, if the state {@link #canUndo} it. It may refuse the command. */
+  void checkOutcome();
 
   /** A command of this class has succeeded. */
   void succeeded(String name);

@@ -162,12 +162,12 @@ final class CommandRunner {
     Object result;
     Value encoded = null;
     boolean hasSucceeded = false;
-    Value before = checksFailures ? core.state.encode() : null;
+    Value before = checksFailures && !core.state.canUndo() ? core.state.encode() : null;
     try {
       result = applyTo((Command<Object, ?>) command, targetOf(request), origin, index, context);
       if (core.state.canUndo()) {
         encoded = request.kind().result().encode(Value.EMPTY, result);
-        core.state.checkGrowth();
+        core.state.checkOutcome();
       }
       hasSucceeded = true;
     } finally {

@@ -12,10 +12,13 @@ import org.jspecify.annotations.Nullable;
 import org.remora.group.Service;
 import org.remora.group.StateLimit;
 import org.remora.group.codec.Schema;
+import org.remora.group.codec.Shape;
 import org.remora.memory.Value;
 import org.slf4j.LoggerFactory;
 
-/** A service's state as objects on the heap. It cannot undo a command. */
+/**
+ * A service's state as objects on the heap. It undoes a command only if the program asks for it.
+ */
 final class HeapState implements ApplicationState {
   /** How many of the first commands of each class are followed by a test of the state. */
   private static final int TESTS_MAX = 8;
@@ -32,6 +35,7 @@ final class HeapState implements ApplicationState {
   final Snapshots snapshots;
 
   private final ServiceCore core;
+  private final Savepoint savepoint;
   private final Map<String, Integer> uses = new HashMap<>();
 
   /** Gets the size from a job; null unless a job has measured the present state. */
@@ -42,6 +46,7 @@ final class HeapState implements ApplicationState {
     // A new replica begins as a restored one does, and shares no object with another one.
     holder = new StateHolder(core.program.restore(core.program.schema().initial()));
     snapshots = new Snapshots(core, holder);
+    savepoint = new Savepoint(core, holder);
   }
 
   @Override
@@ -53,12 +58,14 @@ final class HeapState implements ApplicationState {
 
   @Override
   public boolean canUndo() {
-    return false;
+    return savepoint.isSet();
   }
 
   @Override
   public Value transact(Frame frame, Supplier<Value> step) {
-    return step.get();
+    // The agreed shape decides, so that all replicas begin to undo at the same entry.
+    Shape shape = core.agreed.shape();
+    return shape != null && Schema.undoes(shape) ? savepoint.around(step) : step.get();
   }
 
   @Override
@@ -75,7 +82,9 @@ final class HeapState implements ApplicationState {
   }
 
   @Override
-  public void checkGrowth() {}
+  public void checkOutcome() {
+    savepoint.check();
+  }
 
   /**
    * Takes a snapshot after the first uses of a command. Declared types do not show a comparator or

@@ -50,7 +50,7 @@ public record Program(
 
   /** Whether the service works as written only after the group has agreed on it. */
   boolean needsAgreement() {
-    return needsMember() || (hasRefusals && !isInDatabase);
+    return needsMember() || (hasRefusals && !isInDatabase) || Schema.undoes(schema.shape());
   }
 
   /** Whether replicas go wrong unless their members vote and report their clocks. */

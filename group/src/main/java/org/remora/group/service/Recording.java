@@ -89,7 +89,7 @@ final class Recording {
         return name(step) + " has another outcome in a replay" + cure;
       } else if (commands.halfApplied != null) {
         return commands.halfApplied
-            + ". Its timers and events are undone, but that change stays. Check all conditions before the first change";
+            + ". Its timers and events are undone, but that change stays. Check all conditions before the first change, or use Service.withUndo";
       }
     }
     if (!replayed.snapshot().equals(end())) {

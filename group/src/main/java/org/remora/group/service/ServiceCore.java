@@ -331,10 +331,8 @@ public final class ServiceCore {
   public Value queryInLog(Value question) {
     // Without events, a replica may run an earlier Remora. That refuses this question below.
     Shape shape = agreed.shape();
-    if (Events.isQuestion(question)
-        && shape != null
-        && shape
-            .hasEvents()) { // All replicas must give the same answer, so only the window counts.
+    if (Events.isQuestion(question) && shape != null && shape.hasEvents()) {
+      // All replicas must give the same answer, so only the window counts.
       return frame.events.answer(question, Events.PAGE_BYTES, Collections.emptyNavigableMap());
     }
     agreed.check(question);
