@@ -38,17 +38,25 @@ final class TlsPipe extends Pipe {
   /** Decrypted bytes that have not been read yet, from 0 to the position. */
   private final ByteBuffer plain;
 
+  private boolean hasBegun;
   private boolean established;
   private boolean needsMore;
   private int unanswered;
 
-  TlsPipe(SocketChannel channel, ByteBuffer scratch, SSLEngine engine) throws IOException {
+  TlsPipe(SocketChannel channel, ByteBuffer scratch, SSLEngine engine) {
     super(channel, scratch);
     this.engine = engine;
     received = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
     toSend = ByteBuffer.allocate(2 * engine.getSession().getPacketBufferSize());
     plain = ByteBuffer.allocate(engine.getSession().getApplicationBufferSize());
-    engine.beginHandshake();
+  }
+
+  /** Not before the socket is connected: this makes keys, and many connections are refused. */
+  private void begin() throws SSLException {
+    if (!hasBegun) {
+      hasBegun = true;
+      engine.beginHandshake();
+    }
   }
 
   @Override
@@ -72,6 +80,7 @@ final class TlsPipe extends Pipe {
   }
 
   private int decrypt(ByteBuffer target) throws IOException {
+    begin();
     int before = target.position();
     for (int step = 0; step < STEPS_MAX; step++) {
       take(target);
@@ -121,6 +130,7 @@ final class TlsPipe extends Pipe {
 
   @Override
   public void write(ByteBuffer source) throws IOException {
+    begin();
     for (int step = 0; step < STEPS_MAX; step++) {
       shakeHands();
       if (!flush() || !established || !source.hasRemaining()) {

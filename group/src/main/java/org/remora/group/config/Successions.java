@@ -15,20 +15,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.remora.byzantine.log.FinalState;
 import org.remora.byzantine.log.SignedNote;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.memory.Host;
-import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DurableFiles;
-import org.remora.memory.platform.Platform;
 import org.remora.socket.TlsSecurity;
 import org.slf4j.LoggerFactory;
 
@@ -46,8 +41,6 @@ import org.slf4j.LoggerFactory;
 public final class Successions {
   private static final String FOLDER = "successions";
   private static final String FORMAT = "remora-successions 1";
-  private static final long PROBE_SECONDS = 2;
-  private static final long PROBE_SECONDS_MAX = 6;
 
   private Successions() {}
 
@@ -415,49 +408,5 @@ public final class Successions {
     Path folder = Objects.requireNonNull(file.getParent());
     Starts.createDirectory(folder);
     DurableFiles.replace(file, content);
-  }
-
-  /**
-   * Whether a quorum of the memories serves this group's log. Memories follow a replacement by
-   * themselves, and a replica must not start before them: it would stop, as at memories of another
-   * log. The replica must not be running. Takes a few seconds at most.
-   *
-   * @param attempt from 1. Later ones wait longer, because a busy machine connects slowly
-   * @param all whether the other memories must have followed too, unless they are silent
-   * @throws IOException if the replica's address cannot be used
-   */
-  public static boolean memoriesHaveFollowed(GroupFile group, int replica, int attempt, boolean all)
-      throws IOException, InterruptedException {
-    ByzantineGroup keys = keys(group);
-    long seconds = Math.min(attempt * PROBE_SECONDS, PROBE_SECONDS_MAX);
-    // The new machine may not run yet, and the wait for it would only prolong the pause.
-    ProcessSet arriving =
-        ProcessSet.of(
-            replacement(group)
-                .map(Replacement::memory)
-                .filter(memory -> memory.listen() != null)
-                .map(Replacement.Memory::number)
-                .stream()
-                .mapToInt(Integer::intValue)
-                .toArray());
-    ProcessSet awaited = all ? Starts.usedMemories(group).without(arriving) : ProcessSet.none();
-    try (Node probe = Starts.process(group, replica, keys.verifier(), false)) {
-      int lying = keys.log().lyingMemories();
-      probe.distrustMemories(lying);
-      Platform platform = Platform.current();
-      platform.get(
-          probe.defineAtQuorum(keys.region(), lying, group.removedMemories()),
-          TimeUnit.SECONDS.toNanos(seconds));
-      for (int memory : awaited.stream().toArray()) {
-        platform.get(
-            platform.completeOnTimeout(
-                probe.defineAt(memory, keys.region()).thenApply(defined -> true),
-                false,
-                TimeUnit.SECONDS.toNanos(PROBE_SECONDS)));
-      }
-      return true;
-    } catch (ExecutionException | TimeoutException notYet) {
-      return false;
-    }
   }
 }

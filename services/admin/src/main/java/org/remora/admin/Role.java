@@ -22,6 +22,7 @@ import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.MemoryProbe;
 import org.remora.group.config.Successions;
 import org.remora.log.LogStatus;
 import org.remora.memory.Host;
@@ -160,10 +161,7 @@ abstract class Role {
 
   /** A replica, with or without its memory. */
   static final class OfReplica extends Role {
-    /** The pause before the second probe. It doubles up to a second. */
     private static final long PROBE_PAUSE_MILLIS = 125;
-
-    private static final int PROBES_FOR_ALL = 6;
 
     private final MemberStarter starter;
     private final int self;
@@ -226,16 +224,15 @@ abstract class Role {
           return true;
         }
         // A memory that follows after this replica's start counts as emptied, and must be refilled.
-        // So a replica that moves first waits for all that answer, but one may never follow.
+        // So a replica that moves first waits for all, but not for long: one may never follow.
         GroupFile file = GroupFile.of(group());
         for (int probes = 1;
-            !Successions.memoriesHaveFollowed(
-                file, self, probes, hasRun && probes <= PROBES_FOR_ALL);
+            !MemoryProbe.haveFollowed(file, self, probes, hasRun && probes == 1);
             probes++) {
           if (probes == 1) {
             say("waits for the memories to run and follow; until then they refuse it");
           }
-          if (stops.test(PROBE_PAUSE_MILLIS << Math.min(probes - 1, 3)) || follow(null)) {
+          if (stops.test(PROBE_PAUSE_MILLIS) || follow(null)) {
             return false;
           }
         }
