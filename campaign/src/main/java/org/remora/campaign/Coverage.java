@@ -19,6 +19,7 @@ final class Coverage {
   static final String RESET_OF_THE_TIME = "RESET_OF_THE_TIME";
   static final String REFUSED_PROGRAM = "REFUSED_PROGRAM";
   static final String BACKUP = "FINISHED_BACKUP";
+  static final String RESCUE = "NEW_GROUP_FROM_THE_STORES";
   static final String FULL_STATE = "FULL_STATE";
   static final String LATE_FEATURE = "COMMANDS_BEFORE_A_FEATURE";
   static final String NO_FAULT_AT_ALL = "NO_FAULT_AT_ALL";
@@ -43,6 +44,7 @@ final class Coverage {
                 RESET_OF_THE_TIME,
                 REFUSED_PROGRAM,
                 BACKUP,
+                RESCUE,
                 FULL_STATE,
                 LATE_FEATURE,
                 NO_FAULT_AT_ALL),

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +52,11 @@ final class Deployment implements AutoCloseable {
   private final List<SimMachine> used = new ArrayList<>();
   private final long seed;
   private final boolean usesNames;
-  private final String file;
+  private String file;
+
+  /** By name, the further files beside the group file. */
+  private Map<String, byte[]> besides = Map.of();
+
   private boolean isByHand;
   private int lastHost;
 
@@ -86,7 +91,7 @@ final class Deployment implements AutoCloseable {
   SimMachine install(int number) throws IOException {
     SimMachine host = cluster.machine(number);
     SimDisk disk = host.disk();
-    Files.writeString(disk.path("/group.yaml"), file);
+    writeFile(disk);
     Files.writeString(disk.path("/group.key"), "5e".repeat(32));
     if (layout.byzantine) {
       ByzantineGroup.createKeys(disk.path("/keys"), layout.replicas, CLIENT_KEYS, new Random(seed));
@@ -100,6 +105,22 @@ final class Deployment implements AutoCloseable {
         });
     used.add(host);
     return host;
+  }
+
+  private void writeFile(SimDisk disk) throws IOException {
+    Files.writeString(disk.path("/group.yaml"), file);
+    for (Map.Entry<String, byte[]> each : besides.entrySet()) {
+      Files.write(disk.path("/" + each.getKey()), each.getValue());
+    }
+  }
+
+  /** Gives all hosts the file of a new Byzantine group, which begins with a backup. */
+  void beginWith(String name, byte[] backup) throws IOException {
+    file = file.replace("  run: first\n", "  run: second\n  backup: " + name + "\n");
+    besides = Map.of(name, backup);
+    for (SimMachine host : used) {
+      byHand(host, () -> writeFile(host.disk()));
+    }
   }
 
   /** A host that was never used, with the files of {@code init}. */

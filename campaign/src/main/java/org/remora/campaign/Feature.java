@@ -48,6 +48,8 @@ enum Feature {
   DIVERGENCE,
   /** A disk has less free room than the commands will take. */
   SHORT_OF_DISK,
+  /** See {@link Rescue}. */
+  LOST_MEMORIES,
   /** See {@link AdaptingLiars}. */
   SLOW_LEADER,
   SLOW_SNAPSHOT,
@@ -125,7 +127,7 @@ enum Feature {
 
   boolean fits(Layout layout) {
     return switch (this) {
-      case EARLY_LIAR, LEARNER, LIAR -> layout.byzantine;
+      case EARLY_LIAR, LEARNER, LIAR, LOST_MEMORIES -> layout.byzantine;
       case RESTORED_MACHINE -> layout == Layout.THREE;
       case SLOW_LEADER -> layout == Layout.BYZANTINE_FOUR || layout == Layout.BYZANTINE_SEVEN;
       case DIVERGENCE -> layout.tolerated() > 0;

@@ -81,6 +81,14 @@ final class History {
     }
   }
 
+  /** Forgets the commands after a position. Nobody has had their answers. */
+  void cut(int position) {
+    applied.subList(position, applied.size()).clear();
+    unanswered.values().forEach(all -> all.tailSet(position, false).clear());
+    snapshots.values().forEach(all -> all.tailSet(position, false).clear());
+    snapshots.values().removeIf(Set::isEmpty);
+  }
+
   /** Hashes the bytes of a snapshot while they pass, wherever its parts were cut. */
   private static class Hashed implements Iterator<Value> {
     private final Iterator<Value> parts;

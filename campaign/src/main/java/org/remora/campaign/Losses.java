@@ -220,6 +220,13 @@ final class Losses {
     }
   }
 
+  /** Ends all processes of a whole and quiet group, and keeps them down. */
+  void haltAll(Random own) throws IOException {
+    allowAll();
+    run.pause(NOTED);
+    halt(Plan.any(ENDS, own), group.machines);
+  }
+
   /** Ends processes, and keeps them down. */
   private void halt(Feature end, List<Machine> machines) throws IOException {
     machines.forEach(machine -> faults.hold(end, machine));

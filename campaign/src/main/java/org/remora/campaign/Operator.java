@@ -25,7 +25,7 @@ final class Operator {
   /** The machine whose number is being removed, or given to another; null for none. */
   @Nullable Machine leaving;
 
-  /** Whether any change of machines has begun. */
+  /** Whether any change of machines has begun, or a new group has followed the first. */
   boolean hasChanged;
 
   private final CampaignRun run;

@@ -16,6 +16,7 @@ import org.remora.admin.ServiceHost;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.memory.Value;
@@ -51,14 +52,18 @@ abstract class RecordedApplication extends Application {
   /** Runs at a correct replica. */
   void afterCommand(History.Replica replica) {}
 
+  /** Gives a new state machine the state with which its group begins, if that has one. */
+  void begin(Group group, StateMachine machine) throws IOException {}
+
   @Override
-  final AutoCloseable start(Machine machine, MemberStarter starter) throws IOException {
+  AutoCloseable start(Machine machine, MemberStarter starter) throws IOException {
     Machine recorded = machine.isFaulty ? null : machine;
     copies.remove(machine.host); // The process has ended, and may have lost its last writes.
     return ServiceHost.start(
         starter,
         group -> {
           History.Replica made = history.new Replica(machine(), recorded, this::afterCommand);
+          begin(group, made);
           replicas.put(machine, made);
           return made;
         });

@@ -31,7 +31,8 @@ final class Steps {
       case CLOCK_SLIP ->
           group.machines.forEach(
               each -> run.faults.inject(kind, each, Duration.ofSeconds(10), own));
-      case UPGRADE, GO_BACK, DIVERGENCE, SHORT_OF_DISK -> run.application.take(kind, own);
+      case UPGRADE, GO_BACK, DIVERGENCE, SHORT_OF_DISK, LOST_MEMORIES ->
+          run.application.take(kind, own);
       case NEW_RELEASE ->
           group.replicas().stream()
               .filter(each -> each.options.remove(GroupFile.TestOption.NO_FEATURES))

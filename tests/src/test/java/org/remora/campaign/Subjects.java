@@ -10,8 +10,6 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.BiFunction;
-import org.remora.ordering.chain.OrderingWorkload;
 
 /** The services of Remora's own campaign. */
 final class Subjects {
@@ -42,8 +40,20 @@ final class Subjects {
               Set.of(Feature.CLIENTS, Feature.SUBSCRIBERS, Feature.UPGRADE, Feature.HELD_UPGRADES),
               ProgramsApplication::new),
           STORE,
-          ready("coordination", 3, CoordinationWorkload::new),
-          ready("ordering", 1, OrderingWorkload::new),
+          new Subject(
+              "coordination",
+              3,
+              Set.of(BACKUP, NEW_RELEASE, SLOW_SNAPSHOT),
+              run ->
+                  new WorkloadApplication(
+                      run,
+                      new CoordinationWorkload(
+                          run.plan.layout().replicas, run.plan.layout().byzantine))),
+          new Subject(
+              "ordering",
+              1,
+              Set.of(BACKUP, NEW_RELEASE, SLOW_SNAPSHOT, Feature.LOST_MEMORIES),
+              OrderingApplication::new),
           Campaign.of(Jobs.SERVICE, Jobs::command).withInvariant(Jobs::addsUp).subject());
 
   private Subjects() {}
@@ -61,17 +71,6 @@ final class Subjects {
         Feature.SLOW_LEADER);
     Collections.addAll(all, further);
     return all;
-  }
-
-  private static Subject ready(
-      String name, int weight, BiFunction<Integer, Boolean, Workload> workload) {
-    return new Subject(
-        name,
-        weight,
-        Set.of(BACKUP, NEW_RELEASE, SLOW_SNAPSHOT),
-        run ->
-            new WorkloadApplication(
-                run, workload.apply(run.plan.layout().replicas, run.plan.layout().byzantine)));
   }
 
   /** The plan of a seed. */

@@ -12,7 +12,7 @@ import org.remora.memory.Value;
 import org.remora.sim.disk.SimDisk;
 
 /** The state machine of a ready service. Its commands go straight to a member's log. */
-final class WorkloadApplication extends RecordedApplication {
+class WorkloadApplication extends RecordedApplication {
   private final Workload workload;
 
   /** Makes the commands large, and all their keys the same. */
