@@ -135,6 +135,10 @@ public final class Reads {
     waiting.clear();
     round++;
     reach = Long.MAX_VALUE;
+    if (hasEnded()) {
+      answer();
+      return;
+    }
     timer = clock.after(Math.max(1, config.patienceNanos() / 2), this::order);
     if (status.epoch() == 0) {
       order();
@@ -185,9 +189,16 @@ public final class Reads {
         detour.tried(true);
       }
       answer();
+    } else if (!asked.isEmpty() && hasEnded()) {
+      answer();
     } else if (awaitsRoom) {
       order();
     }
+  }
+
+  /** Whether the log has ended. A look would then wait for memories that may have left. */
+  private boolean hasEnded() {
+    return executor.successor() != null;
   }
 
   /** This process has entered another epoch. The memories refuse the reads of the current look. */
