@@ -9,10 +9,13 @@
  *   atomics=0   no atomic operations
  *   keys=1      the key given back last is the next one given out (mlx5)
  *   reads=1     reads and atomics are answered late: what follows them without a fence may be executed before
+ *   lingers=1   the processor sees an acknowledged write only after 50 ms, or with a message on the same queue pair
  *   resets=0    a reset is taken for an error, and a queue pair in error cannot be connected again (Intel's irdma)
  *   locked=N    the most bytes of all registrations together (RLIMIT_MEMLOCK)
  *   loopback=1  the card has the addresses 127.0.0.1 to 127.0.0.4, which TCP can use too, in place of 10.77.0.1 to 4
  *   instant=1   requests are executed inside the call that posts them, to measure the software above the card
+ *
+ * A message that finds no buffer waits for the receiver's RNR timer, as on a card.
  *
  * And what no card may do, to test the checks that have to notice it:
  *
@@ -59,7 +62,7 @@ static const uint64_t NO_ANSWER_NANOS = 300000000;
 /* ---- What is played ---- */
 
 static struct {
-  long inline_max, depth, atomics, keys, reads, locked, relaxed, late, torn, races, resets, connects, instant, loopback;
+  long inline_max, depth, atomics, keys, reads, locked, relaxed, late, torn, races, resets, connects, instant, loopback, lingers;
 } play = {.inline_max = 512, .depth = 16, .atomics = 1, .locked = -1, .resets = 1, .connects = 1};
 
 static uint32_t network(void) { return play.loopback != 0 ? LOOPBACK : NETWORK; }
@@ -131,7 +134,8 @@ struct qp {
   int used, sends_max, unreported;
   uint32_t inline_max, peer, sends_from, receives_from, access;
   int depth_out, depth_in;
-  uint8_t timeout, traffic_class;
+  uint8_t timeout, traffic_class, rnr_timer;
+  uint64_t resends_at; /* after a message that found no buffer */
   bool spent; /* it cannot be connected again */
   struct qp *next;
 };
@@ -142,6 +146,7 @@ struct landing {
   uint32_t bytes;
   uint8_t data[PACKET];
   uint64_t due;
+  const struct qp *through; /* the receiving end; only of a write that lingers */
   struct landing *next;
 };
 
@@ -174,7 +179,7 @@ struct async {
 static struct qp *pairs;
 static struct mr *registrations;
 static struct id *ids;
-static struct landing *landings;
+static struct landing *landings, *lingering, **lingering_end = &lingering;
 static struct async *asyncs;
 static uint32_t keys_free[1024];
 static int keys_free_count;
@@ -187,7 +192,8 @@ static long doorbells;
 static long bytes_read, bytes_moved, bytes_registered;
 
 static struct ibv_device device = {.node_type = IBV_NODE_CA, .transport_type = IBV_TRANSPORT_IB, .name = "played0"};
-static struct ibv_context card;
+static struct ibv_context card, standby;
+static struct ibv_context *addressed = &card;
 
 /* ---- Completions and events ---- */
 
@@ -270,7 +276,10 @@ static void forget(struct qp *pair, struct ibv_cq *queue) {
   cq->count = kept;
 }
 
+static void end_lingering(const struct qp *through, const void *from, size_t bytes);
+
 static void reset(struct qp *pair) {
+  end_lingering(pair, NULL, 0);
   flush(pair);
   forget(pair, pair->qp.send_cq);
   forget(pair, pair->qp.recv_cq);
@@ -338,8 +347,32 @@ static void land_later(uint8_t *to, const uint8_t *from, uint32_t bytes) {
   landings = landing;
 }
 
-static void land(uint8_t *to, const uint8_t *from, uint32_t bytes) {
-  if (play.torn != 0 && bytes == 8) {
+/* Lets lingering writes land in order, up to the last that is due, came through this queue pair, or touches these bytes. */
+static void end_lingering(const struct qp *through, const void *from, size_t bytes) {
+  const struct landing *last = NULL;
+  uint64_t time = lingering == NULL ? 0 : now();
+  for (const struct landing *each = lingering; each != NULL; each = each->next) {
+    bool touches = (uintptr_t)each->to < (uintptr_t)from + bytes && (uintptr_t)from < (uintptr_t)each->to + each->bytes;
+    last = each->due <= time || each->through == through || touches ? each : last;
+  }
+  for (bool more = last != NULL; more;) {
+    struct landing *first = lingering;
+    copy(first->to, first->data, first->bytes);
+    lingering = first->next;
+    more = first != last;
+    free(first);
+  }
+  lingering_end = lingering == NULL ? &lingering : lingering_end;
+}
+
+static void land(const struct qp *through, uint8_t *to, const uint8_t *from, uint32_t bytes) {
+  if (play.lingers != 0) {
+    struct landing *landing = malloc(sizeof *landing);
+    *landing = (struct landing){.to = to, .bytes = bytes, .due = now() + 50000000, .through = through};
+    memcpy(landing->data, from, bytes);
+    *lingering_end = landing;
+    lingering_end = &landing->next;
+  } else if (play.torn != 0 && bytes == 8) {
     land_later(to, from, 4);
     land_later(to + 4, from + 4, 4);
   } else if (play.relaxed != 0 || play.late != 0) {
@@ -363,7 +396,8 @@ static bool land_due(const struct ibv_mr *all_of) {
       at = &landing->next;
     }
   }
-  return landings != NULL;
+  end_lingering(NULL, all_of == NULL ? NULL : all_of->addr, all_of == NULL ? 0 : all_of->length);
+  return landings != NULL || lingering != NULL;
 }
 
 static int finish(struct work *work, enum ibv_wc_status status) {
@@ -394,6 +428,7 @@ static int atomic(struct qp *pair, struct qp *peer, struct work *work) {
     return finish(work, IBV_WC_LOC_PROT_ERR);
   }
   uint64_t *word = (uint64_t *)(uintptr_t)at;
+  end_lingering(NULL, word, 8);
   uint64_t before = work->done != 0 ? work->seen : __atomic_load_n(word, __ATOMIC_ACQUIRE);
   if (play.races != 0 && work->done == 0) {
     work->done = 1;
@@ -410,9 +445,37 @@ static int atomic(struct qp *pair, struct qp *peer, struct work *work) {
   return finish(work, IBV_WC_SUCCESS);
 }
 
+static bool is_write(const struct ibv_send_wr *wr) {
+  return wr->opcode == IBV_WR_RDMA_WRITE || wr->opcode == IBV_WR_RDMA_WRITE_WITH_IMM;
+}
+
+/* Whether the peer has no buffer for a message. The sender then waits for the peer's RNR timer. */
+static bool is_not_ready(struct qp *pair, const struct qp *peer) {
+  if (peer->receives == NULL) {
+    /* The codes stand for 10 us, 20 us, 30 us, 40 us, 60 us and so on; 0 is the longest. */
+    uint32_t code = peer->rnr_timer == 0 ? 32 : peer->rnr_timer;
+    pair->resends_at = now() + (code == 1 ? 10000 : (code % 2 == 0 ? 20000ULL : 30000ULL) << (code / 2 - 1));
+  }
+  return peer->receives == NULL;
+}
+
+/* Completes the peer's next receive request. Its processor then sees all earlier writes of this queue pair. */
+static void deliver(struct qp *peer, const struct ibv_send_wr *wr, uint32_t bytes) {
+  struct receive *receive = peer->receives;
+  end_lingering(peer, NULL, 0);
+  peer->receives = receive->next;
+  complete(peer, peer->qp.recv_cq,
+           (struct ibv_wc){.wr_id = receive->wr.wr_id,
+                           .opcode = is_write(wr) ? IBV_WC_RECV_RDMA_WITH_IMM : IBV_WC_RECV,
+                           .byte_len = bytes,
+                           .imm_data = wr->imm_data},
+           0);
+  free(receive);
+}
+
 /* One packet of a read or a write. */
 static int transfer(struct qp *pair, struct qp *peer, struct work *work) {
-  bool write = work->wr.opcode == IBV_WR_RDMA_WRITE;
+  bool write = is_write(&work->wr);
   unsigned int right = write ? IBV_ACCESS_REMOTE_WRITE : IBV_ACCESS_REMOTE_READ;
   uint32_t length = work->wr.num_sge == 0 ? 0 : work->sge.length;
   uint64_t remote = work->wr.wr.rdma.remote_addr;
@@ -429,18 +492,26 @@ static int transfer(struct qp *pair, struct qp *peer, struct work *work) {
   uint32_t bytes = length - work->done < PACKET ? length - work->done : PACKET;
   uint8_t *there = (uint8_t *)(uintptr_t)remote + work->done;
   uint8_t *here = (work->copy != NULL ? work->copy : (uint8_t *)(uintptr_t)work->sge.addr) + work->done;
+  bool delivers = work->wr.opcode == IBV_WR_RDMA_WRITE_WITH_IMM && work->done + bytes == length;
+  if (delivers && is_not_ready(pair, peer)) {
+    return 2;
+  }
   if (write) {
-    land(there, here, bytes);
+    land(peer, there, here, bytes);
   } else {
+    end_lingering(NULL, there, bytes);
     copy(here, there, bytes);
+  }
+  if (delivers) {
+    deliver(peer, &work->wr, length);
   }
   work->done += bytes;
   return work->done == length ? finish(work, IBV_WC_SUCCESS) : 1;
 }
 
-static int message(struct qp *peer, struct work *work) {
+static int message(struct qp *pair, struct qp *peer, struct work *work) {
   struct receive *receive = peer->receives;
-  if (receive == NULL) {
+  if (is_not_ready(pair, peer)) {
     return 2; /* it is sent again until there is a buffer */
   }
   uint32_t bytes = work->wr.num_sge == 0 ? 0 : work->sge.length;
@@ -449,10 +520,7 @@ static int message(struct qp *peer, struct work *work) {
   }
   memcpy((void *)(uintptr_t)receive->sge.addr,
          work->copy != NULL ? (void *)work->copy : (void *)(uintptr_t)work->sge.addr, bytes);
-  peer->receives = receive->next;
-  complete(peer, peer->qp.recv_cq,
-           (struct ibv_wc){.wr_id = receive->wr.wr_id, .opcode = IBV_WC_RECV, .byte_len = bytes}, 0);
-  free(receive);
+  deliver(peer, &work->wr, bytes);
   return finish(work, IBV_WC_SUCCESS);
 }
 
@@ -467,8 +535,12 @@ static int execute(struct qp *pair, struct qp *peer, struct work *work) {
     work->since = work->since == 0 ? now() : work->since;
     return now() - work->since < NO_ANSWER_NANOS ? 2 : finish(work, IBV_WC_RETRY_EXC_ERR);
   }
-  if (work->wr.opcode == IBV_WR_SEND) {
-    return message(peer, work);
+  if (pair->resends_at != 0 && now() < pair->resends_at) {
+    return 2;
+  }
+  pair->resends_at = 0;
+  if (work->wr.opcode == IBV_WR_SEND || work->wr.opcode == IBV_WR_SEND_WITH_IMM) {
+    return message(pair, peer, work);
   }
   int status = fail_status;
   if (status != 0) {
@@ -487,8 +559,7 @@ static int execute(struct qp *pair, struct qp *peer, struct work *work) {
   if (is_read_or_atomic(work) && pair->depth_out > peer->depth_in && in_flight > peer->depth_in) {
     return refuse(peer, work, IBV_WC_REM_INV_REQ_ERR);
   }
-  return work->wr.opcode == IBV_WR_RDMA_WRITE || work->wr.opcode == IBV_WR_RDMA_READ ? transfer(pair, peer, work)
-                                                                                     : atomic(pair, peer, work);
+  return is_write(&work->wr) || work->wr.opcode == IBV_WR_RDMA_READ ? transfer(pair, peer, work) : atomic(pair, peer, work);
 }
 
 static int step(struct qp *pair) {
@@ -499,7 +570,7 @@ static int step(struct qp *pair) {
   if (pair->qp.state != IBV_QPS_RTS || work == NULL) {
     return 0;
   }
-  if (holds_writes && work->wr.opcode == IBV_WR_RDMA_WRITE) {
+  if (holds_writes && is_write(&work->wr)) {
     return 2;
   }
   struct work *first = work;
@@ -683,7 +754,9 @@ static int post_recv(struct ibv_qp *qp, struct ibv_recv_wr *wr, struct ibv_recv_
   for (; wr != NULL && code == 0; wr = wr->next) {
     struct receive *receive = calloc(1, sizeof *receive);
     receive->wr = *wr;
-    receive->sge = *wr->sg_list;
+    if (wr->num_sge != 0) {
+      receive->sge = *wr->sg_list;
+    }
     *end = receive;
     end = &receive->next;
   }
@@ -724,11 +797,13 @@ __attribute__((constructor)) static void begin(void) {
   option(options, "late=", &play.late);
   option(options, "torn=", &play.torn);
   option(options, "races=", &play.races);
+  option(options, "lingers=", &play.lingers);
   option(options, "resets=", &play.resets);
   option(options, "connects=", &play.connects);
   option(options, "instant=", &play.instant);
   option(options, "loopback=", &play.loopback);
   open_context(&card);
+  open_context(&standby);
   pthread_t thread;
   pthread_create(&thread, NULL, run, NULL);
   pthread_detach(thread);
@@ -963,6 +1038,7 @@ int ibv_modify_qp(struct ibv_qp *qp, struct ibv_qp_attr *attr, int mask) {
     pair->receives_from = (mask & IBV_QP_RQ_PSN) != 0 ? attr->rq_psn : pair->receives_from;
     pair->sends_from = (mask & IBV_QP_SQ_PSN) != 0 ? attr->sq_psn : pair->sends_from;
     pair->timeout = (mask & IBV_QP_TIMEOUT) != 0 ? attr->timeout : pair->timeout;
+    pair->rnr_timer = (mask & IBV_QP_MIN_RNR_TIMER) != 0 ? attr->min_rnr_timer : pair->rnr_timer;
     pair->traffic_class = (mask & IBV_QP_AV) != 0 ? attr->ah_attr.grh.traffic_class : pair->traffic_class;
     pair->depth_out = (mask & IBV_QP_MAX_QP_RD_ATOMIC) != 0 ? attr->max_rd_atomic : pair->depth_out;
     pair->depth_in = (mask & IBV_QP_MAX_DEST_RD_ATOMIC) != 0 ? attr->max_dest_rd_atomic : pair->depth_in;
@@ -1133,7 +1209,7 @@ int rdma_bind_addr(struct rdma_cm_id *id, struct sockaddr *address) {
     }
   }
   if (code == 0) {
-    id->verbs = &card;
+    id->verbs = addressed;
     id->port_num = 1;
     id->route.addr.src_sin = *to;
     if (to->sin_port == 0) {
@@ -1352,6 +1428,19 @@ JNIEXPORT void JNICALL Java_org_remora_tests_verbs_PlayedCard_raise(JNIEnv *env,
   (void)type;
   pthread_mutex_lock(&lock);
   raise_event((enum ibv_event_type)event, NULL);
+  pthread_mutex_unlock(&lock);
+}
+
+JNIEXPORT void JNICALL Java_org_remora_tests_verbs_PlayedCard_moveAddresses(JNIEnv *env, jclass type) {
+  (void)env;
+  (void)type;
+  pthread_mutex_lock(&lock);
+  addressed = addressed == &card ? &standby : &card;
+  for (struct id *id = ids; id != NULL; id = id->next) {
+    if (id->id.verbs != NULL) {
+      tell(id, RDMA_CM_EVENT_ADDR_CHANGE, 0, NULL, NULL, 0, 0);
+    }
+  }
   pthread_mutex_unlock(&lock);
 }
 

@@ -22,6 +22,12 @@
 enum { PRIVATE_MAX = 256 };
 _Static_assert(sizeof(((struct rdma_conn_param *)0)->private_data_len) == 1, "private_data_len must stay below PRIVATE_MAX");
 
+/*
+ * A message that finds no buffer is sent again after 0.64 ms. The receiver sets that time, and the connection manager's
+ * default of 0 means 655 ms.
+ */
+enum { RNR_TIMER = 12 };
+
 /* ---- Memory of this process ---- */
 
 NAT(jlong, address)(JNIEnv *env, jclass type, jobject buffer) {
@@ -57,6 +63,11 @@ NAT(jboolean, nextCmEvent)(JNIEnv *env, jclass type, jlong channel, jlong out) {
       fail(env, "rdma_get_cm_event", errno);
     }
     return JNI_FALSE;
+  }
+  if (event->event == RDMA_CM_EVENT_ESTABLISHED && event->id->qp != NULL) {
+    /* This fails if the connection has broken already. Its next event or completion reports that. */
+    struct ibv_qp_attr attr = {.min_rnr_timer = RNR_TIMER};
+    (void)ibv_modify_qp(event->id->qp, &attr, IBV_QP_MIN_RNR_TIMER);
   }
   memset(&result, 0, sizeof result);
   result.type = (int32_t)event->event;
@@ -181,7 +192,8 @@ NAT(void, prepare)(JNIEnv *env, jclass type, jlong id, jlong qp, jint access, ji
     if (code == 0) {
       attr.max_dest_rd_atomic = depth_of(pair->context, depth, 0);
       attr.qp_access_flags = (unsigned int)access;
-      code = ibv_modify_qp(pair, &attr, mask | IBV_QP_MAX_DEST_RD_ATOMIC);
+      attr.min_rnr_timer = RNR_TIMER;
+      code = ibv_modify_qp(pair, &attr, mask | IBV_QP_MAX_DEST_RD_ATOMIC | IBV_QP_MIN_RNR_TIMER);
     }
   }
   if (code == 0) {
@@ -317,7 +329,7 @@ NAT(void, restartQp)(JNIEnv *env, jclass type, jlong id, jlong qp, jint access, 
     attr.dest_qp_num = (uint32_t)peer_number & 0xFFFFFF;
     attr.rq_psn = (uint32_t)peer_sequence & 0xFFFFFF;
     attr.max_dest_rd_atomic = depth_of(pair->context, depth, 0);
-    attr.min_rnr_timer = 1; /* 10 us */
+    attr.min_rnr_timer = RNR_TIMER;
     code = ibv_modify_qp(pair, &attr,
                          mask | IBV_QP_DEST_QPN | IBV_QP_RQ_PSN | IBV_QP_MAX_DEST_RD_ATOMIC | IBV_QP_MIN_RNR_TIMER);
   }

@@ -46,7 +46,7 @@ public class CrowdedHost {
 
   @Test
   void countsLockedMemoryForTheExpectedProcesses() throws IOException {
-    HostedRegions regions = new HostedRegions(true, ProcessSet.none(), 0, 0);
+    HostedRegions regions = new HostedRegions(true, ProcessSet.none(), 0, 0, false);
     var settings = MemoryHost.of(1, 1_000, new InetSocketAddress(Pair.address(), 0));
     regions.define(
         Region.of(1, "wide", 10, 2_000, Permission.open(1_000), LegalChange.NEVER),

@@ -23,7 +23,7 @@ public final class HostJournalScenario {
             MemoryHost.of(1, 1, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1))
                 .admitsEarlierReleases(),
             store,
-            new HostedRegions(false, ProcessSet.of(1), 0, 0));
+            new HostedRegions(false, ProcessSet.of(1), 0, 0, true));
     journal.record(to -> to.setLog(7));
     journal.settle();
     trial.afterCuts(disk -> assertThat(open(disk).log()).isEqualTo(7));

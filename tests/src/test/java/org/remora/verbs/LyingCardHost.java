@@ -25,11 +25,15 @@ import org.remora.verbs.nic.ConnectionEvent;
 import org.remora.verbs.nic.Connections;
 import org.remora.verbs.nic.ProtectionDomain;
 import org.remora.verbs.nic.QueuePair;
+import org.remora.verbs.nic.ReceiveRequest;
 import org.remora.verbs.nic.RegisteredMemory;
+import org.remora.verbs.nic.SendList;
 
 /** A process whose memory 1 is a mock host in the test's thread. Runs on the played card. */
 public class LyingCardHost {
   private static final int REGISTER_BYTES = Frame.HEADER_BYTES + HostFuzzing.REGION.registerBytes();
+
+  private static final long NOTICE = WorkId.of(WorkId.STORED, 0, 0, 0);
 
   @Test
   void everyOperationEndsOnceAndWithinItsRegionWhateverTheHostAnswers() throws IOException {
@@ -81,7 +85,14 @@ public class LyingCardHost {
     private final QueuePair data;
     private final Mailbox mailbox;
     private final RegisteredMemory registers;
+    private final ReceiveRequest notice = new ReceiveRequest(NOTICE, 0, 0, 0);
+    private final SendList list = new SendList(1);
     private int registerBytes = REGISTER_BYTES;
+
+    /** How many notices may be unanswered; 0 for a host of release 0.4. */
+    private final int window;
+
+    private int notices;
 
     Mock(Connections connections, long id, SplittableRandom random, boolean lies)
         throws IOException {
@@ -89,10 +100,11 @@ public class LyingCardHost {
       this.id = id;
       this.random = random;
       this.lies = lies;
+      window = random.nextInt(3);
       domain = ProtectionDomain.of(connections.card(id));
       queue = CompletionQueue.of(connections.card(id), 64);
       control = QueuePair.create(domain, queue, Mailbox.SLOTS, Mailbox.SLOTS, 0);
-      data = QueuePair.create(domain, queue, 1, 1, 0);
+      data = QueuePair.create(domain, queue, 16, 2, 0);
       mailbox = new Mailbox(domain, control, 1, 0, true);
       registers =
           RegisteredMemory.of(
@@ -123,7 +135,11 @@ public class LyingCardHost {
         int count = queue.poll();
         for (int i = 0; i < count; i++) {
           int slot = WorkId.index(queue.workRequest(i));
-          if (queue.status(i) != CompletionQueue.SUCCESS) {
+          if (queue.workRequest(i) == NOTICE) {
+            if (queue.status(i) == CompletionQueue.SUCCESS && queue.isReceive(i)) {
+              answerNotice();
+            }
+          } else if (queue.status(i) != CompletionQueue.SUCCESS) {
             return;
           } else if (WorkId.kind(queue.workRequest(i)) == WorkId.SENT) {
             mailbox.sent(slot);
@@ -139,6 +155,13 @@ public class LyingCardHost {
       }
     }
 
+    private void answerNotice() throws IOException {
+      data.receive(notice);
+      list.message(NOTICE, 0, 0, 0, true, false);
+      list.attachToLast(liesOnceIn(5) ? HostFuzzing.extreme(random) : ++notices);
+      data.send(list);
+    }
+
     private byte[] answer(ByteBuffer in) throws IOException {
       ByteBuffer out = ByteBuffer.allocate(HostMessages.BYTES_MAX);
       byte kind = in.get();
@@ -149,7 +172,14 @@ public class LyingCardHost {
           int sequence = in.getInt();
           data.restart(id, Access.REMOTE_ALL, pair, sequence, 1, Tuning.DEFAULT.path().timeout());
           out.put(HostMessages.OPENED).putInt(data.number()).putInt(1).putInt(sequence);
-          out.putInt(1).put((byte) 1).put((byte) random.nextInt(3)).putLong(1).putLong(0);
+          byte storage = window == 0 ? (byte) random.nextInt(3) : HostMessages.STORES_EACH;
+          out.putInt(1).put((byte) 1).put(storage).putLong(1).putLong(0);
+          if (window > 0) {
+            out.put((byte) 1).putInt(window);
+            notices = 0;
+            data.receive(notice);
+            data.receive(notice);
+          }
         }
         case HostMessages.DEFINE -> out.put(HostMessages.DEFINED).putInt(0).put(HostMessages.DONE);
         case HostMessages.STORE -> out.put(HostMessages.STORED);
@@ -159,6 +189,7 @@ public class LyingCardHost {
               .put((byte) 1);
           int count = HostFuzzing.REGION.registers();
           int key = registers.remoteKey();
+          int flags = liesOnceIn(5) ? random.nextInt(64) : window == 0 ? 0 : Geometry.NOTICES;
           HostMessages.putGeometry(
               out,
               new Geometry(
@@ -169,7 +200,8 @@ public class LyingCardHost {
                   registers.address(),
                   key,
                   1,
-                  Geometry.READ | Geometry.WRITE,
+                  Geometry.READ | Geometry.WRITE | flags,
+                  0,
                   new Geometry.Fence(1, 0, count, key)));
         }
       }

@@ -51,8 +51,8 @@ final class RawPeer implements AutoCloseable {
   private int tickets;
   private int sending;
 
-  /** Whether it claims to know {@link HostMessages#STORE}; else it is of an earlier release. */
-  boolean reports;
+  /** How it claims to name registers: as release 0.3 (0), as release 0.4 (1), or by notices. */
+  byte names;
 
   final ProtectionDomain domain;
   final QueuePair control;
@@ -154,11 +154,11 @@ final class RawPeer implements AutoCloseable {
   void open() throws IOException {
     sequence = (sequence + 1_000) & 0xFFFFFF;
     send(
-        ByteBuffer.allocate(reports ? 10 : 9)
+        ByteBuffer.allocate(names == 0 ? 9 : 10)
             .put(HostMessages.OPEN)
             .putInt(data.number())
             .putInt(sequence)
-            .put(reports ? new byte[] {1} : new byte[0])
+            .put(names == 0 ? new byte[0] : new byte[] {names})
             .array());
     while (true) {
       ByteBuffer in = ByteBuffer.wrap(receive());
@@ -254,6 +254,13 @@ final class RawPeer implements AutoCloseable {
         true,
         false);
     pair.send(list);
+  }
+
+  int notice(int number) throws IOException {
+    list.message(WorkId.of(WorkId.DATA, 1, 0, 0), 0, 0, 0, true, false);
+    list.attachToLast(number);
+    data.send(list);
+    return awaitEnd();
   }
 
   int read(long remote, int key, int bytes) throws IOException {

@@ -11,13 +11,16 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -38,13 +41,16 @@ import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.files.JournalNote;
 import org.remora.socket.Durability;
 import org.remora.tests.RunningTestMachine;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.SoftRoce;
 import org.remora.tests.verbs.Pair;
+import org.remora.verbs.access.Stamps;
 import org.remora.verbs.channel.PeerAuthentication;
 
 /**
- * Tests each rule of {@link HostJournal} and {@link Results}. A power cut puts back the journal as
- * it was when it was last forced. Processes 1 and 2 are real, and process 3 is a {@link RawPeer}.
+ * Tests each rule of {@link HostJournal}, {@link NoticeServer} and {@link Results}. A power cut
+ * puts back the journal as it was when it was last forced. Processes 1 and 2 are real, and process
+ * 3 is a {@link RawPeer}.
  */
 @SoftRoce
 public class StoredMemoryTest {
@@ -69,6 +75,7 @@ public class StoredMemoryTest {
   private VerbsMachine machine;
   private volatile Disk forced;
   private volatile boolean diskFails;
+  private final AtomicInteger copies = new AtomicInteger();
   private volatile CompletableFuture<Boolean> diskReturns = CompletableFuture.completedFuture(true);
 
   @AfterEach
@@ -103,6 +110,126 @@ public class StoredMemoryTest {
     cutPower();
     assertThat(wish(2, 9)).isEqualTo(5);
     assertThat(host.incarnation()).isEqualTo(incarnation);
+  }
+
+  @Test
+  void aWriteIsOneRequest() throws Exception {
+    start(settings -> settings);
+    WorkRequests before = requests();
+    write(1, OPEN, 7, RED);
+    assertThat(requests().minus(before)).isEqualTo(new WorkRequests(1, 0, 0, 0));
+  }
+
+  @Test
+  void whatChangesNothingWakesNoHost() throws Exception {
+    start(settings -> settings.polledLocallyBy(1));
+    write(1, OPEN, 7, RED);
+    write(1, OWNED, 0, BLUE);
+    int before = copies.get();
+    assertThat(read(OPEN, 7)).isEqualTo(RED);
+    assertThat(range(1, 1, OPEN, 7, 1)).containsExactly(RED);
+    assertThat(write(1, OWNED, 0, BLUE)).isEqualTo(ACK);
+    assertThat(copies).hasValue(before);
+  }
+
+  @Test
+  void aRepeatedWriteIsStoredIfAnotherMayHaveComeBetween() throws Exception {
+    start(settings -> settings);
+    write(1, OPEN, 0, BLUE);
+    write(2, OPEN, 0, RED);
+    write(1, OPEN, 0, BLUE);
+    write(1, OWNED, 0, BLUE);
+    acquire(2);
+    write(2, OWNED, 0, RED);
+    acquire(1);
+    write(1, OWNED, 0, BLUE);
+    for (Value value : List.of(BLUE, RED, BLUE)) {
+      write(1, OWNED, 1, value);
+    }
+    cutPower();
+    assertThat(List.of(read(OPEN, 0), read(OWNED, 0), read(OWNED, 1))).containsOnly(BLUE);
+  }
+
+  @Test
+  void moreWritesAtOnceThanTheHostTakesNoticesAreStored() throws Exception {
+    start(settings -> settings);
+    write(1, OPEN, 0, RED);
+    long before = requests().writes();
+    diskReturns = new CompletableFuture<>();
+    List<CompletableFuture<Outcome>> writes = new ArrayList<>();
+    for (int register = 0; register < OPEN.registers(); register++) {
+      int index = register;
+      writes.add(at(1, (memory, done) -> memory.write(OPEN, index, BLUE, done::accept)));
+    }
+    await(() -> requests().writes() > before + HostMessages.STORED_MAX);
+    assertThat(writes).noneMatch(CompletableFuture::isDone);
+    diskReturns.complete(true);
+    assertThat(writes).extracting(CompletableFuture::join).containsOnly(ACK);
+    cutPower();
+    assertThat(range(2, 0, OPEN, 0, OPEN.registers())).containsOnly(BLUE);
+  }
+
+  @Test
+  void aWriteEndsAlthoughItsAnswerIsLostWithTheQueuePair() throws Exception {
+    start(settings -> settings);
+    write(1, OPEN, 0, BLUE);
+    int before = copies.get();
+    diskReturns = new CompletableFuture<>();
+    CompletableFuture<Outcome> written =
+        at(1, (memory, done) -> memory.write(OPEN, 0, RED, done::accept));
+    await(() -> copies.get() > before);
+    // The host's event loop may be waiting for the disk too.
+    var unused = diskReturns.completeOnTimeout(true, 1, TimeUnit.SECONDS);
+    host.breakWayOf(1);
+    diskReturns.complete(true);
+    assertThat(written.get()).isEqualTo(ACK);
+    cutPower();
+    assertThat(read(OPEN, 0)).isEqualTo(RED);
+  }
+
+  @Test
+  void aBusyEventLoopOfTheHostDelaysNoWrite() throws Exception {
+    CompletableFuture<Boolean> asked = new CompletableFuture<>();
+    CompletableFuture<Boolean> legal = new CompletableFuture<>();
+    start(
+        settings ->
+            settings.authentication(
+                new PeerAuthentication() {
+                  @Override
+                  public Value prove(Value transcript) {
+                    return Value.EMPTY;
+                  }
+
+                  @Override
+                  public boolean verify(int peer, Value transcript, Value proof) {
+                    return peer != 3 || (asked.complete(true) && legal.join());
+                  }
+                }));
+    try (RawPeer slow = RawPeer.connect(host.address(), 3, 1)) {
+      slow.send(RawPeer.message(Handshake.PROVE, Value.EMPTY));
+      asked.get();
+      assertThat(write(1, OPEN, 0, RED)).isEqualTo(ACK);
+    } finally {
+      legal.complete(true);
+    }
+  }
+
+  @Test
+  void aForgedStampEndsWithThePermission() throws Exception {
+    start(settings -> settings);
+    write(1, OWNED, 0, RED);
+    try (RawPeer liar = raw(HostMessages.NAMES_BY_NOTICES)) {
+      liar.change(OWNED.id(), Permission.soleWriter(3, 3));
+      Geometry owned = liar.told(OWNED.id());
+      ByteBuffer stamp = ByteBuffer.allocate(Stamps.BYTES).order(ByteOrder.nativeOrder());
+      liar.write(owned.at(0), owned.key(), Frame.encode(BLUE).toBytes());
+      liar.write(
+          owned.address() + owned.stampAt(0), owned.key(), stamp.putLong(Stamps.of(BLUE)).array());
+      acquire(2);
+    }
+    assertThat(read(OWNED, 0)).isEqualTo(BLUE);
+    cutPower();
+    assertThat(read(OWNED, 0)).isEqualTo(BLUE);
   }
 
   @Test
@@ -377,6 +504,12 @@ public class StoredMemoryTest {
         sender.awaitDropped();
       }
     }
+    for (int number : new int[] {-1, 1_000}) {
+      try (RawPeer sender = raw(HostMessages.NAMES_BY_NOTICES)) {
+        sender.notice(number);
+        sender.awaitDropped();
+      }
+    }
     assertThat(write(1, OPEN, 0, RED)).isEqualTo(ACK);
   }
 
@@ -392,7 +525,8 @@ public class StoredMemoryTest {
             .start();
     connect();
     write(1, hidden, 0, RED);
-    assertThat(range(1, 1, hidden, 0, 1)).containsExactly(RED);
+    // A poll may miss a write that the card has only just acknowledged.
+    Await.await("the write").until(() -> range(1, 1, hidden, 0, 1), List.of(RED)::equals);
     assertThat(requests().reads()).isZero();
 
     Permission second = new Permission(ProcessSet.none(), ProcessSet.none(), ProcessSet.of(2));
@@ -414,7 +548,9 @@ public class StoredMemoryTest {
     forced = disk();
     InvocationHandler faults =
         (proxy, method, arguments) -> {
-          if (method.getName().equals("force")) {
+          if (method.getName().equals("setValue")) {
+            copies.incrementAndGet();
+          } else if (method.getName().equals("force")) {
             diskReturns.join();
             if (diskFails) {
               throw new IOException("the disk fails");
@@ -432,8 +568,9 @@ public class StoredMemoryTest {
             Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {MemoryStore.class}, faults);
     host =
-        more.apply(MemoryHost.of(1, 3, new InetSocketAddress(Pair.address(), 0)))
-            .authentication(PeerAuthentication.none())
+        more.apply(
+                MemoryHost.of(1, 3, new InetSocketAddress(Pair.address(), 0))
+                    .authentication(PeerAuthentication.none()))
             .regions(List.of(OPEN, WORDS, OWNED, FENCED))
             .store(store)
             .start();
@@ -480,9 +617,13 @@ public class StoredMemoryTest {
   }
 
   private RawPeer raw(boolean reports) throws IOException {
+    return raw((byte) (reports ? 1 : 0));
+  }
+
+  private RawPeer raw(byte names) throws IOException {
     RawPeer peer = RawPeer.connect(host.address(), 3, 1);
     try {
-      peer.reports = reports;
+      peer.names = names;
       peer.prove(PeerAuthentication.none());
       peer.open();
       return peer;
@@ -495,6 +636,8 @@ public class StoredMemoryTest {
   private static void put(RawPeer peer, int register, Value bytes) throws IOException {
     Geometry open = peer.told(OPEN.id());
     assertThat(peer.write(open.at(register), open.key(), bytes.toBytes())).isZero();
+    // Only a read proves on every card that the write is in RAM.
+    assertThat(peer.read(open.at(register), open.key(), bytes.length())).isZero();
   }
 
   private static byte[] store(int region, int register) {

@@ -1,12 +1,15 @@
 package org.remora.verbs;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.Waiter;
 import org.remora.verbs.access.SpinBudget;
 import org.remora.verbs.channel.LinkPoller;
+import org.remora.verbs.nic.Card;
+import org.remora.verbs.nic.CardFailedException;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.ConnectionEvent;
 import org.remora.verbs.nic.ConnectionWatch;
@@ -28,7 +31,7 @@ final class CardWaiter implements Waiter {
     void event(ConnectionEvent event);
 
     /** Handles the completion of a work request. */
-    void completed(long work, int status, int bytes);
+    void completed(long work, int status, int bytes, int immediate);
 
     /** Posts the requests that the callbacks of this round have collected. */
     void flush();
@@ -62,6 +65,9 @@ final class CardWaiter implements Waiter {
   final EventLoop loop;
 
   private final Service service;
+  private final Connections connections;
+  private final InetAddress address;
+  private final Card card;
   private final ConnectionWatch events;
   private final CompletionQueue queue;
   private final SpinBudget budget;
@@ -80,12 +86,21 @@ final class CardWaiter implements Waiter {
    * Creates the waiter and its loop, which is not started. It never closes the queue or the
    * connections.
    *
+   * @param address the address of the card that has the queue
    * @param spinNanos how long the loop polls without work before it sleeps
    */
   CardWaiter(
-      String name, Service service, Connections connections, CompletionQueue queue, long spinNanos)
+      String name,
+      Service service,
+      Connections connections,
+      InetAddress address,
+      CompletionQueue queue,
+      long spinNanos)
       throws IOException {
     this.service = service;
+    this.connections = connections;
+    this.address = address;
+    card = connections.cardAt(address);
     this.queue = queue;
     budget = new SpinBudget(spinNanos, SpinBudget.FEW_PROCESSORS);
     wakeup = Wakeup.open();
@@ -157,12 +172,32 @@ final class CardWaiter implements Waiter {
     event = null;
     completions = 0;
     if (taken != null) {
+      checkCard(taken);
       service.event(taken);
     }
     for (int i = 0; i < count && !loop.isStopped(); i++) {
-      service.completed(queue.workRequest(i), queue.status(i), queue.bytes(i));
+      service.completed(queue.workRequest(i), queue.status(i), queue.bytes(i), queue.immediate(i));
     }
     return true;
+  }
+
+  /**
+   * Stops the loop if the address has moved to another card. Its domains, queues and listeners
+   * belong to the old one, so it would neither serve nor end.
+   */
+  private void checkCard(ConnectionEvent taken) throws IOException {
+    Card now =
+        switch (taken.type()) {
+          case ADDRESS_CHANGE -> connections.cardAt(address);
+          case ADDRESS_RESOLVED -> connections.card(taken.id());
+          default -> card;
+        };
+    if (!now.equals(card)) {
+      throw new CardFailedException(
+          "its address "
+              + address.getHostAddress()
+              + " has moved to another card, as at the failover of a bond. A restart uses that card");
+    }
   }
 
   @Override

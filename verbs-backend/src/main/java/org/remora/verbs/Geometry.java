@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.verbs.access.RangeRead;
+import org.remora.verbs.access.Stamps;
 
 /**
  * A memory host's description of a region (an array of registers): where the region is, and which
@@ -17,9 +18,8 @@ import org.remora.verbs.access.RangeRead;
  * @param key the RDMA key for accessing the region; 0 if the process has no rights
  * @param registration a number that changes whenever the host registers the region with its card
  *     again. The key may stay the same in that case, because a card may reuse keys
- * @param rights the bits {@link #READ} and {@link #WRITE}, and the flag {@link #PLAIN}. That flag
- *     is set if the host's or the process's card lacks atomic operations. The process then writes
- *     words with ordinary RDMA writes
+ * @param rights the bits {@link #READ} and {@link #WRITE}, and the flags below
+ * @param base the number by which a notice names the first register; 0 without {@link #NOTICES}
  * @param fence the state of the region's {@link Fence}, which admits only operations tagged with
  *     the current epoch number; null if the region has no fence
  */
@@ -32,6 +32,7 @@ record Geometry(
     int key,
     int registration,
     int rights,
+    int base,
     @Nullable Fence fence) {
   static final int READ = 1;
   static final int WRITE = 2;
@@ -41,6 +42,15 @@ record Geometry(
    * they are missing, because earlier releases send none.
    */
   static final int PLAIN = 4;
+
+  /** The host takes notices from this process. Only then can the next two flags be set. */
+  static final int NOTICES = 8;
+
+  /** The region has {@link Stamps}. */
+  static final int STAMPS = 16;
+
+  /** No other process can write the region for as long as this key is valid. */
+  static final int SOLE = 32;
 
   /**
    * The state of a region with a fence. The card knows no epochs: keys stand for them. A process
@@ -55,7 +65,7 @@ record Geometry(
   record Fence(long epoch, int first, int count, int shareKey) {}
 
   static Geometry none(int region) {
-    return new Geometry(region, 0, 0, false, 0, 0, 0, 0, null);
+    return new Geometry(region, 0, 0, false, 0, 0, 0, 0, 0, null);
   }
 
   int stride() {
@@ -71,6 +81,11 @@ record Geometry(
     return address + (long) register * stride();
   }
 
+  /** The offset of a register's stamp in the region; negative if it has none. */
+  int stampAt(int register) {
+    return allows(STAMPS) ? registers * stride() + register * Stamps.BYTES : -1;
+  }
+
   boolean has(int first, int count) {
     return first >= 0 && count >= 1 && count <= registers && first <= registers - count;
   }
@@ -83,7 +98,16 @@ record Geometry(
   /** The same region, without atomic operations. */
   Geometry plain() {
     return new Geometry(
-        region, registers, registerBytes, words, address, key, registration, rights | PLAIN, fence);
+        region,
+        registers,
+        registerBytes,
+        words,
+        address,
+        key,
+        registration,
+        rights | PLAIN,
+        base,
+        fence);
   }
 
   boolean allows(int needed) {

@@ -3,31 +3,38 @@ package org.remora.verbs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Region;
+import org.remora.memory.Value;
 import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.files.FinalWrites;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.LogThrottle;
+import org.remora.verbs.access.Stamps;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a memory behind a card in its {@link MemoryStore}, if it has one. Used on the host's event
- * loop.
+ * Keeps a memory behind a card in its {@link MemoryStore}, if it has one. Thread-safe: the host's
+ * event loop and its {@link NoticeServer} share it.
  *
  * <p>The host does not see reads and writes. So a process names the registers that it has accessed,
- * and reports the result only after the host has answered ({@link Results}):
+ * and reports the result only after the host has answered ({@link Results}). A reader need not name
+ * a value that has its {@linkplain Stamps stamp}:
  *
  * <pre>
- * on STORE(registers):  copy the present content of each to the store; ⊥ if it is torn
+ * when a register is named:  copy its present content to the store; ⊥ if it is torn
  * before any other change (region, permission, wish, run, log):  record it in the store
- * before each message to a process:  force the store
+ * before each answer or message to a process:  force the store, then stamp the copies
+ * after a revocation:  erase the stamps of the region
  * </pre>
  *
  * <p><b>A restart undoes no result.</b> The copy is made after the access, so it has that value or
@@ -35,8 +42,13 @@ import org.slf4j.LoggerFactory;
  * leave ⊥ in any case. Its last copy must not stay: that may be older than the value of the result.
  * A process learns of every other change by a message, even of a refusal by the card.
  *
- * <p>The processor sees the write by then, because the card has acknowledged it before it delivers
- * STORE, and keeps the order of its writes to RAM. Remora requires that order of every card.
+ * <p>The processor sees a write when it gets the notice, because both use one queue pair. A value
+ * that a process has read is in RAM already. Only release 0.4 names registers over another queue
+ * pair, by {@link HostMessages#STORE}. It needs a card that keeps the order across queue pairs.
+ *
+ * <p>A Byzantine writer can forge a stamp, or write another value that matches it. A restart then
+ * brings back an older value, which that writer could have written itself. This ends with its right
+ * to write, because the stamps are erased then.
  *
  * <p>Processes name no registers if the host answers from RAM, or if they run an earlier release.
  * The store is marked as incomplete before such a process gets a key. When the last of them has
@@ -53,10 +65,23 @@ final class HostJournal {
   private final boolean fromRam;
   private final boolean admitsEarlier;
   private final HostedRegions regions;
-  private final LogThrottle throttle = new LogThrottle();
+
+  /** Used on the event loop only. */
+  private final LogThrottle ofProcesses = new LogThrottle();
 
   /** Why {@link #close} could not save the contents; else null. Read by any thread. */
   volatile @Nullable IOException unsaved;
+
+  /** Guards the store and all that follows. Fair, so that neither thread starves the other. */
+  private final ReentrantLock lock = new ReentrantLock(true);
+
+  private final LogThrottle throttle = new LogThrottle();
+
+  /** A register of a region. */
+  record Register(HostedRegions.Hosted region, int index) {}
+
+  /** The stamps of the copies since the last force. */
+  private final Map<Register, Long> unforced = new HashMap<>();
 
   /** The connected processes that name no registers. */
   private final BitSet unreported = new BitSet();
@@ -107,11 +132,13 @@ final class HostJournal {
    * store.
    */
   void record(Change change) throws IOException {
+    lock.lock();
     try {
       if (store != null) {
         change.make(store);
       }
     } catch (IOException e) {
+      unforced.clear();
       if (throttle.isDue("store")) {
         LOG.error(
             "memory {} leaves operations unanswered because it cannot store their data: {}",
@@ -119,20 +146,31 @@ final class HostJournal {
             e.getMessage());
       }
       throw e;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void locked(Runnable step) {
+    lock.lock();
+    try {
+      step.run();
+    } finally {
+      lock.unlock();
     }
   }
 
   /**
    * Called before a process can access registers.
    *
-   * @param reports whether it knows {@link HostMessages#STORE}
+   * @param reports whether it names the registers that it accesses
    * @throws IOException if the process must be refused
    */
   void opens(int process, boolean reports) throws IOException {
     if (store == null || (reports && !fromRam)) {
       return;
     }
-    if (!fromRam && throttle.isDue(process)) {
+    if (!fromRam && ofProcesses.isDue(process)) {
       LOG.warn(
           "memory {}: process {} runs an earlier release, which does not wait for disks. {}",
           number,
@@ -144,14 +182,14 @@ final class HostJournal {
     if (!fromRam && !admitsEarlier) {
       throw new IOException("the process runs an earlier release");
     }
-    unreported.set(process);
+    locked(() -> unreported.set(process));
     settle();
   }
 
   /** Called when the queue pairs of a process have ended. */
   void left(int process) {
     if (!fromRam) {
-      unreported.clear(process);
+      locked(() -> unreported.clear(process));
     }
   }
 
@@ -162,17 +200,45 @@ final class HostJournal {
    */
   void copy(ByteBuffer in) throws IOException {
     // Each register once, so that a short message cannot cause more work than its region holds.
-    Set<Long> copied = new HashSet<>();
+    Set<Register> registers = new LinkedHashSet<>();
     for (int named = 1; in.hasRemaining(); named++) {
       HostedRegions.Hosted hosted = regions.get(in.getInt());
       if (hosted == null || named > HostMessages.STORED_MAX) {
         throw new IllegalArgumentException("the request to store registers is invalid");
       }
-      int register = Objects.checkIndex(in.getInt(), hosted.region.registers());
-      // While the store is marked, all registers are copied before the mark is removed.
-      if (!marked && copied.add(((long) hosted.region.id() << Integer.SIZE) | register)) {
-        record(to -> to.setValue(hosted.region.id(), register, hosted.value(register)));
-      }
+      registers.add(
+          new Register(hosted, Objects.checkIndex(in.getInt(), hosted.region.registers())));
+    }
+    copy(registers);
+  }
+
+  /** Copies registers to the store. They are durable after {@link #settle}. */
+  void copy(Set<Register> registers) throws IOException {
+    record(
+        to -> {
+          // While the store is marked, all registers are copied before the mark is removed.
+          for (Register each : marked ? Set.<Register>of() : registers) {
+            Value value = each.region.value(each.index);
+            // Safety: a stamp must not outlive its copy, because that value may be written again.
+            each.region.stamp(each.index, Stamps.NONE);
+            to.setValue(each.region.region.id(), each.index, value);
+            if (each.region.hasStamps()) {
+              unforced.put(each, Stamps.of(value));
+            }
+          }
+        });
+  }
+
+  /** Erases the stamps of a region. Call this after its keys were revoked, before any message. */
+  void eraseStamps(HostedRegions.Hosted hosted) {
+    if (hosted.hasStamps()) {
+      locked(
+          () -> {
+            unforced.keySet().removeIf(each -> each.region.equals(hosted));
+            for (int register = 0; register < hosted.region.registers(); register++) {
+              hosted.stamp(register, Stamps.NONE);
+            }
+          });
     }
   }
 
@@ -190,6 +256,8 @@ final class HostJournal {
         marked = false;
       }
       to.force();
+      unforced.forEach((each, stamp) -> each.region.stamp(each.index, stamp));
+      unforced.clear();
     } else if (!markForced) {
       marked = true;
       to.setComplete(false);
@@ -201,6 +269,7 @@ final class HostJournal {
   private void copyAll(MemoryStore to) throws IOException {
     for (int id : regions.numbers()) {
       HostedRegions.Hosted hosted = Objects.requireNonNull(regions.get(id));
+      eraseStamps(hosted);
       if (!hosted.region.holdsHeartbeats()) {
         for (int register = 0; register < hosted.region.registers(); register++) {
           to.setValue(id, register, hosted.value(register));
@@ -212,13 +281,13 @@ final class HostJournal {
   /** Checks and repairs the store from now on. */
   void watch(Clock clock) {
     if (store != null) {
-      store.inspect();
+      locked(store::inspect);
       var unused = clock.after(TimeUnit.MILLISECONDS.toNanos(500), () -> watch(clock));
     }
   }
 
   /**
-   * Completes the store, and closes it.
+   * Completes the store, and closes it. No other thread may use the journal any more.
    *
    * @param isStill whether all queue pairs have ended. If not, a write could land after the copy
    */

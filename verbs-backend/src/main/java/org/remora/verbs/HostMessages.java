@@ -17,8 +17,8 @@ import org.remora.verbs.access.OperationBuffers;
 
 /**
  * The messages between a process and a memory's host. Messages are needed only to connect, to
- * manage permissions and to define regions. Reads and writes are one-sided RDMA operations and need
- * no messages, unless the host answers from its disk.
+ * manage permissions and to define regions. Reads and writes are one-sided RDMA operations. A host
+ * that answers from its disk learns of them by notices ({@link NoticeServer}).
  *
  * <p>The table shows each request and its answer, with their fields. A ticket is a number that
  * matches an answer to its request. A {@link Geometry} describes a region, which is an array of
@@ -28,10 +28,11 @@ import org.remora.verbs.access.OperationBuffers;
  *   process to host                       host to process
  *   PROVE   see Handshake                 PROVEN
  *   OPEN    queue pair, sequence,         OPENED  queue pair, sequence, echoed sequence,
- *           whether it knows STORE                the host card's limit on reads in flight,
+ *           how it names registers                the host card's limit on reads in flight,
  *                                                 whether the host supports KEYS and WISH,
  *                                                 its storage and start, the token of LocalRegions,
- *                                                 whether it forces each write
+ *                                                 whether it forces each write,
+ *                                                 how many notices may be unanswered
  *   ASK     ticket, region                TELL    ticket, geometry
  *   KEYS    ticket, region, epoch         TELL
  *   WISH    ticket, region, epoch         CHANGED
@@ -61,9 +62,8 @@ import org.remora.verbs.access.OperationBuffers;
  * <p>LOG names the sender's log, first as a part of the {@link Handshake}. A process sends it again
  * when it has learned its log, so that the memory joins that log without a new connection.
  *
- * <p>STORE asks the host to force the present contents of some registers to its disk ({@link
- * HostJournal}). RETIRE is {@link org.remora.memory.Memory#retire}. Earlier releases send OPEN and
- * OPENED without the last fields.
+ * <p>STORE takes the place of notices if one of the two ends runs release 0.4. RETIRE is {@link
+ * org.remora.memory.Memory#retire}. Earlier releases send OPEN and OPENED without the last fields.
  *
  * <p>The host checks every message. A malformed message ends the connection of its sender.
  */
@@ -88,6 +88,10 @@ final class HostMessages {
    * The most registers in one STORE. It bounds the time for which one process occupies the host.
    */
   static final int STORED_MAX = 256;
+
+  // How a process names registers: not at all, by STORE, or by notices if the host takes them.
+  static final byte NAMES_NOTHING = 0;
+  static final byte NAMES_BY_NOTICES = 2;
 
   // The storage of a host: none, at an orderly stop, or before each result.
   static final byte STORES_NOTHING = 0;
@@ -140,9 +144,10 @@ final class HostMessages {
    *
    * @param start identifies this start of the host; 0 from an earlier release
    * @param shown null unless the host is in this JVM, and lets the process poll without the card
+   * @param notices how many notices may be unanswered; 0 if the host takes none
    */
-  record Storage(byte kind, long start, @Nullable LocalRegions shown, boolean forces) {
-    static final Storage NONE = new Storage(STORES_NOTHING, 0, null, false);
+  record Storage(byte kind, long start, @Nullable LocalRegions shown, boolean forces, int notices) {
+    static final Storage NONE = new Storage(STORES_NOTHING, 0, null, false, 0);
 
     boolean isEach() {
       return kind == STORES_EACH;
@@ -161,7 +166,8 @@ final class HostMessages {
             in.get(),
             in.getLong(),
             LocalRegions.find(in.getLong()),
-            in.hasRemaining() && in.get() != 0)
+            in.hasRemaining() && in.get() != 0,
+            in.hasRemaining() ? Math.max(0, in.getInt()) : 0)
         : Storage.NONE;
   }
 
@@ -193,6 +199,9 @@ final class HostMessages {
         .putInt(geometry.key())
         .put((byte) geometry.rights())
         .putInt(geometry.registration());
+    if (geometry.allows(Geometry.NOTICES)) {
+      out.putInt(geometry.base());
+    }
     Geometry.Fence fence = geometry.fence();
     if (fence != null) {
       out.putLong(fence.epoch())
@@ -218,13 +227,23 @@ final class HostMessages {
     int key = in.getInt();
     int rights = in.get();
     int registration = in.hasRemaining() ? in.getInt() : key;
+    int base = (rights & Geometry.NOTICES) != 0 ? in.getInt() : 0;
     Geometry.Fence fence =
         in.hasRemaining()
             ? new Geometry.Fence(in.getLong(), in.getInt(), in.getInt(), in.getInt())
             : null;
     Geometry taken =
         new Geometry(
-            region, registers, registerBytes, words, address, key, registration, rights, fence);
+            region,
+            registers,
+            registerBytes,
+            words,
+            address,
+            key,
+            registration,
+            rights,
+            base,
+            fence);
     if (taken.registers() < 0
         || taken.registerBytes() < 0
         || registerBytes > OperationBuffers.LARGEST

@@ -2,9 +2,12 @@ package org.remora.verbs;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
@@ -34,6 +37,7 @@ final class HostPeer implements AutoCloseable {
   private final CompletionQueue queue;
   private final HostedRegions regions;
   private final HostJournal journal;
+  private final @Nullable NoticeServer notices;
   private final Handshake.Hello hello;
   private final Handshake.Challenge challenge;
   private final ProtectionDomain domain;
@@ -53,6 +57,21 @@ final class HostPeer implements AutoCloseable {
 
   /** For reads and writes; null until the peer is authenticated. */
   private @Nullable QueuePair data;
+
+  /** The owner of that queue pair if the host takes notices; else null. */
+  private NoticeServer.@Nullable Sender sender;
+
+  /** Ends this connection; for any thread. */
+  private final Consumer<Exception> drop;
+
+  /** How many notices of the process may be unanswered; 0 if it sends none. */
+  private int window;
+
+  /** A message in a receive buffer of the mailbox. */
+  record Received(int slot, int bytes) {}
+
+  /** The messages that wait for the {@link OpenPace}, in order. */
+  final ArrayDeque<Received> inbox = new ArrayDeque<>();
 
   /** The regions registered for the process, each with the rights that it has. */
   private final Map<Integer, Key> keys = new HashMap<>();
@@ -99,6 +118,8 @@ final class HostPeer implements AutoCloseable {
       CompletionQueue queue,
       HostedRegions regions,
       HostJournal journal,
+      @Nullable NoticeServer notices,
+      BiConsumer<HostPeer, Exception> drop,
       Function<ProtectionDomain, Registrations> registrars,
       Handshake.Hello hello,
       long incarnation,
@@ -110,6 +131,8 @@ final class HostPeer implements AutoCloseable {
     this.queue = queue;
     this.regions = regions;
     this.journal = journal;
+    this.notices = notices;
+    this.drop = why -> drop.accept(this, why);
     this.hello = hello;
     this.process = hello.process();
     this.id = id;
@@ -193,27 +216,49 @@ final class HostPeer implements AutoCloseable {
    * connected yet, and sends the host's own proof.
    */
   void proven(Value proof, @Nullable Long log) throws IOException {
-    data = QueuePair.create(domain, queue, 1, 1, 0);
+    createData();
     Handshake.put(Handshake.putLog(out.clear(), log), Handshake.PROVEN, proof);
     send(out.flip());
   }
 
-  /** Connects a new queue pair for reads and writes: not every card can connect one twice. */
-  void open(int pairNumber, int sequence, int own, int timeout) throws IOException {
+  private void createData() throws IOException {
+    sender = notices == null ? null : notices.new Sender(domain, drop);
+    data = sender == null ? QueuePair.create(domain, queue, 1, 1, 0) : sender.pair;
+  }
+
+  private void closeData() throws IOException {
+    if (sender == null) {
+      data().close();
+    } else {
+      sender.close();
+    }
+  }
+
+  /**
+   * Connects a new queue pair for reads and writes: not every card can connect one twice.
+   *
+   * @param noticing whether the process can send notices
+   */
+  void open(int pairNumber, int sequence, int own, int timeout, boolean noticing)
+      throws IOException {
     if (opened) {
       // From here on, nothing that was sent to the previous queue pair takes effect.
-      data().close();
-      data = QueuePair.create(domain, queue, 1, 1, 0);
+      closeData();
+      createData();
     }
     QueuePair pair = data();
     pair.restart(id, Access.REMOTE_ALL, pairNumber, sequence, own, timeout);
+    if (noticing && notices != null) {
+      Objects.requireNonNull(sender).open();
+      window = notices.window;
+    }
     opened = true;
     tellWhatChanged();
     out.clear();
     out.put(HostMessages.OPENED).putInt(pair.number()).putInt(own).putInt(sequence);
     out.putInt(card.readsMax()).put((byte) 1).put(journal.storage()).putLong(journal.start);
     out.putLong(shown == null ? 0 : shown.token());
-    send(out.put((byte) (journal.forcesEachWrite() ? 1 : 0)).flip());
+    send(out.put((byte) (journal.forcesEachWrite() ? 1 : 0)).putInt(window).flip());
   }
 
   /** Lets the process poll without the card, if it is in this JVM. */
@@ -285,6 +330,7 @@ final class HostPeer implements AutoCloseable {
       register(hosted, rights);
     }
     Key key = keys.get(number);
+    int flags = window == 0 ? 0 : hosted.noticeFlags(process);
     return new Geometry(
         number,
         hosted.region.registers(),
@@ -293,7 +339,8 @@ final class HostPeer implements AutoCloseable {
         key == null ? 0 : key.memory.address(),
         key == null ? 0 : key.memory.remoteKey(),
         key == null ? 0 : key.number,
-        rights | (regions.atomics() ? 0 : Geometry.PLAIN),
+        rights | flags | (regions.atomics() ? 0 : Geometry.PLAIN),
+        window == 0 ? 0 : hosted.base,
         fence);
   }
 
@@ -401,10 +448,9 @@ final class HostPeer implements AutoCloseable {
     if (shown != null) {
       shown.close();
     }
-    QueuePair open = data;
-    if (open != null) {
+    if (data != null) {
       try {
-        open.close();
+        closeData();
       } catch (IOException e) {
         throw new IllegalStateException("cannot close the queue pair of process " + process, e);
       }

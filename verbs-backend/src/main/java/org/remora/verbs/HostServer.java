@@ -118,6 +118,11 @@ final class HostServer {
   private final HostedRegions regions;
   private final HostJournal journal;
 
+  /** Null unless the host answers from its disk. */
+  private final @Nullable NoticeServer notices;
+
+  private final OpenPace pace = new OpenPace();
+
   /** The processes whose registers were copied in this round. They share one forced write. */
   private final ArrayDeque<HostPeer> storing = new ArrayDeque<>();
 
@@ -155,6 +160,8 @@ final class HostServer {
     Arrays.setAll(runs, process -> store == null ? Run.UNNUMBERED : store.run(process));
     long id = 0;
     CompletionQueue made = null;
+    NoticeServer noticeServer = null;
+    boolean noticed = store != null && !settings.fromRam;
     try {
       id = connections.listen(at, BACKLOG);
       address = connections.localAddress(id);
@@ -162,7 +169,11 @@ final class HostServer {
       keepsSpares = Registrations.allowsSpares(card);
       regions =
           new HostedRegions(
-              card.hasAtomics(), settings.definers, settings.bytesMax, settings.regionsMax);
+              card.hasAtomics(),
+              settings.definers,
+              settings.bytesMax,
+              settings.regionsMax,
+              noticed);
       made = CompletionQueue.of(card, 64 + (connectedMax + PENDING_MAX) * 4 * Mailbox.SLOTS);
       journal = new HostJournal(settings, store, regions);
       changes = new RegionChanges(this, peers, regions, journal);
@@ -178,11 +189,22 @@ final class HostServer {
           settings.firstStartFile == null
               ? drawn
               : IncarnationFile.reported(settings.firstStartFile, number, drawn);
+      if (noticed) {
+        noticeServer = new NoticeServer(settings, card, connectedMax, regions, journal, this::stop);
+      }
       loop =
           new CardWaiter(
-                  "remora-memory-" + number, new Serving(), connections, made, tuning.spinNanos())
+                  "remora-memory-" + number,
+                  new Serving(),
+                  connections,
+                  address.getAddress(),
+                  made,
+                  tuning.spinNanos())
               .loop;
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      if (noticeServer != null) {
+        noticeServer.close();
+      }
       if (made != null) {
         made.close();
       }
@@ -194,12 +216,26 @@ final class HostServer {
     }
     listening = id;
     queue = made;
+    notices = noticeServer;
   }
 
   void start() {
     changes.reportLimit();
+    if (notices != null) {
+      notices.start();
+    }
     loop.start();
     loop.put(() -> journal.watch(loop));
+  }
+
+  /** Stops the host as if it had crashed; for any thread. */
+  private void stop(Throwable why) {
+    loop.put(
+        () -> {
+          throw why instanceof RuntimeException unchecked
+              ? unchecked
+              : new IllegalStateException(why);
+        });
   }
 
   @Nullable Throwable failure() {
@@ -237,17 +273,27 @@ final class HostServer {
         | BufferUnderflowException
         | IllegalArgumentException
         | IndexOutOfBoundsException e) {
-      if (!(e instanceof IOException)) {
-        malformed.incrementAndGet();
-      }
-      LOG.info("memory {} drops process {}: {}", number, peer.process, e.toString());
-      drop(peer);
+      drop(peer, e);
     }
+  }
+
+  private boolean isConnected(HostPeer peer) {
+    return peersByGeneration.get(peer.generation) == peer;
   }
 
   @FunctionalInterface
   interface Step {
     void run() throws IOException;
+  }
+
+  private void drop(HostPeer peer, Exception why) {
+    if (isConnected(peer)) {
+      if (!(why instanceof IOException)) {
+        malformed.incrementAndGet();
+      }
+      LOG.info("memory {} drops process {}: {}", number, peer.process, why.toString());
+      drop(peer);
+    }
   }
 
   private void drop(HostPeer peer) {
@@ -292,6 +338,8 @@ final class HostServer {
               queue,
               regions,
               journal,
+              notices,
+              (failed, why) -> loop.put(() -> drop(failed, why)),
               domain -> new Registrations(domain, loop, keepsSpares),
               hello,
               incarnation,
@@ -457,18 +505,44 @@ final class HostServer {
     }
   }
 
+  /** Handles the messages of a peer in their order, as fast as its pace allows. */
+  private void handleInbox(HostPeer peer) throws IOException {
+    // A message may end this connection.
+    while (isConnected(peer) && !peer.inbox.isEmpty()) {
+      HostPeer.Received next = peer.inbox.element();
+      ByteBuffer in = peer.mailbox.received(next.slot(), next.bytes());
+      boolean opens = peer.isProven() && in.get(0) == HostMessages.OPEN;
+      long wait = opens ? pace.waitNanos(peer.process, loop.now()) : 0;
+      if (wait > 0) {
+        var unused = loop.after(wait, () -> attempt(peer, () -> handleInbox(peer)));
+        return;
+      }
+      message(peer, in);
+      peer.inbox.remove();
+      if (isConnected(peer)) {
+        peer.mailbox.release(next.slot());
+      }
+    }
+  }
+
+  private void open(HostPeer peer, ByteBuffer in) throws IOException {
+    int pairNumber = in.getInt();
+    int sequence = in.getInt();
+    byte names = in.hasRemaining() ? in.get() : HostMessages.NAMES_NOTHING;
+    journal.opens(peer.process, names != HostMessages.NAMES_NOTHING);
+    long began = loop.now();
+    boolean noticing = names >= HostMessages.NAMES_BY_NOTICES;
+    peer.open(pairNumber, sequence, random.nextInt(1 << 24), tuning.path().timeout(), noticing);
+    pace.charge(peer.process, began, loop.now());
+  }
+
   private void message(HostPeer peer, ByteBuffer in) throws IOException {
     if (!peer.isProven()) {
       prove(peer, in);
       return;
     }
     switch (in.get()) {
-      case HostMessages.OPEN -> {
-        int pairNumber = in.getInt();
-        int sequence = in.getInt();
-        journal.opens(peer.process, in.hasRemaining() && in.get() != 0);
-        peer.open(pairNumber, sequence, random.nextInt(1 << 24), tuning.path().timeout());
-      }
+      case HostMessages.OPEN -> open(peer, in);
       case HostMessages.STORE -> {
         if (storing.contains(peer)) {
           throw new IllegalArgumentException("the process did not wait for its last answer");
@@ -530,16 +604,17 @@ final class HostServer {
    */
   private void retire(int process, int region, long retired) throws IOException {
     if (retired == incarnation
-        && (regions.mayRetire(process, region)
-            || regions.fences.confirmsRollback(process, region))) {
+        && (regions.mayRetire(process, region) || regions.fences.confirmsRollback(process, region))
+        && journal.storage() != HostMessages.STORES_NOTHING) {
+      LOG.warn(
+          "memory {} went back: process {} misses writes that it had acknowledged. Its store is an"
+              + " older copy, or its disk lost writes. It continues as a new incarnation",
+          number,
+          process);
+      // Outside the journal's lock: the notice server takes its own lock first.
+      List.copyOf(peersById.values()).forEach(this::drop);
       journal.record(
           store -> {
-            LOG.warn(
-                "memory {} went back: process {} misses writes that it had acknowledged. Its store is an"
-                    + " older copy, or its disk lost writes. It continues as a new incarnation",
-                number,
-                process);
-            List.copyOf(peersById.values()).forEach(this::drop);
             long renewed = store.renew();
             incarnation = reportsRestarts ? IncarnationFile.restarted(renewed) : renewed;
           });
@@ -580,7 +655,7 @@ final class HostServer {
     }
 
     @Override
-    public void completed(long work, int status, int bytes) {
+    public void completed(long work, int status, int bytes, int immediate) {
       HostPeer peer = peersByGeneration.get(WorkId.generation(work));
       if (peer == null) {
         return;
@@ -596,10 +671,9 @@ final class HostServer {
               peer.sent(slot);
               changes.settleUntold();
             } else {
-              message(peer, peer.mailbox.received(slot, bytes));
-              // The message may have ended this connection.
-              if (peersByGeneration.get(peer.generation) == peer) {
-                peer.mailbox.release(slot);
+              peer.inbox.add(new HostPeer.Received(slot, bytes));
+              if (peer.inbox.size() == 1) { // else a timer is set
+                handleInbox(peer);
               }
             }
           });
@@ -626,7 +700,7 @@ final class HostServer {
         }
       }
       changes.endWaits();
-      try {
+      try (notices) { // before the journal closes
         connections.destroy(listening, null);
         connections.close();
         queue.close();

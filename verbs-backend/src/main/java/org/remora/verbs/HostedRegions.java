@@ -5,8 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Collection;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,20 +24,31 @@ import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.remote.RegionCodec;
 import org.remora.verbs.access.OperationBuffers;
 import org.remora.verbs.access.RangeRead;
+import org.remora.verbs.access.Stamps;
 import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.RegisteredMemory;
 
 /**
  * Holds the regions of one memory, with their contents and permissions. It also limits the number
- * and total size of the regions that processes may define. Used only on the event loop of the
- * memory's host.
+ * and total size of the regions that processes may define. Only the event loop of the memory's host
+ * changes them. The {@link HostJournal} may look them up on any thread.
  */
 final class HostedRegions {
+  private static final int BYTES_MAX = Integer.MAX_VALUE - 64;
+
   private final boolean atomics;
   private final ProcessSet definers;
   private final long bytesMax;
   private final int regionsMax;
-  private final Map<Integer, Hosted> byNumber = new TreeMap<>();
+  private final Map<Integer, Hosted> byNumber = new ConcurrentSkipListMap<>();
+
+  /** Whether the host takes notices. */
+  private final boolean noticed;
+
+  /** If so, the regions by the number of their first register, and the next free number. */
+  private final NavigableMap<Integer, Hosted> byBase = new ConcurrentSkipListMap<>();
+
+  private int nextBase;
   private long definedBytes;
 
   /** The wishes and epochs of the regions with a fence. Its registers are not used. */
@@ -49,8 +61,11 @@ final class HostedRegions {
    * @param definers the processes that may define regions
    * @param bytesMax the most bytes of all regions defined by processes
    * @param regionsMax processes may define regions only while the memory has fewer than this
+   * @param noticed whether the host takes notices
    */
-  HostedRegions(boolean atomics, ProcessSet definers, long bytesMax, int regionsMax) {
+  HostedRegions(
+      boolean atomics, ProcessSet definers, long bytesMax, int regionsMax, boolean noticed) {
+    this.noticed = noticed;
     this.atomics = atomics;
     this.definers = definers;
     this.bytesMax = bytesMax;
@@ -64,7 +79,12 @@ final class HostedRegions {
     /** The region with room for the frames of {@link FramedMemory}. */
     final Region region;
 
+    /** The registers, and then their stamps if the region has any. */
     final ByteBuffer bytes;
+
+    /** The number by which a notice names the first register. */
+    final int base = nextBase;
+
     Permission permission;
 
     /** Whether it came from the store, and the host has not defined it since. */
@@ -74,8 +94,35 @@ final class HostedRegions {
       this.asGiven = asGiven;
       region = framed;
       permission = framed.initial();
-      bytes =
-          RegisteredMemory.allocate((int) Geometry.bytes(framed)).order(ByteOrder.nativeOrder());
+      if (noticed && framed.registers() > Integer.MAX_VALUE - base) {
+        throw new IllegalArgumentException("a memory with a store has at most 2^31 registers");
+      }
+      long size = Geometry.bytes(framed);
+      long stamped = size + (long) framed.registers() * Stamps.BYTES;
+      if (noticed && !framed.words() && !framed.holdsHeartbeats() && stamped <= BYTES_MAX) {
+        size = stamped;
+      }
+      bytes = RegisteredMemory.allocate((int) size).order(ByteOrder.nativeOrder());
+    }
+
+    boolean hasStamps() {
+      return bytes.capacity() > Geometry.bytes(region);
+    }
+
+    /** Sets the stamp of a register. Without effect if the region has none. */
+    void stamp(int register, long stamp) {
+      if (hasStamps()) {
+        bytes.putLong((int) Geometry.bytes(region) + register * Stamps.BYTES, stamp);
+      }
+    }
+
+    /** The flags of the region's {@link Geometry} for a process that sends notices. */
+    int noticeFlags(int process) {
+      // Under this policy another process gets the right to write only when this one loses it.
+      boolean sole =
+          region.legalChange() instanceof LegalChange.SoleWriterForOneself policy
+              && permission.equals(Permission.soleWriter(process, policy.processes()));
+      return Geometry.NOTICES | (hasStamps() ? Geometry.STAMPS : 0) | (sole ? Geometry.SOLE : 0);
     }
 
     /** The present content of a register; ⊥ if it is torn. */
@@ -172,6 +219,14 @@ final class HostedRegions {
     return byNumber.get(number);
   }
 
+  /** The region with the register that a notice names, or null. */
+  @Nullable Hosted withRegister(int number) {
+    Map.Entry<Integer, Hosted> floor = byBase.floorEntry(number);
+    return floor != null && number - floor.getKey() < floor.getValue().region.registers()
+        ? floor.getValue()
+        : null;
+  }
+
   /** Names a refused region and the one with its id, for a message; empty if there is none. */
   String difference(Region refused) {
     Hosted known = byNumber.get(refused.id());
@@ -201,8 +256,7 @@ final class HostedRegions {
   }
 
   static boolean isTooLarge(Region framed) {
-    return framed.registerBytes() > OperationBuffers.LARGEST
-        || Geometry.bytes(framed) > Integer.MAX_VALUE - 64;
+    return framed.registerBytes() > OperationBuffers.LARGEST || Geometry.bytes(framed) > BYTES_MAX;
   }
 
   /**
@@ -217,7 +271,7 @@ final class HostedRegions {
       add(region, journal);
     } else if (known.restored && known.is(region)) {
       known.restored = false;
-      definedBytes -= known.bytes.capacity();
+      definedBytes -= Geometry.bytes(known.region);
     } else {
       throw new RegionConflictException(
           "region "
@@ -236,6 +290,10 @@ final class HostedRegions {
 
   private void add(Hosted hosted) {
     byNumber.put(hosted.region.id(), hosted);
+    if (noticed) {
+      byBase.put(hosted.base, hosted);
+      nextBase += hosted.region.registers();
+    }
     if (hosted.isFenced()) {
       fences.define(hosted.asGiven);
     }
@@ -252,7 +310,7 @@ final class HostedRegions {
     hosted.restored = true;
     hosted.permission = store.permission(id);
     add(hosted);
-    definedBytes += hosted.bytes.capacity();
+    definedBytes += Geometry.bytes(hosted.region);
     if (region.legalChange() instanceof LegalChange.Fenced fence) {
       for (int process = 1; process <= fence.processes(); process++) {
         fences.wish(process, id, store.wished(process, id));

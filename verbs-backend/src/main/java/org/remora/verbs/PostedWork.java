@@ -22,7 +22,10 @@ import org.remora.verbs.nic.SendList;
 final class PostedWork {
   private final int owner;
   private final OperationBuffers buffers;
-  private final SendList list = new SendList(RangeRead.TRANSFERS_MAX);
+  private final SendList list = new SendList(RangeRead.TRANSFERS_MAX + 1);
+
+  /** Stands for each request without an operation: a notice or a probe. */
+  private final VerbsOperation empty = new VerbsOperation();
 
   /** The operations that have not completed. {@link #first} is the index of the first of them. */
   private final ArrayDeque<VerbsOperation> posted = new ArrayDeque<>();
@@ -50,6 +53,7 @@ final class PostedWork {
   PostedWork(int owner, OperationBuffers buffers) throws IOException {
     this.owner = owner;
     this.buffers = buffers;
+    empty.kind = Operation.Kind.WRITE; // nothing has to wait for it
   }
 
   /**
@@ -61,7 +65,33 @@ final class PostedWork {
    * Soft-RoCE can stall on it for good.
    */
   boolean admits(VerbsOperation operation) {
-    return requests < WayConnection.sendsMax() && (readsPosted == 0 || operation.isRead());
+    return hasRoom() && (readsPosted == 0 || operation.isRead());
+  }
+
+  boolean hasRoom() {
+    return requests < WayConnection.sendsMax();
+  }
+
+  /** Whether this is no operation of the program, but a notice or a probe. */
+  boolean isEmpty(VerbsOperation operation) {
+    return operation.equals(empty);
+  }
+
+  /** Posts a notice for the register with this number. It changes nothing, so it waits for none. */
+  void notice(int number, WayConnection connection, int generation) throws IOException {
+    list.message(enlist(empty, 1, empty.posted, connection, generation), 0, 0, 0, false, false);
+    list.attachToLast(number);
+  }
+
+  /** Adds a notice for the register with this number to the write that was posted last. */
+  void attachNotice(int number) {
+    list.attachToLast(number);
+  }
+
+  /** Posts a write of no bytes, which fails if the queue pair is broken at either end. */
+  void probe(WayConnection connection, int generation) throws IOException {
+    long work = enlist(empty, 1, empty.posted, connection, generation);
+    list.write(work, 0, 0, 0, 0, 0, false, false);
   }
 
   /** Counts a second. Returns for how many the card has had operations, and has completed none. */
@@ -109,7 +139,7 @@ final class PostedWork {
       WayConnection connection,
       int generation)
       throws IOException {
-    if (list.size() + count > RangeRead.TRANSFERS_MAX) {
+    if (list.size() + count > RangeRead.TRANSFERS_MAX + 1) {
       flush(connection.data());
     }
     operation.posted = geometry;
@@ -128,12 +158,22 @@ final class PostedWork {
         read.plan(geometry.registerBytes(), geometry.words(), WayConnection.sendsMax() - requests);
     OperationBuffers.Buffer buffer = buffers.take(read.stepBytes());
     operation.buffer = buffer;
-    long work = enlist(operation, Long.bitCount(transfers), geometry, connection, generation);
+    int stampsAt = geometry.stampAt(operation.register + read.register(0));
+    OperationBuffers.Buffer stamps = stampsAt < 0 ? null : buffers.take(read.stampBytes());
+    operation.stamps = stamps;
+    int count = Long.bitCount(transfers) + (stamps == null ? 0 : 1);
+    long work = enlist(operation, count, geometry, connection, generation);
     for (long to = buffer.address; transfers != 0; transfers &= transfers - 1) {
       int transfer = Long.numberOfTrailingZeros(transfers);
       long from = geometry.at(operation.register + read.register(transfer));
       list.read(work, to, read.length(transfer), buffer.localKey, from, geometry.key(), false);
       to += RangeRead.stride(read.length(transfer));
+      reads++;
+    }
+    if (stamps != null) {
+      long from = geometry.address() + stampsAt;
+      list.read(
+          work, stamps.address, read.stampBytes(), stamps.localKey, from, geometry.key(), false);
       reads++;
     }
     readsPosted++;
@@ -246,8 +286,12 @@ final class PostedWork {
     return posted.stream().anyMatch(operation -> operation.posted.region() == region);
   }
 
-  /** Returns the buffer of an operation to the pool, if it has one. */
+  /** Returns the buffers of an operation to the pool, if it has any. */
   void giveBack(VerbsOperation operation) {
+    if (operation.stamps != null) {
+      buffers.give(operation.stamps);
+      operation.stamps = null;
+    }
     OperationBuffers.Buffer buffer = operation.buffer;
     if (buffer != null) {
       operation.buffer = null;

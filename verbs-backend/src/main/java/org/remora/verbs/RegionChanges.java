@@ -131,6 +131,7 @@ final class RegionChanges {
         server.attempt(peer, () -> peer.revoke(id));
       }
     }
+    journal.eraseStamps(region);
     return true;
   }
 
@@ -152,6 +153,7 @@ final class RegionChanges {
           server.attempt(peer, () -> peer.revoke(id));
         }
       }
+      journal.eraseStamps(region);
     }
     return counted;
   }

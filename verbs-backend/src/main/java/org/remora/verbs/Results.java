@@ -1,7 +1,9 @@
 package org.remora.verbs;
 
-import java.nio.ByteBuffer;
+import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.remora.memory.Outcome;
@@ -11,74 +13,163 @@ import org.remora.verbs.access.RangeRead;
 /**
  * Reports the reads and writes that have succeeded on one connection. If the host answers from its
  * disk, a result waits until the host has stored the registers that it shows ({@link HostJournal}).
- * One request to store registers is in flight at a time, so the results that arrive meanwhile share
- * the next forced write. Used on the event loop.
+ * A write usually carries its notice. All other registers are named afterwards. Used on the event
+ * loop.
  *
- * <p>Safety: reads wait too. Their value may be of a write that is not stored yet, and a restart of
- * the host must not undo what a process has seen. ⊥ needs no wait: a register that was never
- * written stays so, and a torn one may read as its old value anyway.
+ * <p>Safety: reads wait too, unless their values have their stamps. A value may be of a write that
+ * is not stored yet, and a restart of the host must not undo what a process has seen. ⊥ needs no
+ * wait: a register that was never written stays so, and a torn one may read as its old value
+ * anyway.
+ *
+ * <p>Notices are numbered from 1. For a host of release 0.4, a {@link HostMessages#STORE} counts as
+ * one notice.
  */
 final class Results {
+  /** Puts a register into the next notice. */
+  @FunctionalInterface
+  interface Namer {
+    void name(int region, int register) throws IOException;
+  }
+
   private final RemoteMemory client;
 
   /**
-   * The results with registers that no request has named yet, and the next register of the first.
+   * The results with registers that no notice has named yet, and the next register of the first.
    */
-  private final ArrayDeque<VerbsOperation> unasked = new ArrayDeque<>();
+  private final ArrayDeque<VerbsOperation> unnamed = new ArrayDeque<>();
 
   private int next;
 
-  /** The results that the request in flight completes. */
-  private final ArrayDeque<VerbsOperation> asked = new ArrayDeque<>();
+  /** The results that wait for the answer to their last notice. */
+  private List<VerbsOperation> named = new ArrayList<>();
 
-  private boolean inFlight;
+  /** How many notices may be unanswered. */
+  private int window = 1;
+
+  // The last notice that was sent, that was answered, and that used an earlier queue pair.
+  private long sent;
+  private long stored;
+  private long lost;
+
+  private final LastWrites lastWrites = new LastWrites();
 
   Results(RemoteMemory client) {
     this.client = client;
   }
 
+  /**
+   * Called when the host takes so many notices on a new queue pair. It answers none of the earlier
+   * ones any more, so their registers are named again.
+   */
+  void opened(int notices) {
+    window = notices;
+    stored = sent;
+    lost = sent;
+    next = 0;
+    for (int i = named.size() - 1; i >= 0; i--) {
+      unnamed.addFirst(named.get(i));
+    }
+    named.clear();
+    lastWrites.clear();
+  }
+
+  private boolean hasRoom() {
+    return sent - stored < window;
+  }
+
+  /**
+   * Called before a write is posted. Returns whether it must carry a notice. If there is no room
+   * for one, the write does not wait, because heartbeats would wait behind it.
+   */
+  boolean notices(VerbsOperation write, Geometry geometry) {
+    if (!geometry.allows(Geometry.NOTICES) || holdsHeartbeats(write)) {
+      return false;
+    }
+    write.notice = lastWrites.noticeOfSame(write, geometry);
+    if (write.notice != 0) {
+      return false;
+    }
+    write.notice = unnamed.isEmpty() && hasRoom() ? ++sent : 0;
+    lastWrites.put(write, geometry);
+    return write.notice != 0;
+  }
+
   /** Reports a result, now or when it is stored. */
   void add(VerbsOperation operation, boolean fromDisk) {
-    if (fromDisk && !Objects.requireNonNull(operation.region).holdsHeartbeats()) {
-      for (int i = 0; i < operation.count; i++) {
-        if (operation.shows(i)) {
-          unasked.add(operation);
-          return;
-        }
+    if (operation.notice > stored) {
+      named.add(operation);
+    } else if (fromDisk && operation.notice <= lost && showsAny(operation)) {
+      unnamed.add(operation);
+    } else {
+      report(operation);
+    }
+  }
+
+  private static boolean showsAny(VerbsOperation operation) {
+    for (int i = 0; i < operation.count && !holdsHeartbeats(operation); i++) {
+      if (operation.shows(i)) {
+        return true;
       }
     }
-    report(operation);
+    return false;
   }
 
-  /** Whether {@link #request} should be called. */
+  private static boolean holdsHeartbeats(VerbsOperation operation) {
+    return Objects.requireNonNull(operation.region).holdsHeartbeats();
+  }
+
+  /** Whether {@link #name} should be called. */
   boolean isDue() {
-    return !inFlight && !unasked.isEmpty();
+    return !unnamed.isEmpty() && hasRoom();
   }
 
-  /** Writes the next request to the host. */
-  ByteBuffer request(ByteBuffer out) {
-    inFlight = true;
-    out.clear().put(HostMessages.STORE);
-    for (int named = 0; named < HostMessages.STORED_MAX && !unasked.isEmpty(); ) {
-      VerbsOperation operation = unasked.element();
+  /** Whether a notice is unanswered. */
+  boolean isWaiting() {
+    return sent > stored;
+  }
+
+  /** Fills the next notice with at least one register, and at most {@code registersMax}. */
+  void name(int registersMax, Namer namer) throws IOException {
+    sent++;
+    for (int left = registersMax; !unnamed.isEmpty(); ) {
+      VerbsOperation operation = unnamed.element();
       if (operation.shows(next)) {
-        out.putInt(Objects.requireNonNull(operation.region).id()).putInt(operation.register + next);
-        named++;
+        if (left-- == 0) {
+          return;
+        }
+        namer.name(Objects.requireNonNull(operation.region).id(), operation.register + next);
       }
       if (++next == operation.count) {
         next = 0;
-        asked.add(unasked.remove());
+        operation.notice = sent;
+        named.add(unnamed.remove());
       }
     }
-    return out.flip();
   }
 
-  /** Called with the host's answer. Reports the results until the connection {@code isOver}. */
-  void stored(BooleanSupplier isOver) {
-    while (!asked.isEmpty() && !isOver.getAsBoolean()) {
-      report(asked.remove());
+  /** How many more notices an answer confirms, given its count for the queue pair. */
+  int newIn(int count) {
+    return count - (int) (stored - lost);
+  }
+
+  /** Whether so many notices are unanswered, and at least one. */
+  boolean awaits(int notices) {
+    return notices > 0 && notices <= sent - stored;
+  }
+
+  /** Takes the answer to so many notices. Reports results until the connection {@code isOver}. */
+  void stored(int notices, BooleanSupplier isOver) {
+    stored += notices;
+    long durable = stored;
+    List<VerbsOperation> all = named;
+    named = new ArrayList<>();
+    for (VerbsOperation operation : all) {
+      if (operation.notice > durable) {
+        named.add(operation);
+      } else if (!isOver.getAsBoolean()) {
+        report(operation);
+      }
     }
-    inFlight = false;
   }
 
   private void report(VerbsOperation operation) {

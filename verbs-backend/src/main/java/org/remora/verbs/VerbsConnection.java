@@ -263,7 +263,13 @@ final class VerbsConnection implements RemoteConnection {
       return;
     }
     try {
+      operation.notice = 0;
       work.post(operation, geometry, way, generation);
+      if (!operation.isRead()
+          && !operation.isSwap(geometry)
+          && results.notices(operation, geometry)) {
+        work.attachNotice(geometry.base() + operation.register);
+      }
     } catch (IOException e) {
       if (!work.isLast(operation)) {
         // The operation was not posted, and never will be.
@@ -288,17 +294,26 @@ final class VerbsConnection implements RemoteConnection {
 
   /** Posts the requests collected since the last time. */
   void flush() {
-    if (!closed && results.isDue()) {
-      send(results.request(out));
-    }
-    if (closed || !work.isDue()) {
-      return;
-    }
     try {
-      work.flush(way.data());
+      if (!closed && storage.notices() == 0 && results.isDue()) {
+        out.clear().put(HostMessages.STORE);
+        results.name(HostMessages.STORED_MAX, (region, at) -> out.putInt(region).putInt(at));
+        send(out.flip());
+      }
+      while (open && results.isDue() && work.hasRoom()) {
+        results.name(1, this::notice);
+      }
+      if (!closed && work.isDue()) {
+        work.flush(way.data());
+      }
     } catch (IOException e) {
       brokeWhilePosting(e);
     }
+  }
+
+  private void notice(int region, int register) throws IOException {
+    messages++;
+    work.notice(Objects.requireNonNull(regions.get(region)).base() + register, way, generation);
   }
 
   /** Called once a second. */
@@ -309,6 +324,14 @@ final class VerbsConnection implements RemoteConnection {
     // A card notices that a host's machine is gone only while it has work for it.
     if (isOpen() && storage.isEach() && way.mailbox().isIdle() && client.awaited() != null) {
       send(out.clear().put(HostMessages.ASK).putInt(0).putInt(-1).flip());
+    }
+    // The same holds for a broken queue pair, over which no answer would ever arrive.
+    if (open && storage.notices() > 0 && results.isWaiting() && work.hasRoom()) {
+      try {
+        work.probe(way, generation);
+      } catch (IOException e) {
+        brokeWhilePosting(e);
+      }
     }
   }
 
@@ -338,10 +361,38 @@ final class VerbsConnection implements RemoteConnection {
     postWaiting();
   }
 
+  /** Called with the host's answer to notices: so many of this queue pair are stored. */
+  void answerCompleted(long request, int status, int count) {
+    // After a failure, the next request or probe reports that the queue pair is broken.
+    if (open && WorkId.isOf(request, generation) && status == CompletionQueue.SUCCESS) {
+      try {
+        way.expectAnswer();
+      } catch (IOException e) {
+        LOG.debug("cannot post to the queue pair for memory {}", client.number(), e);
+      }
+      stored(results.newIn(count));
+    }
+  }
+
+  private void stored(int notices) {
+    if (results.awaits(notices)) {
+      results.stored(notices, this::isOver);
+      postWaiting();
+    } else {
+      close("the memory's host has answered a request to store registers that it did not get");
+    }
+  }
+
   private void succeeded(VerbsOperation operation) {
+    if (work.isEmpty(operation)) {
+      return;
+    }
     OperationBuffers.Buffer buffer = Objects.requireNonNull(operation.buffer);
     boolean all = true;
     if (operation.isRead()) {
+      if (operation.stamps != null) {
+        operation.read.takeStamps(operation.stamps.bytes, 0);
+      }
       all = operation.read.take(buffer.bytes);
     } else {
       operation.before = buffer.bytes.getLong(0);
@@ -394,12 +445,13 @@ final class VerbsConnection implements RemoteConnection {
     }
     boolean nak =
         status == CompletionQueue.REMOTE_ACCESS || status == CompletionQueue.REMOTE_INVALID_REQUEST;
-    if (nak) {
-      refused = left.get(0);
+    List<VerbsOperation> operations = left.stream().filter(each -> !work.isEmpty(each)).toList();
+    if (nak && !work.isEmpty(left.get(0))) {
+      refused = operations.get(0);
       // A card executes the requests of a peer in order and, after a refusal, no more of them.
-      waiting.addAll(left.subList(1, left.size()));
+      waiting.addAll(operations.subList(1, operations.size()));
     } else {
-      uncertain.addAll(left);
+      uncertain.addAll(operations);
     }
     open();
   }
@@ -408,7 +460,7 @@ final class VerbsConnection implements RemoteConnection {
   private void open() {
     sequence = transport.randomSequence();
     out.clear().put(HostMessages.OPEN).putInt(way.data().number()).putInt(sequence);
-    send(out.put((byte) 1).flip());
+    send(out.put(HostMessages.NAMES_BY_NOTICES).flip());
   }
 
   /** Called when reads and writes are possible, for the first time or again. */
@@ -577,14 +629,15 @@ final class VerbsConnection implements RemoteConnection {
       storage = established ? storage : HostMessages.takeStorage(in);
       way.data()
           .restart(way.id(), Access.NONE, pairNumber, hostSequence, sequence, way.timeout(), reads);
+      if (storage.notices() > 0) {
+        way.expectAnswers(generation);
+        results.opened(storage.notices());
+      }
       open = true;
       return this::opened;
     }
-    if (kind == HostMessages.STORED) {
-      return () -> {
-        results.stored(this::isOver);
-        postWaiting();
-      };
+    if (kind == HostMessages.STORED && storage.notices() == 0) {
+      return () -> stored(1);
     }
     if (kind == HostMessages.LOG && way.named() != null) {
       long theirs = in.getLong();

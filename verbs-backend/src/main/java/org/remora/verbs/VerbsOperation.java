@@ -18,6 +18,12 @@ import org.remora.verbs.access.RangeRead;
 final class VerbsOperation extends Operation {
   OperationBuffers.@Nullable Buffer buffer;
 
+  /** Gets the stamps of a read's step, if the region has any. */
+  OperationBuffers.@Nullable Buffer stamps;
+
+  /** The number of the last notice that names its registers ({@link Results}); 0 for none. */
+  long notice;
+
   /** The region's geometry when the work request was posted. */
   Geometry posted = Geometry.none(-1);
 
@@ -33,6 +39,7 @@ final class VerbsOperation extends Operation {
   /** Prepares the slot for an operation that has not been posted yet. */
   void begin() {
     before = 0;
+    notice = 0;
     if (isRead()) {
       read.begin(kind == Kind.READ_RANGE, count, isPoll() ? least : 0);
     } else if (kind == Kind.WRITE) {
@@ -51,12 +58,21 @@ final class VerbsOperation extends Operation {
     return known != null
         && !known.words()
         && isAllowed(known)
-        && shown.read(read, known.region(), known.registration(), register, known.registerBytes());
+        && shown.read(
+            read,
+            known.region(),
+            known.registration(),
+            register,
+            known.registerBytes(),
+            known.stampAt(register));
   }
 
-  /** Whether the result shows the content of a register, counted from the operation's first. */
+  /**
+   * Whether the result shows a content of a register that may not be on the disk. The index counts
+   * from the operation's first register.
+   */
   boolean shows(int index) {
-    return !isRead() || read.hasValue(index);
+    return !isRead() || read.isUnstamped(index);
   }
 
   boolean isRead() {

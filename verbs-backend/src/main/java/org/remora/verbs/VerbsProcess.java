@@ -158,7 +158,12 @@ final class VerbsProcess implements ProcessContext {
     buffers = new OperationBuffers(domain);
     waiter =
         new CardWaiter(
-            "remora-process-" + self, new Serving(), connections, queue, tuning.spinNanos());
+            "remora-process-" + self,
+            new Serving(),
+            connections,
+            address,
+            queue,
+            tuning.spinNanos());
     loop = waiter.loop;
     coin = new LocalCoin(random.split(), loop);
     this.signer = signer == null ? null : new CountingSigner(signer, costs, loop);
@@ -460,13 +465,15 @@ final class VerbsProcess implements ProcessContext {
     }
 
     @Override
-    public void completed(long work, int status, int bytes) {
+    public void completed(long work, int status, int bytes, int immediate) {
       VerbsConnection connection = transport.ofWork(work);
       if (connection == null) {
         return; // it has ended
       }
       if (WorkId.kind(work) == WorkId.DATA) {
         connection.dataCompleted(work, status);
+      } else if (WorkId.kind(work) == WorkId.STORED) {
+        connection.answerCompleted(work, status, immediate);
       } else {
         connection.controlCompleted(work, status, bytes);
       }

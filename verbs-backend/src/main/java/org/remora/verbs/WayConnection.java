@@ -10,12 +10,14 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.ConnectionEvent;
 import org.remora.verbs.nic.Connections;
 import org.remora.verbs.nic.ProtectionDomain;
 import org.remora.verbs.nic.QueuePair;
+import org.remora.verbs.nic.ReceiveRequest;
 
 /**
  * Sets up and holds one RDMA connection from a process to a memory host. Events of the RDMA
@@ -26,6 +28,9 @@ final class WayConnection {
   private static final int STEP_MILLIS_MAX = 5_000;
   private static final int SENDS = 128;
   static final int INLINE = 128;
+
+  /** So many answers to notices can arrive at once. Further ones wait in the host's card. */
+  private static final int ANSWERS = 16;
 
   /** The event that is awaited next. */
   private enum Step {
@@ -51,6 +56,7 @@ final class WayConnection {
   private @Nullable QueuePair control;
   private @Nullable QueuePair data;
   private @Nullable Mailbox mailbox;
+  private @Nullable ReceiveRequest answer;
   private int inlineMax;
 
   /** The identity in this end's proof; null if one of the two ends checks no logs. */
@@ -165,9 +171,23 @@ final class WayConnection {
     if (data != null) {
       data.close();
     }
-    QueuePair made = QueuePair.createWithInline(domain, queue, SENDS, 1, INLINE);
+    // The last read may add one request for its stamps.
+    QueuePair made = QueuePair.createWithInline(domain, queue, SENDS + 1, ANSWERS, INLINE);
     data = made;
     inlineMax = made.inlineMax();
+  }
+
+  /** Lets the connected {@link #data()} receive answers to notices, marked with a generation. */
+  void expectAnswers(int ofData) throws IOException {
+    answer = new ReceiveRequest(WorkId.of(WorkId.STORED, owner, ofData, 0), 0, 0, 0);
+    for (int i = 0; i < ANSWERS; i++) {
+      expectAnswer();
+    }
+  }
+
+  /** Makes room for one more answer. */
+  void expectAnswer() throws IOException {
+    data().receive(Objects.requireNonNull(answer));
   }
 
   private Value transcript(boolean ofProcess) throws IOException {

@@ -6,7 +6,8 @@ package org.remora.verbs;
  * @param writes RDMA writes
  * @param reads RDMA reads
  * @param atomics compare-and-swaps
- * @param messages messages to memory hosts: for connecting, permissions, regions and their keys
+ * @param messages messages to memory hosts: for connecting, permissions, regions and their keys,
+ *     and to have a register stored that no write has named
  */
 public record WorkRequests(long writes, long reads, long atomics, long messages) {
   /** The sum of both counts. */

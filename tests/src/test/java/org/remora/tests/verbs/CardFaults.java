@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -339,6 +340,39 @@ class CardFaults {
 
   private static MemoryHost.Settings host(InetSocketAddress address) {
     return MemoryHost.of(1, 2, address).authentication(PeerAuthentication.none());
+  }
+
+  /** The host describes each region in a message, and sends far more than there are buffers. */
+  @Test
+  void aProcessReachesAHostWithAllTheRegionsThatItMayHave() throws Exception {
+    List<Region> regions =
+        IntStream.range(0, 1_024)
+            .mapToObj(id -> Region.of(id, "one", 1, 8, Permission.open(2), LegalChange.NEVER))
+            .toList();
+    try (MemoryHost host = host(new InetSocketAddress(Pair.address(), 0)).regions(regions).start();
+        VerbsNode node = node(1, host)) {
+      CompletableFuture<Outcome> written = new CompletableFuture<>();
+      node.execute(() -> node.memory(1).write(regions.get(9), 0, Value.EMPTY, written::complete));
+      assertThat(get(written)).isEqualTo(Outcome.ACK);
+      assertThat(host.counts().admitted()).isOne();
+    }
+  }
+
+  /** They could never serve again. Whatever has started them can start them on the other card. */
+  @Test
+  void theFailoverOfABondEndsHostAndProcess() throws Exception {
+    try (MemoryHost host = host(new InetSocketAddress(Pair.address(), 0)).start();
+        VerbsNode node = node(1, host)) {
+      await("the connection").until(() -> host.counts().admitted() == 1);
+      PlayedCard.moveAddresses();
+      try {
+        await("both to end").until(() -> host.failure().isPresent() && node.failure().isPresent());
+      } finally {
+        PlayedCard.moveAddresses();
+      }
+      assertThat(List.of(host.failure().get(), node.failure().get()))
+          .allSatisfy(why -> assertThat(why).hasMessageContaining("has moved to another card"));
+    }
   }
 
   /** A card that has failed ends the host and the processes that use it, as a crash does. */

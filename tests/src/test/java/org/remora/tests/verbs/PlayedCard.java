@@ -127,6 +127,9 @@ final class PlayedCard {
   /** Raises an asynchronous event of the card. */
   static native void raise(int event);
 
+  /** Moves all addresses to the other of two cards, as the failover of a bond does. */
+  static native void moveAddresses();
+
   /** The number of asynchronous events that were not read yet. */
   static native int unread();
 

@@ -98,7 +98,7 @@ class PlayedCardTest {
 
   @Test
   void aRestartOfAHostUndoesNoResult() throws Exception {
-    PlayedCard.Ran ran = tests("keys=1 reads=1", StoredMemoryTest.class);
+    PlayedCard.Ran ran = tests("keys=1 reads=1 lingers=1", StoredMemoryTest.class);
     assertThat(ran.code()).as(ran.said()).isZero();
   }
 

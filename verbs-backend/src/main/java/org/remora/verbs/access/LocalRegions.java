@@ -51,13 +51,21 @@ public final class LocalRegions implements AutoCloseable {
     shown.remove(region);
   }
 
-  /** Completes a read of frames; false if the region is not shown under that registration. */
-  public boolean read(RangeRead read, int region, int registration, int first, int registerBytes) {
+  /**
+   * Completes a read of frames; false if the region is not shown under that registration.
+   *
+   * @param stampsAt the offset of the first register's stamp; negative if the region has no stamps
+   */
+  public boolean read(
+      RangeRead read, int region, int registration, int first, int registerBytes, int stampsAt) {
     Shown before = shown.get(region);
     if (before == null || before.registration != registration) {
       return false;
     }
     read.takeDirectly(before.bytes, first, registerBytes);
+    if (stampsAt >= 0) {
+      read.takeStamps(before.bytes, stampsAt);
+    }
     // Safety: checked after the read. The permission may have been revoked meanwhile.
     VarHandle.acquireFence();
     Shown after = shown.get(region);

@@ -6,6 +6,7 @@ import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.RandomAccess;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Frame;
 import org.remora.memory.Value;
@@ -18,7 +19,7 @@ import org.remora.memory.Value;
  * for each group of 64 registers:
  *   fetch the head of each
  *   fetch again, from its start and at its length, each frame that is longer and is wanted
- * if a frame was torn: begin again, a bounded number of times
+ * if a frame was torn: begin again, unless the last pass found the same torn bytes
  * </pre>
  *
  * <p>A value always comes from one transfer, so its checksum detects a concurrent write. Small
@@ -28,7 +29,7 @@ public final class RangeRead {
   /** The most transfers that {@link #plan} asks for. */
   public static final int TRANSFERS_MAX = Long.SIZE;
 
-  /** Reads of a register that is being written, before it counts as torn. */
+  /** The most passes over registers that are torn, and keep changing. */
   private static final int PASSES_MAX = 64;
 
   /** The header of a frame, and the number of its value. */
@@ -47,6 +48,7 @@ public final class RangeRead {
 
   private static final Value[] NOTHING = {};
   private static final int[] NO_LENGTHS = {};
+  private static final long[] NO_STAMPS = {};
 
   private int count;
   private long least;
@@ -76,8 +78,16 @@ public final class RangeRead {
 
   private long step;
   private int stepBytes;
-  private boolean torn;
   private int passes;
+
+  /** The checksum of the torn registers of this pass; null if it has found none. */
+  private @Nullable CRC32C torn;
+
+  /** That of the pass before; negative in the first pass. */
+  private long tornBefore;
+
+  /** The {@link Stamps} of the range; empty if none were fetched. */
+  private long[] stamps = NO_STAMPS;
 
   /**
    * The distance between the starts of two registers; a multiple of 8, so that no word straddles
@@ -102,8 +112,10 @@ public final class RangeRead {
     Arrays.fill(found, Value.BOTTOM);
     group = 0;
     missing = 0;
-    torn = false;
+    torn = null;
+    tornBefore = -1;
     passes = 0;
+    stamps = NO_STAMPS;
   }
 
   /**
@@ -153,6 +165,19 @@ public final class RangeRead {
     return group + transfer;
   }
 
+  /** The size of the stamps of the step's registers, which begin at {@code register(0)}. */
+  public int stampBytes() {
+    return groupSize * Stamps.BYTES;
+  }
+
+  /** Takes those stamps. Call this before {@link #take}, or after {@link #takeDirectly}. */
+  public void takeStamps(ByteBuffer bytes, int at) {
+    stamps = stamps.length == count ? stamps : new long[count];
+    for (int i = 0; i < groupSize; i++) {
+      stamps[group + i] = bytes.getLong(at + i * Stamps.BYTES);
+    }
+  }
+
   /** The bytes of a transfer. */
   public int length(int transfer) {
     return registerBytes <= SMALL_BYTES ? stepBytes : lengths[transfer];
@@ -166,9 +191,11 @@ public final class RangeRead {
     if (registerBytes <= SMALL_BYTES) {
       for (int i = 0; i < groupSize; i++) {
         int at = i * stride(registerBytes);
-        set(
-            group + i,
-            words ? Value.ofWord(bytes.getLong(at)) : Frame.decode(bytes, at, registerBytes));
+        if (words) {
+          set(group + i, Value.ofWord(bytes.getLong(at)));
+        } else {
+          decode(group + i, bytes, at, registerBytes);
+        }
       }
     } else {
       takeFrames(bytes);
@@ -176,11 +203,13 @@ public final class RangeRead {
     if (missing == 0) {
       group += groupSize;
     }
-    if (group == count && torn && ++passes < PASSES_MAX) {
-      // All are read again, not only the torn one: the newest value of a slot may be in its other
-      // register by now.
+    // All are read again, not only the torn one: the newest value of a slot may be in its other
+    // register by now. If the torn bytes are the same as before, their writer has not moved on, so
+    // this pass has read that other register. Its writer may have crashed, or may lie.
+    if (group == count && torn != null && torn.getValue() != tornBefore && ++passes < PASSES_MAX) {
       group = 0;
-      torn = false;
+      tornBefore = torn.getValue();
+      torn = null;
     }
     return group == count;
   }
@@ -197,7 +226,11 @@ public final class RangeRead {
         // read.
         lengths[i] = (int) Math.min(registerBytes, Math.max(needed, 2L * fetched));
       } else {
-        set(group + i, isOld ? Value.BOTTOM : Frame.decode(bytes, at, fetched));
+        if (isOld) {
+          set(group + i, Value.BOTTOM);
+        } else {
+          decode(group + i, bytes, at, fetched);
+        }
         missing &= ~(1L << i);
       }
       at += stride(fetched);
@@ -208,9 +241,11 @@ public final class RangeRead {
    * Completes the read from the frames of the region itself, in one pass. A torn one reads as ⊥.
    */
   public void takeDirectly(ByteBuffer region, int first, int bytes) {
+    groupSize = count;
     for (int i = 0; i < count; i++) {
       int at = (first + i) * stride(bytes);
-      set(i, isOld(region, at) ? Value.BOTTOM : Frame.decode(region, at, bytes));
+      Value value = isOld(region, at) ? null : Frame.decode(region, at, bytes);
+      set(i, value == null ? Value.BOTTOM : value);
     }
   }
 
@@ -225,19 +260,29 @@ public final class RangeRead {
     return bytes.order().equals(ByteOrder.BIG_ENDIAN) ? word : Long.reverseBytes(word);
   }
 
-  private void set(int register, @Nullable Value value) {
-    if (value == null) {
-      torn = true;
-    } else if (found.length == 0) {
+  private void decode(int register, ByteBuffer bytes, int at, int fetched) {
+    Value value = Frame.decode(bytes, at, fetched);
+    if (value != null) {
+      set(register, value);
+      return;
+    }
+    torn = torn == null ? new CRC32C() : torn;
+    torn.update(ByteBuffer.allocate(Integer.BYTES).putInt(0, register));
+    torn.update(bytes.slice(at, fetched));
+  }
+
+  private void set(int register, Value value) {
+    if (found.length == 0) {
       single = value;
     } else {
       found[register] = value;
     }
   }
 
-  /** Whether a register of the range was found to hold a value. */
-  public boolean hasValue(int register) {
-    return !(found.length == 0 ? single : found[register]).isBottom();
+  /** Whether a register of the range was found to hold a value that its stamp does not match. */
+  public boolean isUnstamped(int register) {
+    Value value = found.length == 0 ? single : found[register];
+    return !value.isBottom() && (stamps.length == 0 || stamps[register] != Stamps.of(value));
   }
 
   /** Removes the value of a complete read of one register. */

@@ -19,6 +19,9 @@ public final class WorkId {
   /** The kind of a buffer for a message. */
   public static final int RECEIVED = 3;
 
+  /** The kind of a receive request for the answer to notices. */
+  public static final int STORED = 4;
+
   /** The bits of a generation that an id keeps. */
   public static final int GENERATION_MASK = 0xFFFF;
 

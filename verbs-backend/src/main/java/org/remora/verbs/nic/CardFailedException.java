@@ -7,7 +7,8 @@ package org.remora.verbs.nic;
 public final class CardFailedException extends IllegalStateException {
   private static final long serialVersionUID = 1;
 
-  CardFailedException(String why) {
+  /** Creates the exception with the reason. */
+  public CardFailedException(String why) {
     super("the RDMA card has failed: " + why + " (the kernel's log may say more: dmesg)");
   }
 }

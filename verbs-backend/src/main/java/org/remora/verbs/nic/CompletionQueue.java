@@ -85,6 +85,11 @@ public final class CompletionQueue extends Handle {
     return batch.getInt(index * entryBytes + 20);
   }
 
+  /** The immediate data of a receive; arbitrary if the peer has attached none. */
+  public int immediate(int index) {
+    return batch.getInt(index * entryBytes + 24);
+  }
+
   /** Whether the entry is of a receive; valid only for a success. */
   public boolean isReceive(int index) {
     return (batch.getInt(index * entryBytes + 12) & 128) != 0;

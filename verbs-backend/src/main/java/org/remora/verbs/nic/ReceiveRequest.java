@@ -15,7 +15,7 @@ public final class ReceiveRequest {
     address = Natives.address(request);
     request.putLong(0, workRequest);
     request.putLong(16, address + size);
-    request.putInt(24, 1);
+    request.putInt(24, bytes == 0 ? 0 : 1);
     request.putLong(size, local);
     request.putInt(size + 8, bytes);
     request.putInt(size + 12, localKey);

@@ -14,6 +14,7 @@ public final class SendList {
   private static final int WRITE = 0;
   private static final int SEND = 2;
   private static final int READ = 4;
+  private static final int WITH_IMMEDIATE = 1;
   private static final int SGE_BYTES = 16;
 
   private final ByteBuffer requests;
@@ -89,6 +90,23 @@ public final class SendList {
     add(SEND, workRequest, local, bytes, localKey, signaled, inline);
   }
 
+  /**
+   * Adds immediate data to the write or message added last. It uses one receive request of the
+   * peer, whose completion has the data. From then on the peer's processor sees this write, and all
+   * earlier ones of the queue pair.
+   *
+   * @throws IllegalStateException if the last request is of another kind
+   */
+  public void attachToLast(int immediate) {
+    int at = (size - 1) * requestBytes;
+    int opcode = requests.getInt(at + 28);
+    if (opcode != WRITE && opcode != SEND) {
+      throw new IllegalStateException("only a write or a message can carry immediate data");
+    }
+    requests.putInt(at + 28, opcode + WITH_IMMEDIATE);
+    requests.putInt(at + 36, immediate);
+  }
+
   /** Makes the request added last report its completion. */
   public void signalLast() {
     int at = (size - 1) * requestBytes + 32;
@@ -138,7 +156,7 @@ public final class SendList {
     requests.putLong(at, workRequest);
     requests.putLong(at + 8, 0);
     requests.putLong(at + 16, sgeAddress + (long) size * SGE_BYTES);
-    requests.putInt(at + 24, 1);
+    requests.putInt(at + 24, bytes == 0 ? 0 : 1); // some cards take a length of 0 for 2 GiB
     requests.putInt(at + 28, opcode);
     requests.putInt(at + 32, (signaled ? SIGNALED : 0) | (inline ? INLINE : 0));
     requests.putInt(at + 36, 0);

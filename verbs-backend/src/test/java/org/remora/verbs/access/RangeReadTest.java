@@ -72,6 +72,24 @@ class RangeReadTest {
     }
   }
 
+  @Test
+  void aRegisterThatStaysTornIsReadTwice() {
+    allocate(2, 200);
+    Value whole = put(1, 1, 100);
+    region.putInt(0, 1);
+    assertThat(read(2, 0, () -> {})).containsExactly(Value.BOTTOM, whole);
+    assertThat(steps).isEqualTo(2);
+  }
+
+  @Test
+  void aTornRegisterIsReadForAsLongAsItsWriteProceeds() {
+    allocate(1, 200);
+    Value value = put(0, 1, 100);
+    byte[] frame = region.array().clone();
+    allocate(1, 200);
+    assertThat(read(1, 0, () -> region.put(0, frame, 0, 20 * steps))).containsExactly(value);
+  }
+
   private void allocate(int count, int bytes) {
     registerBytes = bytes;
     region = ByteBuffer.allocate(count * RangeRead.stride(bytes));
