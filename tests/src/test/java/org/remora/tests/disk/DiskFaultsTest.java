@@ -56,6 +56,8 @@ final class DiskFaultsTest {
         new Case("damaged decisions", 20, SmallFileScenarios::damagedDecisions),
         new Case("orderer's key", 20, SmallFileScenarios::ordererKey),
         new Case("learner", 20, SmallFileScenarios::learner),
+        new Case("state limit", 6, SmallFileScenarios::stateLimit),
+        new Case("adoption", 6, SmallFileScenarios::adoption),
         new Case("init", 3, SmallFileScenarios::init),
         new Case("export", 3, SmallFileScenarios::export),
         new Case("barred store", 3, trial -> new StoreScenarios(trial, true).barred()),

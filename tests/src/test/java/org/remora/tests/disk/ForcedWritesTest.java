@@ -96,7 +96,7 @@ final class ForcedWritesTest {
                     .toList());
   }
 
-  /** The lines as CLASS:NUMBER. Benchmarks and the simulated disk itself keep no data. */
+  /** The lines as CLASS:NUMBER. Benchmarks, the campaign and the simulated disk keep no data. */
   private static Set<String> sites() throws IOException {
     Path root = Path.of(System.getProperty("build.root"));
     Set<String> sites = new TreeSet<>();
@@ -111,7 +111,7 @@ final class ForcedWritesTest {
         }
       }
     }
-    sites.removeIf(site -> site.startsWith("org.remora.sim.disk."));
+    sites.removeIf(site -> site.matches("org\\.remora\\.(sim\\.disk|campaign)\\..*"));
     return sites;
   }
 

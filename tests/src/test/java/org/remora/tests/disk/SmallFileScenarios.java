@@ -9,6 +9,7 @@ import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.platform.commons.support.ReflectionSupport;
@@ -33,6 +34,7 @@ import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.KeptNotes;
 import org.remora.memory.files.LargeFiles;
+import org.remora.ordering.ledger.Adoption;
 import org.remora.socket.Endpoint;
 
 /**
@@ -291,6 +293,19 @@ final class SmallFileScenarios {
         "/crypto/o5/key",
         "secret",
         disk -> call("apps.group.OrdererFiles", "write", disk.path("/crypto/o5/key"), "secret"));
+  }
+
+  static void stateLimit(Trial trial) throws Exception {
+    call("apps.coordination.CoordinationCommand", "stateLimit", trial.disk.path("/a/b"));
+    trial.afterCuts(has("/a/b/state-limit", "auto"));
+  }
+
+  static void adoption(Trial trial) throws Exception {
+    Path blocks = Files.createDirectory(trial.disk.path("/orderer"));
+    IdentityFile.claim(blocks, "old");
+    trial.disk.sync();
+    Adoption.adopt(blocks, "new", Map.of());
+    trial.afterCuts(has("/orderer/continued-by", "new"));
   }
 
   static void sparseNode(Trial trial) throws Exception {
