@@ -192,8 +192,8 @@ final class SnapshotWriter {
       why = "writing a snapshot to " + directory + " failed: " + IoErrors.reason(e);
       spares.refuse();
     } catch (RuntimeException | Error e) {
-      // The parts come from the application.
-      isCancelled = e instanceof CancellationException && !records.hasGap();
+      // The parts come from the application, which may release the state of an obsolete snapshot.
+      isCancelled = (e instanceof CancellationException && !records.hasGap()) || isObsolete();
       why = "a snapshot for " + directory + " could not be made: " + e;
     } finally {
       disk.end();

@@ -14,8 +14,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -76,6 +78,31 @@ class FileArchiveTest {
 
   private static Iterator<Value> parts(String... parts) {
     return Stream.of(parts).map(Value::of).iterator();
+  }
+
+  /** The application may release the state of a snapshot as soon as it has given a newer one. */
+  @Test
+  void theFailureOfAnObsoleteSnapshotIsNoTrouble() throws Exception {
+    Semaphore begun = new Semaphore(0);
+    Semaphore replaced = new Semaphore(0);
+    CompletableFuture<String> trouble = new CompletableFuture<>();
+    try (FileArchive archive = FileArchive.open(folder, false)) {
+      contents(archive);
+      append(archive, 1, 1);
+      Supplier<Value> released =
+          () -> {
+            begun.release();
+            replaced.acquireUninterruptibly();
+            throw new IndexOutOfBoundsException("the state was released");
+          };
+      archive.snapshot(1, Stream.generate(released).iterator());
+      begun.acquire();
+      append(archive, 2, 2);
+      Supplier<Value> newer = () -> Value.of("" + trouble.complete(archive.trouble()));
+      archive.snapshot(2, Stream.generate(newer).limit(1).iterator());
+      replaced.release();
+      assertThat(trouble.get()).isEmpty();
+    }
   }
 
   /** They are no contents of the archive, and leave nothing behind. */
