@@ -1,6 +1,7 @@
 package org.remora.memory;
 
 import java.net.InetSocketAddress;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,20 @@ public interface Node extends ProcessContext, Machine, AutoCloseable {
    * replaced this one. Empty while it runs, and after {@link #close}.
    */
   Optional<Throwable> failure();
+
+  /**
+   * How often this process has met each kind of error of its RDMA card; empty over other
+   * transports. It does not wait for the event loop. The kinds:
+   *
+   * <ul>
+   *   <li>{@code refused}: a memory's card has refused an access, as after a change of leader;
+   *   <li>{@code broken}: a queue pair has broken for another reason, such as lost packets;
+   *   <li>{@code disconnected}: a connection to a memory has ended, or an attempt has failed.
+   * </ul>
+   */
+  default Map<String, Long> cardErrors() {
+    return Map.of();
+  }
 
   /**
    * Runs the work of this process on the calling thread, and waits for some if there is none, where

@@ -199,10 +199,10 @@ public final class MemoryHost implements Host {
     }
 
     /**
-     * Keeps the contents, permissions and incarnation in a store; by default nothing is kept. Reads
-     * and writes stay one-sided, but complete only after the host has forced their registers to the
-     * store. {@code org.remora.socket.Durability.open} provides one. The host closes it, also if
-     * {@link #start} fails.
+     * Keeps the contents, permissions and incarnation in a store; by default nothing is kept. A
+     * write completes only after the host has forced its register to the store, and so does a read
+     * that finds it earlier. {@code org.remora.socket.Durability.open} provides one. The host
+     * closes it, also if {@link #start} fails.
      */
     public Settings store(MemoryStore kept) {
       store = Objects.requireNonNull(kept);

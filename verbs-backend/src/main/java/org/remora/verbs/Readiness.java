@@ -26,10 +26,16 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
       "run 'ulimit -l unlimited'; to make that permanent, set memlock to unlimited in"
           + " /etc/security/limits.conf, or LimitMEMLOCK=infinity in a systemd unit";
 
+  /** A memory of the crash log with its default ring, for three replicas, and room for buffers. */
+  private static final long LOCKABLE_FOR_A_LOG = 1L << 30;
+
   private static final Path DEVICES = Path.of("/sys/class/infiniband");
 
   /** The vendor number of Mellanox, now NVIDIA, on the PCI bus. */
   private static final String MELLANOX = "0x15b3";
+
+  /** The vendor number of Amazon. */
+  private static final String AMAZON = "0x1d0f";
 
   /** Makes cards of this vendor place packets in any order, with the drivers of MLNX_OFED 4. */
   private static final String RELAXED = "MLX5_RELAXED_PACKET_ORDERING_ON";
@@ -75,6 +81,8 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
                   + " one with 'modprobe rdma_rxe' and 'rdma link add rxe0 type rxe netdev NAME'."
                   + " Or run tests/soft-roce/run,"
                   + " which needs no card and no driver on this machine"));
+    } else if (devices.stream().allMatch(device -> unsuitable(device).isPresent())) {
+      devices.forEach(device -> problems.add(unsuitable(device).orElseThrow()));
     } else if (devices.stream().noneMatch(Readiness::isUp)) {
       problems.add(
           new Problem(
@@ -102,7 +110,9 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
     }
     if (problems.isEmpty()) {
       for (Device device : devices) {
-        tryOut(device, problems);
+        if (unsuitable(device).isEmpty()) {
+          tryOut(device, problems);
+        }
       }
     }
     return new Readiness(devices, lockable, problems);
@@ -119,6 +129,24 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
                 port.active()
                     && (!port.ethernet()
                         || port.addresses().stream().anyMatch(gid -> gid.startsWith(IPV4))));
+  }
+
+  private static Optional<Problem> unsuitable(Device device) {
+    return unsuitable(DEVICES.resolve(device.name()));
+  }
+
+  /** The reason why Remora can never use the card that has this directory in sysfs. */
+  static Optional<Problem> unsuitable(Path card) {
+    String why;
+    if (text(card.resolve("node_type")).endsWith("RNIC")) {
+      why = " uses iWARP, which connects only one queue pair for each connection";
+    } else if (AMAZON.equals(text(card.resolve("device/vendor")))) {
+      why = " is an EFA card, which has no reliable connections";
+    } else {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Problem(card.getFileName() + why, "use RoCE v2 or InfiniBand, or the transport tcp"));
   }
 
   /** Uses a card as a memory's host and its processes do. */
@@ -149,7 +177,21 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
    */
   public List<Problem> advice() {
     List<Problem> advice = new ArrayList<>();
+    if (lockableBytes >= LOCKABLE_ENOUGH && lockableBytes < LOCKABLE_FOR_A_LOG) {
+      advice.add(
+          new Problem(
+              "the limit on locked memory is %d MiB, too little for a crash log with the default ring"
+                  .formatted(lockableBytes >> 20),
+              LOCK_MORE));
+    }
     for (Device device : devices) {
+      unsuitable(device).filter(problem -> !problems.contains(problem)).ifPresent(advice::add);
+      if (device.ports().stream().anyMatch(port -> port.active() && !port.ethernet())) {
+        advice.add(
+            new Problem(
+                device.name() + " may place writes out of order if the subnet has adaptive routing",
+                "turn it off for Remora's service level: for OpenSM, clear its bit in ar_sl_mask"));
+      }
       if (!device.atomics()) {
         advice.add(
             new Problem(

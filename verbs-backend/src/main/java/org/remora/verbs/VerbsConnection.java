@@ -445,6 +445,7 @@ final class VerbsConnection implements RemoteConnection {
     }
     boolean nak =
         status == CompletionQueue.REMOTE_ACCESS || status == CompletionQueue.REMOTE_INVALID_REQUEST;
+    transport.countBreak(nak);
     List<VerbsOperation> operations = left.stream().filter(each -> !work.isEmpty(each)).toList();
     if (nak && !work.isEmpty(left.get(0))) {
       refused = operations.get(0);

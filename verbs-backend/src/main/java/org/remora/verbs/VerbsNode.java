@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -421,6 +422,11 @@ public final class VerbsNode extends ForwardingProcess implements Node {
    * threw, because a program that throws is broken, or an {@link IllegalStateException} that says
    * that a newer run of this process has replaced it. Empty if neither happened.
    */
+  @Override
+  public Map<String, Long> cardErrors() {
+    return own.cardErrors();
+  }
+
   @Override
   public Optional<Throwable> failure() {
     return own.failure();

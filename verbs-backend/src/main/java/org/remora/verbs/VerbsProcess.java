@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -367,6 +368,10 @@ final class VerbsProcess implements ProcessContext {
 
   Optional<Throwable> failure() {
     return Optional.ofNullable(failure);
+  }
+
+  Map<String, Long> cardErrors() {
+    return transport.cardErrors();
   }
 
   WorkRequests workRequests() {

@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Permission;
@@ -65,6 +66,11 @@ final class VerbsTransport implements Transport {
 
   /** How many connections have ended or could not be started. */
   private final AtomicInteger failures = new AtomicInteger();
+
+  /** How many queue pairs have broken at a refused access, and for other reasons. */
+  private final AtomicLong refusals = new AtomicLong();
+
+  private final AtomicLong breaks = new AtomicLong();
 
   VerbsTransport(VerbsProcess process, int memories) {
     this.process = process;
@@ -220,6 +226,10 @@ final class VerbsTransport implements Transport {
     process.renewData(way);
   }
 
+  void countBreak(boolean isRefusal) {
+    (isRefusal ? refusals : breaks).incrementAndGet();
+  }
+
   /** Called when a host reports that its card has no atomic operations. */
   void lacksAtomics(int memory) {
     withoutAtomics.add(memory);
@@ -292,6 +302,12 @@ final class VerbsTransport implements Transport {
 
   int failures() {
     return failures.get();
+  }
+
+  /** See {@link org.remora.memory.Node#cardErrors}. */
+  Map<String, Long> cardErrors() {
+    return Map.of(
+        "refused", refusals.get(), "broken", breaks.get(), "disconnected", failures.longValue());
   }
 
   WorkRequests workRequests() {

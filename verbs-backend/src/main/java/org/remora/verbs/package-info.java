@@ -4,7 +4,8 @@
  *
  * <ul>
  *   <li>The host: start with {@link org.remora.verbs.MemoryHost}. {@code HostServer} is its event
- *       loop, and {@code HostPeer} its end of one connection.
+ *       loop, {@code HostPeer} its end of one connection, and {@code NoticeServer} the thread of
+ *       its journal.
  *   <li>A process: {@link org.remora.verbs.VerbsNode}, or {@link org.remora.verbs.VerbsMachine} for
  *       all members in one JVM. {@code VerbsConnection} posts the operations on one memory.
  *   <li>Between them: {@code Handshake} and {@code HostMessages}.
@@ -43,9 +44,10 @@
  *   <li><b>Limits.</b> Operations with up to 64 MiB of values wait for a memory. Further ones are
  *       not sent, and end as {@code UNKNOWN} once the memory is reached. Beyond 65,536 operations
  *       there is no answer at all.
- *   <li><b>The card fails.</b> Memory hosts and processes that use it stop, and log one line; for
- *       the others that is a crash. {@code remora memory} and {@code remora replica} end with exit
- *       code 1, so that systemd or Compose can start them again.
+ *   <li><b>The card fails,</b> or its address moves to another card. Memory hosts and processes
+ *       that use it stop, and log one line; for the others that is a crash. {@code remora memory}
+ *       and {@code remora replica} end with exit code 1, so that systemd or Compose can start them
+ *       again.
  *   <li><b>The host restarts empty.</b> For the process's client the memory has crashed for good.
  *       The process connects to the new incarnation with another client, and the log adds the
  *       memory again.
@@ -55,7 +57,8 @@
  *
  * <ul>
  *   <li><b>Reads.</b> A register of up to 256 bytes takes one READ. Larger ones take one for the
- *       head of each register, and then one for each longer value.
+ *       head of each register, and then one for each longer value. If the host answers from its
+ *       disk, each of these steps also reads the stamps.
  *   <li><b>Locked memory.</b> Each region is registered as a whole, in transparent huge pages if
  *       the kernel has them. It counts against the limit ({@code ulimit -l}) once for each process
  *       that has rights in it, and once more if it has a fence. So choose small limits for
@@ -84,12 +87,12 @@
  *       it returns, and a read of a range also their list. {@code CardCosts} counts the calls and
  *       the allocated bytes. An idle event loop polls for a while, then sleeps until the card or
  *       another thread has work.
- *   <li><b>One RDMA WRITE per memory</b>, and from RAM no other work request, is what the leader
- *       posts for a decision of Protected Memory Paxos in the common case, for one of Cheap Quorum,
- *       and for an entry of the log. {@code VerbsAlgorithmsTest} and {@code VerbsLogTest} count
- *       them. Cheap Quorum's leader also reads registers to notice a panic: by default first after
- *       2 µs, then at intervals of up to 1 ms ({@code ByzantineInstance.Timing}). The decision does
- *       not wait for these reads.
+ *   <li><b>One RDMA WRITE per memory</b>, and no other work request, is what the leader posts for a
+ *       decision of Protected Memory Paxos in the common case, for one of Cheap Quorum, and for an
+ *       entry of the log. {@code VerbsAlgorithmsTest} and {@code VerbsLogTest} count them. Cheap
+ *       Quorum's leader also reads registers to notice a panic: by default first after 2 µs, then
+ *       at intervals of up to 1 ms ({@code ByzantineInstance.Timing}). The decision does not wait
+ *       for these reads.
  * </ul>
  */
 @NullMarked

@@ -59,7 +59,7 @@ final class Qualification {
     String nonce = begin();
     try {
       for (int machine = 1; machine <= site.machines(); machine++) {
-        cardOf(machine);
+        cardOf(machine, directory);
       }
       for (String transport : List.of("rdma", "tcp")) {
         for (String log : List.of("crash", "byzantine")) {
@@ -125,7 +125,7 @@ final class Qualification {
   }
 
   /** Checks one machine's card: alone, and as the target of each other machine. */
-  private void cardOf(int to) throws IOException, InterruptedException {
+  private void cardOf(int to, Path directory) throws IOException, InterruptedException {
     int rounds = (int) Math.max(10, Math.min(1_000, 100 * settings.seconds()));
     part(
         "conformance",
@@ -140,6 +140,10 @@ final class Qualification {
       part("probe", Report.pair(from, to), () -> probe(from, to));
       part("bare write", Report.pair(from, to), () -> bareWrite(from, to));
     }
+    part(
+        RestartCheck.PROPERTY,
+        Report.pair(site.next(to), to),
+        () -> restart(site.next(to), to, directory.resolve("restart")));
     for (int mib : settings.regionMib()) {
       part(
           "revocation of " + mib + " MiB",
@@ -156,10 +160,14 @@ final class Qualification {
     } catch (StepException e) {
       report.fail(name, where, e);
     } finally {
-      if (host != null) {
-        host.close();
-        host = null;
-      }
+      closeHost();
+    }
+  }
+
+  private void closeHost() {
+    if (host != null) {
+      host.close();
+      host = null;
     }
   }
 
@@ -188,6 +196,17 @@ final class Qualification {
     for (CardProbe.Check check : checks) {
       report.add(check, Report.pair(from, to));
     }
+  }
+
+  private void restart(int from, int to, Path journal)
+      throws IOException, InterruptedException, StepException {
+    RestartCheck check = new RestartCheck(card, settings.waitSeconds());
+    InetSocketAddress first = serve(to, at -> RestartCheck.serve(at, journal));
+    meeting.one(from, Integer.class, () -> check.write(first));
+    closeHost();
+    InetSocketAddress second = serve(to, at -> RestartCheck.serve(at, journal));
+    report.add(
+        meeting.one(from, CardProbe.Check.class, () -> check.read(second)), Report.pair(from, to));
   }
 
   private void revoke(int from, int to, int mib)

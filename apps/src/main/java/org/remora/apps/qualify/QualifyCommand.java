@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
     description = {
       "Checks and measures the RDMA cards of a group's machines.",
       "Run it on the machine of each replica, with the same options. It runs the conformance"
-          + " suites, probes all pairs of cards, and measures a bare write, revocations, and both"
+          + " suites, probes all pairs of cards, restarts a memory, and measures a bare write, revocations, and both"
           + " logs with a failover, over RDMA and TCP. It uses no data and no port of the group."
     },
     sortOptions = false,
@@ -85,15 +85,15 @@ public final class QualifyCommand implements Callable<Integer> {
 
   @Option(
       names = "--durable",
-      description = "The logs answer from their disks. By default they answer from RAM.")
+      description = "The logs answer from their disks, even if the group's answer from RAM.")
   private boolean durable;
 
   @Option(
       names = "--directory",
       paramLabel = "DIR",
       description =
-          "For --durable: a directory on the disk to measure (default: the system's temporary"
-              + " directory). The files that the command makes there are deleted.")
+          "A directory on the disk to measure (default: that of the group's data if it exists,"
+              + " else that of its file). The files that the command makes there are deleted.")
   private @Nullable Path directory;
 
   @Option(
@@ -138,6 +138,11 @@ public final class QualifyCommand implements Callable<Integer> {
     check();
     @Nullable OutputFile file = OutputFile.of("--output", output);
     Site site = new Site(group, number, port);
+    durable |= site.answersFromDisks();
+    if (directory != null && !durable) {
+      throw new BadInputException(
+          "--directory needs --durable, because the group answers from RAM");
+    }
     PrintWriter err = spec.commandLine().getErr();
     FutureTask<Report> run = new FutureTask<>(() -> qualify(site, err));
     // A signal interrupts the run, which then deletes its files and notifies the other machines.
@@ -189,11 +194,12 @@ public final class QualifyCommand implements Callable<Integer> {
             durable,
             allowTornWords,
             tuning);
+    Path disk = directory == null ? site.disk() : directory;
     Path files;
     try {
       files =
           durable
-              ? Files.createTempDirectory(BenchCommand.disk(directory), "remora-qualify-")
+              ? Files.createTempDirectory(BenchCommand.disk(disk), "remora-qualify-")
               : Files.createTempDirectory("remora-qualify-");
     } catch (IOException e) {
       throw new BadInputException("cannot make a temporary directory: " + e);
@@ -219,9 +225,6 @@ public final class QualifyCommand implements Callable<Integer> {
     }
     if (regionMib.stream().anyMatch(mib -> mib < 1 || mib > REGION_MIB_MAX)) {
       throw new BadInputException("--region-mib must be in 1.." + REGION_MIB_MAX);
-    }
-    if (directory != null && !durable) {
-      throw new BadInputException("--directory needs --durable");
     }
   }
 }

@@ -167,6 +167,21 @@ final class Site {
     return yaml.get(name) instanceof Map<?, ?> section ? section : Map.of();
   }
 
+  /** Whether the group's memories force each write to a disk before it completes. */
+  boolean answersFromDisks() {
+    return !"ram".equalsIgnoreCase(String.valueOf(section("rdma").get("answer-from")))
+        && group.journalOf(1) != null;
+  }
+
+  /** An existing directory on the disk of this machine's store, or else that of the group file. */
+  Path disk() {
+    Path store = group.storeOf(self);
+    Path parent = store == null ? null : store.getParent();
+    return parent != null && Files.isWritable(parent)
+        ? parent
+        : Objects.requireNonNull(file.toAbsolutePath().getParent());
+  }
+
   /** The sizes and times that the group file sets, by their names for {@link GroupBuilder#set}. */
   Map<String, String> tuning() {
     Map<String, String> tuning = new TreeMap<>();
@@ -179,7 +194,7 @@ final class Site {
                 }
               });
     }
-    tuning.remove("rdma.answer-from"); // --durable decides that.
+    tuning.remove("rdma.answer-from"); // Settings.durable has it.
     if (machines() <= 3 * group.lyingMemories()) {
       tuning.remove("byzantine.lying-memories"); // The trial has memories only beside replicas.
     }

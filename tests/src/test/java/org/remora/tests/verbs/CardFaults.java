@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -355,6 +356,26 @@ class CardFaults {
       node.execute(() -> node.memory(1).write(regions.get(9), 0, Value.EMPTY, written::complete));
       assertThat(get(written)).isEqualTo(Outcome.ACK);
       assertThat(host.counts().admitted()).isOne();
+    }
+  }
+
+  @Test
+  void aNodeCountsTheErrorsOfItsCard() throws Exception {
+    MemoryHost host =
+        host(new InetSocketAddress(Pair.address(), 0)).regions(List.of(SLOTS)).start();
+    try (VerbsNode node = node(1, host)) {
+      for (int status : List.of(0, CompletionQueue.REMOTE_ACCESS, 12, 13)) {
+        CompletableFuture<Outcome> written = new CompletableFuture<>();
+        PlayedCard.failNext(status, false);
+        node.execute(() -> node.memory(1).write(SLOTS, 0, Value.EMPTY, written::complete));
+        get(written);
+      }
+      assertThat(node.cardErrors())
+          .isEqualTo(Map.of("refused", 1L, "broken", 2L, "disconnected", 0L));
+      host.close();
+      await("the end of the connection").until(() -> node.cardErrors().get("disconnected") > 0);
+    } finally {
+      host.close();
     }
   }
 

@@ -38,7 +38,9 @@ class QualifyOverRdmaTest {
     // The emulated machine is slow. The group has a key, because TLS handshakes take too long
     // there.
     Files.writeString(
-        group, Files.readString(group) + "log:\n  heartbeat-micros: 200000\n  entry-bytes: 4096\n");
+        group,
+        Files.readString(group).replace("answer-from: disk", "answer-from: ram")
+            + "log:\n  heartbeat-micros: 200000\n  entry-bytes: 4096\n");
     List<Process> machines = new ArrayList<>();
     try {
       for (int number = 1; number <= 3; number++) {

@@ -82,25 +82,24 @@ class QualifyTest {
 
   @Test
   void threeMachinesGetOneReport() throws Exception {
-    assertThat(qualify("inline=101 keys=1 reads=1 resets=0"))
-        .contains("codes 000", "passed: no check saw a violation", "MTU", "from RAM");
-    assertComplete(directory);
-  }
-
-  @Nightly
-  @Test
-  void theLogsAnswerFromTheirDisks() throws Exception {
     Path disk = disk();
-    assertThat(qualify("inline=0 atomics=0", "--durable", "--directory=" + disk))
-        .contains("codes 000", "from their disks", "ABSENT");
+    assertThat(qualify("inline=101 keys=1 reads=1 resets=0", "disk", "--directory=" + disk))
+        .contains("codes 000", "passed: no check saw a violation", "MTU", "from their disks");
     assertComplete(directory);
     Files.delete(disk); // Fails unless it is empty.
   }
 
   @Nightly
   @Test
+  void theLogsAnswerFromRamIfTheGroupDoes() throws Exception {
+    assertThat(qualify("inline=0 atomics=0", "ram")).contains("codes 000", "from RAM", "ABSENT");
+    assertComplete(directory);
+  }
+
+  @Nightly
+  @Test
   void aCardThatLosesUpdatesFails() throws Exception {
-    assertThat(qualify("races=1", "--allow-torn-words"))
+    assertThat(qualify("races=1", "ram", "--allow-torn-words"))
         .contains("codes 111", "FAILED")
         .containsPattern("BROKEN .* compare-and-swap loses no update");
   }
@@ -131,8 +130,10 @@ class QualifyTest {
     assertThat(ran.said()).contains("floor: RDMA write", "Remora, RDMA", "Remora Byzantine, RDMA");
   }
 
-  private String qualify(String provider, String... more) throws Exception {
+  private String qualify(String provider, String answerFrom, String... more) throws Exception {
     Path group = init(directory, "127.0.0.1,127.0.0.2,127.0.0.3");
+    Files.writeString(
+        group, Files.readString(group).replace("answer-from: disk", "answer-from: " + answerFrom));
     List<Path> before = files(group.getParent());
     Path temporary = Files.createDirectory(directory.resolve("tmp"));
     List<String> program =
@@ -179,8 +180,8 @@ class QualifyTest {
     assertThat(report.get("passes").asBoolean()).as(text).isTrue();
     assertThat(report.get("machines").findValues("mtu")).hasSize(3);
     assertThat(report.at("/checks/0/samples").asInt()).as("conformance tests").isGreaterThan(30);
-    // Conformance and a revocation for each machine, six probes, and four logs.
-    assertThat(report.get("checks").size()).isEqualTo(3 + 3 + 6 * CardProbe.CHECKS + 4);
+    // Conformance, a restart and a revocation for each machine, six probes, and four logs.
+    assertThat(report.get("checks").size()).isEqualTo(3 * 3 + 6 * CardProbe.CHECKS + 4);
     assertThat(report.get("times").findValues("bareWrites"))
         .hasSize(3 + 6 + 4 * 5)
         .allMatch(ratio -> ratio.asDouble() > 0);

@@ -53,6 +53,7 @@ public final class MetricsPage {
   private final Map<String, Path> paths = new TreeMap<>();
   private final List<MeterBinder> meters = new ArrayList<>();
   private @Nullable Supplier<CompletableFuture<String>> service;
+  private Supplier<Map<String, Long>> cardErrors = Map::of;
   private @Nullable Supervision supervision;
   private @Nullable String group;
   private @Nullable LogMetrics log;
@@ -78,6 +79,7 @@ public final class MetricsPage {
   public void add(Member member) {
     group = GroupFile.of(member.group()).label();
     supervision = Supervision.of(member);
+    cardErrors = member.node()::cardErrors;
     member.metrics().ifPresent(meters::add);
     member.storeMetrics().ifPresent(disk -> addDisk(STORE, disk));
     member.journalMetrics().ifPresent(disk -> addDisk("journal", disk));
@@ -204,6 +206,10 @@ public final class MetricsPage {
               "files",
               Map.of(STORE, store),
               DiskMetrics::neededBytes);
+    }
+    Map<String, Long> ofCard = new TreeMap<>(cardErrors.get());
+    if (!ofCard.isEmpty()) {
+      all.counters("rdma_errors_total", "Errors on the way to the memories", "kind", ofCard);
     }
     if (log != null) {
       log.addTimes(all);

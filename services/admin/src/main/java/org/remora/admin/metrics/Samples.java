@@ -38,6 +38,12 @@ final class Samples {
     return this;
   }
 
+  Samples counters(String name, String help, String label, Map<String, Long> all) {
+    text.family(PREFIX + name, "counter", help);
+    all.forEach((key, each) -> text.sample(PREFIX + name, Map.of(label, key), each));
+    return this;
+  }
+
   <T> Samples histograms(
       String name, String help, String label, Map<String, T> all, Function<T, Histogram> value) {
     text.family(PREFIX + name, "histogram", help);
