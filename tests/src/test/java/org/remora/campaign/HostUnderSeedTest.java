@@ -2,6 +2,7 @@ package org.remora.campaign;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.remora.campaign.Feature.STOP;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -14,6 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.group.Member;
+import org.remora.group.config.GroupFile;
+import org.remora.log.internal.ReleaseExchange;
+import org.remora.memory.release.Release;
 import org.remora.tests.support.Seeds;
 
 /** The entrance of a program, with its admin port and its successors, in the simulator. */
@@ -25,6 +29,39 @@ class HostUnderSeedTest {
 
   private static <T> T operate(CampaignRun run, Deployment.Action<T> action) throws IOException {
     return run.await(run.deadline(), Oracle.RECOVERS, "a command", run.group.operate(action));
+  }
+
+  /** A database's members can vote on their program only once all have run together. */
+  @Test
+  void aNewDatabaseThatRestartsBeforeItsFoundingWaitsForNoMinority() throws IOException {
+    Plan plan =
+        Subjects.fixed(
+            Seeds.SEED,
+            Subjects.DATABASE,
+            Layout.THREE,
+            Feature.EARLY_START,
+            Feature.FREQUENT_SNAPSHOTS);
+    CampaignRun run = new CampaignRun(plan, file -> file);
+    Machine last = run.group.machines.get(2);
+    last.options.add(GroupFile.TestOption.NO_FEATURES);
+    Duration outage = Duration.ofSeconds(1);
+    Deployment.Edit steps =
+        () -> {
+          run.work(Duration.ofSeconds(5));
+          run.group.machines.forEach(each -> run.faults.inject(STOP, each, outage, run.random));
+          run.work(Duration.ofSeconds(20));
+          last.options.remove(GroupFile.TestOption.NO_FEATURES);
+          run.faults.inject(STOP, last, outage, run.random);
+          Member member = run.group.machines.get(0).member().orElseThrow();
+          ReleaseExchange first = member.log().feature(ReleaseExchange.class).orElseThrow();
+          while (!run.group.cluster.runUntil(() -> first.features().isOn(Release.LIMITS), outage)) {
+            run.pauseExactly(Duration.ZERO);
+          }
+          run.faults.inject(Feature.POWER_CUT, last, Duration.ofSeconds(30), run.random);
+          run.serve(run.callers.get(0), "after the founding");
+          assertThat(run.now()).isLessThan(run.faults.end());
+        };
+    assertThat(run.play(steps)).isEmpty();
   }
 
   private static List<String> play(Layout layout) throws IOException {

@@ -391,8 +391,8 @@ public final class ServiceDriver implements AutoCloseable {
     if (phase != Phase.RUNNING) {
       return;
     }
-    if (core.frame.hasLimits) {
-      limited.complete(null);
+    if (core.frame.hasLimits && limited.complete(null)) {
+      activeAt = now(); // The members of a database can vote only from now on.
     }
     send();
     report();

@@ -256,7 +256,10 @@ final class Voter {
   private @Nullable Value begin(ProcessSet members) {
     ProcessSet silent = missing(members);
     if (!core.isUsed || core.frame.hasShape() || silent.isEmpty()) {
-      return Control.of(Control.BEGIN, log.process()).putByte(core.isUsed ? 0 : 1).toValue();
+      // A snapshot counts as use, although a new group may have restarted before it could vote.
+      boolean isBlank =
+          !core.isUsed || (core.frame.hasLimits && !core.frame.hasShape() && isAsAtStart());
+      return Control.of(Control.BEGIN, log.process()).putByte(isBlank ? 1 : 0).toValue();
     }
     earlier.ask(silent);
     return null;
