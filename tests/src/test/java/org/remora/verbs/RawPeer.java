@@ -54,6 +54,8 @@ final class RawPeer implements AutoCloseable {
   /** How it claims to name registers: as release 0.3 (0), as release 0.4 (1), or by notices. */
   byte names;
 
+  HostMessages.Storage storage = HostMessages.Storage.NONE;
+
   final ProtectionDomain domain;
   final QueuePair control;
   final QueuePair data;
@@ -166,6 +168,7 @@ final class RawPeer implements AutoCloseable {
       if (kind == HostMessages.OPENED) {
         int number = in.getInt();
         int hostSequence = in.getInt();
+        storage = HostMessages.takeStorage(in.position(in.position() + 2 * Integer.BYTES + 1));
         data.restart(
             id, Access.NONE, number, hostSequence, sequence, Tuning.DEFAULT.path().timeout());
         ends.clear();

@@ -223,8 +223,8 @@ public class StoredMemoryTest {
       Geometry owned = liar.told(OWNED.id());
       ByteBuffer stamp = ByteBuffer.allocate(Stamps.BYTES).order(ByteOrder.nativeOrder());
       liar.write(owned.at(0), owned.key(), Frame.encode(BLUE).toBytes());
-      liar.write(
-          owned.address() + owned.stampAt(0), owned.key(), stamp.putLong(Stamps.of(BLUE)).array());
+      stamp.putLong(Stamps.of(BLUE, liar.storage.start()));
+      liar.write(owned.address() + owned.stampAt(0), owned.key(), stamp.array());
       acquire(2);
     }
     assertThat(read(OWNED, 0)).isEqualTo(BLUE);

@@ -57,7 +57,10 @@ import org.slf4j.LoggerFactory;
 final class HostJournal {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
 
-  /** Identifies this start of the host. The contents can go back only between two starts. */
+  /**
+   * Identifies this start of the host. The contents can go back only between two starts. It is also
+   * the key of the stamps.
+   */
   final long start = Authentication.unique();
 
   private final int number;
@@ -223,7 +226,7 @@ final class HostJournal {
             each.region.stamp(each.index, Stamps.NONE);
             to.setValue(each.region.region.id(), each.index, value);
             if (each.region.hasStamps()) {
-              unforced.put(each, Stamps.of(value));
+              unforced.put(each, Stamps.of(value, start));
             }
           }
         });

@@ -382,6 +382,11 @@ final class HostPeer implements AutoCloseable {
   }
 
   void tell(byte kind, int ticket, int region, boolean changed) throws IOException {
+    send(describe(kind, ticket, region, changed));
+  }
+
+  private ByteBuffer describe(byte kind, int ticket, int region, boolean changed)
+      throws IOException {
     Geometry geometry = geometry(region);
     if (regions.get(region) != null) { // else asking for many numbers would fill the memory
       told.put(region, geometry);
@@ -389,16 +394,17 @@ final class HostPeer implements AutoCloseable {
     out.clear();
     out.put(kind).putInt(ticket).put((byte) (changed ? 1 : 0));
     HostMessages.putGeometry(out, geometry);
-    send(out.flip());
+    return out.flip();
   }
 
   void tellWhatChanged() throws IOException {
     if (!opened) {
       return;
     }
+    journal.settle(); // Only once, because each time waits for the writes of other processes.
     for (int region : regions.numbers()) {
       if (!geometry(region).equals(told.get(region))) {
-        tell(HostMessages.TELL, 0, region, true);
+        mailbox.send(describe(HostMessages.TELL, 0, region, true));
       }
     }
   }

@@ -28,7 +28,7 @@ final class LastWrites {
             && last.region == geometry.region()
             && last.registration == geometry.registration()
             && last.register == write.register
-            && last.value.equals(write.value)
+            && Objects.equals(last.value, write.value)
         ? last.notice
         : 0;
   }

@@ -3,6 +3,7 @@ package org.remora.verbs;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
@@ -62,9 +63,7 @@ final class NoticeServer implements AutoCloseable {
 
   private long ids;
 
-  /** The registers that were named since the last force, and who has named them. */
-  private final Set<HostJournal.Register> named = new LinkedHashSet<>();
-
+  /** Those with notices since the last force. */
   private final Set<Sender> waiting = new LinkedHashSet<>();
 
   /**
@@ -107,6 +106,9 @@ final class NoticeServer implements AutoCloseable {
     private final long id = ++ids;
     private final ReceiveRequest receive = new ReceiveRequest(id, 0, 0, 0);
     private final Consumer<Exception> drop;
+
+    /** The registers of its notices since the last force. */
+    private final Set<HostJournal.Register> named = new LinkedHashSet<>();
 
     // Counts of notices. They may wrap around.
     private int received;
@@ -172,6 +174,16 @@ final class NoticeServer implements AutoCloseable {
       received++;
       named.add(new HostJournal.Register(region, number - region.base));
       waiting.add(this);
+    }
+
+    /** A value that the disk has no room for ends only the connection that has named it. */
+    private void copy() {
+      try {
+        journal.copy(named);
+      } catch (IOException e) {
+        fail(e);
+      }
+      named.clear();
     }
 
     private void fail(Exception why) {
@@ -250,14 +262,14 @@ final class NoticeServer implements AutoCloseable {
     lock.lock();
     try {
       collect();
-      if (named.isEmpty()) {
+      if (waiting.isEmpty()) {
         return false;
       }
-      Sender[] due = waiting.toArray(Sender[]::new);
+      // Safety: only now, so each copy is made after the last notice that names its register.
+      List.copyOf(waiting).forEach(Sender::copy);
+      List<Sender> due = List.copyOf(waiting);
       waiting.clear();
       try {
-        // Safety: only now, so each copy is made after the last notice that names its register.
-        journal.copy(named);
         journal.settle();
         for (Sender sender : due) {
           sender.answer(sender.received);
@@ -267,7 +279,6 @@ final class NoticeServer implements AutoCloseable {
           sender.fail(e);
         }
       }
-      named.clear();
       return true;
     } finally {
       lock.unlock();

@@ -46,6 +46,8 @@ final class Results {
   /** How many notices may be unanswered. */
   private int window = 1;
 
+  private long stampKey;
+
   // The last notice that was sent, that was answered, and that used an earlier queue pair.
   private long sent;
   private long stored;
@@ -58,11 +60,12 @@ final class Results {
   }
 
   /**
-   * Called when the host takes so many notices on a new queue pair. It answers none of the earlier
-   * ones any more, so their registers are named again.
+   * Called when the host takes notices on a new queue pair. It answers none of the earlier ones any
+   * more, so their registers are named again.
    */
-  void opened(int notices) {
-    window = notices;
+  void opened(HostMessages.Storage storage) {
+    window = storage.notices();
+    stampKey = storage.start();
     stored = sent;
     lost = sent;
     next = 0;
@@ -105,9 +108,9 @@ final class Results {
     }
   }
 
-  private static boolean showsAny(VerbsOperation operation) {
+  private boolean showsAny(VerbsOperation operation) {
     for (int i = 0; i < operation.count && !holdsHeartbeats(operation); i++) {
-      if (operation.shows(i)) {
+      if (operation.shows(i, stampKey)) {
         return true;
       }
     }
@@ -133,7 +136,7 @@ final class Results {
     sent++;
     for (int left = registersMax; !unnamed.isEmpty(); ) {
       VerbsOperation operation = unnamed.element();
-      if (operation.shows(next)) {
+      if (operation.shows(next, stampKey)) {
         if (left-- == 0) {
           return;
         }

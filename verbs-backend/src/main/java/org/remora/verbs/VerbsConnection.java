@@ -412,6 +412,13 @@ final class VerbsConnection implements RemoteConnection {
       waiting.add(operation);
       return;
     }
+    Geometry posted = operation.posted;
+    if (posted.allows(Geometry.SOLE)
+        && !(requests.isEmpty() && posted.equals(regions.get(posted.region())))) {
+      // Safety: this process may have regained a lost permission, under the same key. Then another
+      // has written meanwhile, and the notice of an earlier write does not stand for this one.
+      operation.notice = 0;
+    }
     results.add(operation, storage.isEach());
   }
 
@@ -632,7 +639,7 @@ final class VerbsConnection implements RemoteConnection {
           .restart(way.id(), Access.NONE, pairNumber, hostSequence, sequence, way.timeout(), reads);
       if (storage.notices() > 0) {
         way.expectAnswers(generation);
-        results.opened(storage.notices());
+        results.opened(storage);
       }
       open = true;
       return this::opened;

@@ -71,8 +71,8 @@ final class VerbsOperation extends Operation {
    * Whether the result shows a content of a register that may not be on the disk. The index counts
    * from the operation's first register.
    */
-  boolean shows(int index) {
-    return !isRead() || read.isUnstamped(index);
+  boolean shows(int index, long stampKey) {
+    return !isRead() || read.isUnstamped(index, stampKey);
   }
 
   boolean isRead() {

@@ -30,6 +30,7 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.socket.Durability;
 import org.remora.verbs.MemoryHost;
 import org.remora.verbs.VerbsMachine;
 import org.remora.verbs.VerbsNode;
@@ -376,6 +377,40 @@ class CardFaults {
       await("the end of the connection").until(() -> node.cardErrors().get("disconnected") > 0);
     } finally {
       host.close();
+    }
+  }
+
+  /** Process 2 gets its first key again, and does not know that it had lost the permission. */
+  @Test
+  void aRepeatedWriteUnderAReusedKeyIsStored(@TempDir Path directory) throws Exception {
+    Durability journal = new Durability(directory.resolve("memory"), Durability.Policy.NONE);
+    Value repeated = Value.of("repeated");
+    for (boolean isRestarted : new boolean[] {false, true}) {
+      try (MemoryHost host =
+              host(new InetSocketAddress(Pair.address(), 0))
+                  .regions(List.of(OWNED))
+                  .store(journal.open(1, false, null))
+                  .start();
+          VerbsMachine machine =
+              VerbsMachine.of(2, List.of(host.address()), host.address().getAddress())
+                  .authentication(member -> PeerAuthentication.none())
+                  .build()) {
+        if (!isRestarted) {
+          takePermission(machine, 2, OWNED);
+          write(machine, 2, OWNED, repeated);
+          takePermission(machine, 1, OWNED);
+          write(machine, 1, OWNED, Value.of("between"));
+          CompletableFuture<Outcome> written = new CompletableFuture<>();
+          ProcessContext second = machine.process(2);
+          PlayedCard.holdWrites(true);
+          second.execute(() -> second.memory(1).write(OWNED, 0, repeated, written::complete));
+          takePermission(machine, 2, OWNED);
+          PlayedCard.holdWrites(false);
+          assertThat(get(written)).isEqualTo(Outcome.ACK);
+        } else {
+          assertThat(read(machine, 1, OWNED)).isEqualTo(repeated);
+        }
+      }
     }
   }
 

@@ -280,9 +280,9 @@ public final class RangeRead {
   }
 
   /** Whether a register of the range was found to hold a value that its stamp does not match. */
-  public boolean isUnstamped(int register) {
+  public boolean isUnstamped(int register, long key) {
     Value value = found.length == 0 ? single : found[register];
-    return !value.isBottom() && (stamps.length == 0 || stamps[register] != Stamps.of(value));
+    return !value.isBottom() && (stamps.length == 0 || stamps[register] != Stamps.of(value, key));
   }
 
   /** Removes the value of a complete read of one register. */
