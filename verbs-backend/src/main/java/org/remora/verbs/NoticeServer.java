@@ -216,7 +216,7 @@ final class NoticeServer implements AutoCloseable {
     private void breakPair(IOException refused) {
       forget();
       try {
-        pair.fail();
+        pair.reset();
       } catch (IOException e) {
         refused.addSuppressed(e);
         fail(refused);
