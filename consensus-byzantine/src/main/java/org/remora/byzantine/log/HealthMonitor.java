@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -433,7 +432,7 @@ final class HealthMonitor {
             core.speed.relaxation(),
             timeout > config.patienceNanos()
                 ? "the machines were busy, so the timeout has grown to %d ms"
-                    .formatted(TimeUnit.NANOSECONDS.toMillis(timeout))
+                    .formatted(timeout / 1_000_000)
                 : "",
             disputed.isEmpty()
                 ? ""
