@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import org.remora.tests.upgrade.GroupDirectory;
 class LargeTypedStateTest {
   private static final int ACCOUNTS = Integer.getInteger("remora.test.accounts", 1_000_000);
   private static final int CHECKPOINT_ENTRIES = 1024;
+  private static final Pattern LEADS = Pattern.compile("replica (\\d+) leads in epoch (\\d+)");
   private static final List<String> MEMBERS = List.of("1", "2", "3");
 
   @TempDir Path directory;
@@ -101,7 +103,7 @@ class LargeTypedStateTest {
       cluster.kill(absent);
       long gap = byzantine ? 6 * CHECKPOINT_ENTRIES : 25_000;
       Status before = awaitAt(leader, "a gap", now -> now.applied > last.applied + gap);
-      assertThat(before.term).as(cluster.logs()).isEqualTo(begun.term);
+      assertLeaderStays(byzantine, begun, List.of(before));
       cluster.restart(absent);
       long goal = order(leader, "status").applied;
       awaitAt(absent, "its catching up", now -> now.applied > goal);
@@ -115,7 +117,23 @@ class LargeTypedStateTest {
         assertThat(ask(member, "audit")).isEqualTo(ACCOUNTS + " " + deposits + " " + deposits);
       }
       assertThat(byzantine || cluster.log(absent).contains("has installed a snapshot")).isTrue();
-      assertThat(ends).extracting(Status::term).as(cluster.logs()).containsOnly(begun.term);
+      assertLeaderStays(byzantine, begun, ends);
+    }
+  }
+
+  /** A Byzantine leader begins a new epoch itself to replace a signer that pauses. */
+  private void assertLeaderStays(boolean byzantine, Status begun, List<Status> later)
+      throws IOException {
+    assertThat(later).extracting(Status::leader).as(cluster.logs()).containsOnly(begun.leader);
+    if (!byzantine) {
+      assertThat(later).extracting(Status::term).as(cluster.logs()).containsOnly(begun.term);
+    }
+    for (String member : MEMBERS) {
+      assertThat(LEADS.matcher(cluster.log(member)).results())
+          .filteredOn(line -> Long.parseLong(line.group(2)) > begun.term)
+          .extracting(line -> Long.parseLong(line.group(1)))
+          .as(cluster.logs())
+          .isSubsetOf(begun.leader);
     }
   }
 
