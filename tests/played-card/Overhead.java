@@ -1,21 +1,41 @@
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Future;
+import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
-import org.remora.crash.log.StateMachine;
+import org.remora.group.Command;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
-import org.remora.group.Member;
-import org.remora.memory.Value;
+import org.remora.group.Query;
+import org.remora.group.Replicated;
+import org.remora.group.Service;
 import org.remora.socket.Endpoint;
 
 /**
- * Times single appends of 64 bytes for the script {@code overhead}. It also runs with earlier
- * releases.
+ * Times single requests to the map of README, for the script {@code overhead}. It also runs with
+ * earlier releases. The arguments are a label and, optionally, an RDMA profile.
  */
-public final class Overhead implements StateMachine {
-  private static final Value COMMAND = Value.of(new byte[64]);
+public final class Overhead {
+  private static final Service<Overhead> MAP = Service.of(Overhead::new, Put.class, Get.class);
+
+  final Map<String, String> entries = new TreeMap<>();
+
+  record Put(String key, String value) implements Command<Overhead, String> {
+    @Override
+    public String applyTo(Overhead map) {
+      return "was " + map.entries.put(key, value);
+    }
+  }
+
+  record Get(String key) implements Query<Overhead, String> {
+    @Override
+    public String answer(Overhead map) {
+      return "is " + map.entries.get(key);
+    }
+  }
 
   public static void main(String[] args) throws Exception {
     GroupBuilder builder =
@@ -24,58 +44,46 @@ public final class Overhead implements StateMachine {
             .set("transport", "rdma")
             .set("directory", "none")
             .set("log.heartbeat-micros", 100_000);
+    if (args.length > 1) {
+      builder.set("rdma.profile", args[1]);
+    }
     for (int number = 1; number <= 3; number++) {
       builder.member(
           Endpoint.tcp("10.77.0." + number, 7200), Endpoint.tcp("10.77.0." + number, 7100));
     }
-    List<Member> members = new ArrayList<>();
+    List<Replicated<Overhead>> members = new ArrayList<>();
     for (int number = 1; number <= 3; number++) {
-      members.add(builder.build().member(number).start(new Overhead()));
+      members.add(builder.build().member(number).start(MAP));
     }
-    for (Member member : members) {
+    for (Replicated<Overhead> member : members) {
       member.awaitReady(Duration.ofMinutes(2));
     }
-    median(members.get(0), true, 25);
     int leader = members.get(0).log().summary().get().leader();
-    double polling = median(members.get(leader - 1), true, 3);
-    double waiting = median(members.get(leader - 1), false, 3);
-    median(members.get(leader % 3), false, 12);
-    double follower = median(members.get(leader % 3), false, 3);
+    List<Supplier<Future<String>>> requests = new ArrayList<>();
+    for (Replicated<Overhead> at : List.of(members.get(leader - 1), members.get(leader % 3))) {
+      requests.add(() -> at.submit(new Put("colour", "red")));
+      requests.add(() -> at.read(new Get("colour")));
+    }
+    List<Object> row = new ArrayList<>(List.of(String.join(" ", args)));
+    for (Supplier<Future<String>> request : requests) {
+      median(request, Integer.getInteger("warm-up", 6));
+    }
+    for (Supplier<Future<String>> request : requests) {
+      row.add(median(request, 2));
+    }
     System.out.printf(
-        "%s: polling leader %.2f us, leader by get() %.1f us, follower by get() %.1f us%n",
-        args[0], polling, waiting, follower);
-    members.forEach(Member::close);
+        "%s: leader: submit %.1f us, read %.1f us; follower: submit %.1f us, read %.1f us%n",
+        row.toArray());
+    members.forEach(Replicated::close);
   }
 
-  private static double median(Member member, boolean polls, int seconds) throws Exception {
+  private static double median(Supplier<Future<String>> request, int seconds) throws Exception {
     Histogram nanos = new Histogram(3);
     long end = System.nanoTime() + seconds * 1_000_000_000L;
     for (long began = System.nanoTime(); began < end; began = System.nanoTime()) {
-      Future<Value> answer = member.log().append(COMMAND);
-      while (polls && !answer.isDone()) {
-        member.node().poll(1_000_000);
-      }
-      answer.get();
+      request.get().get();
       nanos.recordValue(System.nanoTime() - began);
     }
     return nanos.getValueAtPercentile(50) / 1e3;
   }
-
-  @Override
-  public Value apply(long index, Value command) {
-    return Value.EMPTY;
-  }
-
-  @Override
-  public Value query(Value question) {
-    return Value.EMPTY;
-  }
-
-  @Override
-  public Value snapshot() {
-    return Value.EMPTY;
-  }
-
-  @Override
-  public void restore(Value snapshot) {}
 }

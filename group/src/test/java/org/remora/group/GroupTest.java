@@ -64,6 +64,10 @@ class GroupTest {
     assertThat(read(rdma).lossAtRestart(1)).isEmpty();
     assertThat(read(rdma + "rdma: {answer-from: RAM}").lossAtRestart(1).orElseThrow())
         .contains("can lose the last acknowledged commands");
+    assertThat(read(rdma + "rdma: {profile: Fast}").lossAtRestart(1)).isPresent();
+    assertThat(read(rdma + "rdma: {profile: fast, answer-from: disk}").lossAtRestart(1)).isEmpty();
+    assertThatThrownBy(() -> read(rdma + "rdma: {profile: slow}"))
+        .hasMessageContaining("profile: must be fast, or left out, not slow");
     assertThatThrownBy(() -> read(rdma + "rdma: {answer-from: tape}"))
         .hasMessageContaining("answer-from: must be disk or ram, not tape");
     assertThatThrownBy(() -> read(rdma + "rdma: {traffic-class: 256}"))

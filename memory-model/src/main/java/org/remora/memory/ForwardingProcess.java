@@ -85,6 +85,11 @@ public class ForwardingProcess implements ProcessContext {
   }
 
   @Override
+  public void pollUntil(BooleanSupplier condition, long nanosMax) {
+    process.pollUntil(condition, nanosMax);
+  }
+
+  @Override
   public boolean isEventLoop() {
     return process.isEventLoop();
   }

@@ -40,6 +40,7 @@ public final class LoopFuture<T extends @Nullable Object> extends CompletableFut
   private void check() {
     if (!isDone()) {
       checkMayWait(process);
+      process.pollUntil(this::isDone, Long.MAX_VALUE);
       if (process.simulateUntil(this::isDone, TimeUnit.MINUTES.toNanos(2)) && !isDone()) {
         throw new IllegalStateException(
             "process " + process.self() + " has not answered in two simulated minutes");
@@ -64,6 +65,7 @@ public final class LoopFuture<T extends @Nullable Object> extends CompletableFut
       throws InterruptedException, ExecutionException, TimeoutException {
     if (!isDone()) {
       checkMayWait(process);
+      process.pollUntil(this::isDone, unit.toNanos(timeout));
     }
     boolean hasWaited = process.simulateUntil(this::isDone, unit.toNanos(timeout));
     return super.get(hasWaited ? 0 : timeout, unit);

@@ -108,6 +108,13 @@ public interface ProcessContext {
   }
 
   /**
+   * Does the work of this process on the calling thread until a condition holds, if the process is
+   * tuned for that. It may return at any time before, and by default does so at once. {@link
+   * LoopFuture} calls it before it blocks, and never on the event loop.
+   */
+  default void pollUntil(BooleanSupplier condition, long nanosMax) {}
+
+  /**
    * Calls {@code listener} once when this process has ended, with the reason: it was closed or
    * crashed, its program threw, or a newer run of it has replaced it. If it has ended already, the
    * listener is called at once.

@@ -24,12 +24,16 @@ public final class Tuning {
    */
   public static final Tuning DEFAULT =
       new Tuning(
-          SpinBudget.FEW_PROCESSORS ? 15_000 : 50_000, new PathOptions(18, OptionalInt.empty()));
+          SpinBudget.FEW_PROCESSORS ? 15_000 : 50_000,
+          new PathOptions(18, OptionalInt.empty()),
+          false);
 
   private final long spinNanos;
   private final PathOptions path;
+  private final boolean callersPoll;
 
-  private Tuning(long spinNanos, PathOptions path) {
+  private Tuning(long spinNanos, PathOptions path, boolean callersPoll) {
+    this.callersPoll = callersPoll;
     this.spinNanos = spinNanos;
     this.path = path;
   }
@@ -46,7 +50,7 @@ public final class Tuning {
       throw new IllegalArgumentException(
           "the spin time must be between 0 and 1 second, not " + nanos + " ns");
     }
-    return new Tuning(nanos, path);
+    return new Tuning(nanos, path, callersPoll);
   }
 
   /**
@@ -63,7 +67,7 @@ public final class Tuning {
           "the resend time must be between 8 microseconds and 60 seconds, not " + nanos + " ns");
     }
     int exponent = Long.SIZE - Long.numberOfLeadingZeros((nanos - 1) / RESEND_UNIT);
-    return new Tuning(spinNanos, new PathOptions(exponent, path.trafficClass()));
+    return new Tuning(spinNanos, new PathOptions(exponent, path.trafficClass()), callersPoll);
   }
 
   /**
@@ -74,7 +78,24 @@ public final class Tuning {
    * @throws IllegalArgumentException unless it is between 0 and 255
    */
   public Tuning withTrafficClass(int trafficClass) {
-    return new Tuning(spinNanos, new PathOptions(path.timeout(), OptionalInt.of(trafficClass)));
+    return new Tuning(
+        spinNanos, new PathOptions(path.timeout(), OptionalInt.of(trafficClass)), callersPoll);
+  }
+
+  /**
+   * Lets a thread that waits for a future of a node {@linkplain VerbsNode#poll poll} for the spin
+   * time before it blocks. An answer within that time then wakes no thread.
+   *
+   * <p>The state machine and all callbacks may then run on that thread, with its locks and
+   * thread-local values. Do not interrupt it, because that closes the files that they use. Its last
+   * call may delay the next message of another member by a millisecond.
+   */
+  public Tuning withPollingCallers() {
+    return new Tuning(spinNanos, path, true);
+  }
+
+  boolean callersPoll() {
+    return callersPoll;
   }
 
   /** How long an event loop polls without work before it sleeps. */
@@ -98,18 +119,22 @@ public final class Tuning {
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof Tuning that && spinNanos == that.spinNanos && path.equals(that.path);
+    return other instanceof Tuning that
+        && spinNanos == that.spinNanos
+        && path.equals(that.path)
+        && callersPoll == that.callersPoll;
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(spinNanos, path);
+    return Objects.hash(spinNanos, path, callersPoll);
   }
 
   @Override
   public String toString() {
     OptionalInt chosen = trafficClass();
     return "spin %s ns, resend %s ns, traffic class %s"
-        .formatted(spinNanos, resendNanos(), chosen.isPresent() ? chosen.getAsInt() : "default");
+            .formatted(spinNanos, resendNanos(), chosen.isPresent() ? chosen.getAsInt() : "default")
+        + (callersPoll ? ", callers poll" : "");
   }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -443,6 +444,13 @@ final class VerbsProcess implements ProcessContext {
   @Override
   public boolean isEventLoop() {
     return loop.isOwner();
+  }
+
+  @Override
+  public void pollUntil(BooleanSupplier condition, long nanosMax) {
+    if (tuning.callersPoll()) {
+      loop.helpUntil(condition, Math.min(nanosMax, tuning.spinNanos()));
+    }
   }
 
   @Override

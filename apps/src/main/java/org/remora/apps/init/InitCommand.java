@@ -117,6 +117,13 @@ public final class InitCommand implements Callable<Integer> {
   private String transport = "tcp";
 
   @Option(
+      names = "--profile",
+      paramLabel = "NAME",
+      description =
+          "fast: over RDMA, members spin and answer from RAM. A crash of most of them loses data.")
+  private @Nullable String profile;
+
+  @Option(
       names = "--cards",
       paramLabel = "A,B,C",
       description =
@@ -256,6 +263,9 @@ public final class InitCommand implements Callable<Integer> {
     refuseIf(
         !List.of("tcp", "rdma").contains(transport),
         "--transport must be tcp or rdma, not " + transport);
+    refuseIf(
+        profile != null && !(profile.equalsIgnoreCase("fast") && isOverRdma()),
+        "the only --profile is fast, and it needs --transport rdma");
     refuseIf(cards != null && !isOverRdma(), "--cards needs --transport rdma");
     refuseIf(members != null && hosts != null, "give either --members or --hosts, not both");
     refuseIf(members != null && !isLocal(), "give either --members or several --cards, not both");
@@ -316,7 +326,8 @@ public final class InitCommand implements Callable<Integer> {
         lying,
         data,
         bind,
-        consortium);
+        consortium,
+        profile != null);
   }
 
   private int firstPort(List<String> ofMemories) {
@@ -382,6 +393,7 @@ public final class InitCommand implements Callable<Integer> {
         lyingMemories(own.size(), all.size()),
         data,
         null,
+        false,
         false);
   }
 

@@ -36,6 +36,7 @@ import org.remora.socket.Endpoint;
  * @param data the value of {@code directory} in the group file
  * @param bind the value of {@code bind} in the group file; null for none
  * @param isConsortium whether each orderer has an organisation of its own
+ * @param isFast whether it has the RDMA profile {@code fast}
  */
 record NewGroup(
     String service,
@@ -48,7 +49,8 @@ record NewGroup(
     int lyingMemories,
     String data,
     @Nullable String bind,
-    boolean isConsortium) {
+    boolean isConsortium,
+    boolean isFast) {
   static final String FILE = "group.yaml";
   static final String CERTIFICATES = "certificates";
 
@@ -290,7 +292,9 @@ record NewGroup(
     if (isOverRdma()) {
       text.append("transport: rdma # each 'listen' is on an RDMA card; clients use TCP\n");
       text.append(
-          "rdma:\n  answer-from: disk # or ram: faster, but a crash of most members loses data\n");
+          isFast
+              ? "rdma:\n  profile: fast # spins, and a crash of most members loses data\n"
+              : "rdma:\n  answer-from: disk # or ram: faster, but a crash of most members loses data\n");
     }
     if (hasKey()) {
       text.append("key-file: " + KEY + "\n");

@@ -169,8 +169,10 @@ final class Site {
 
   /** Whether the group's memories force each write to a disk before it completes. */
   boolean answersFromDisks() {
-    return !"ram".equalsIgnoreCase(String.valueOf(section("rdma").get("answer-from")))
-        && group.journalOf(1) != null;
+    Object from = section("rdma").get("answer-from");
+    boolean isRam =
+        from == null ? section("rdma").containsKey("profile") : "ram".equalsIgnoreCase("" + from);
+    return !isRam && group.journalOf(1) != null;
   }
 
   /** An existing directory on the disk of this machine's store, or else that of the group file. */

@@ -108,6 +108,7 @@ class InitCommandTest {
         "--transport unix | must be tcp or rdma",
         "--transport rdma | needs --cards",
         "--cards a | needs --transport rdma",
+        "--profile fast | needs --transport rdma",
         "--transport rdma --cards a:7100 | --cards must list host names",
         "--transport rdma --cards x --hosts a,b,c | one card for each of the 3 --hosts, not 1",
         "--transport rdma --cards x,y --members 2 | either --members or several --cards",
@@ -142,6 +143,12 @@ class InitCommandTest {
     assertThat(group.replicas().get(1).host()).isEqualTo(card);
     assertThat(group.memories().get(1).host()).isEqualTo(card);
     assertThat(group.clients(2).orElseThrow().getHostString()).isEqualTo(host);
+  }
+
+  @Test
+  void theProfileFastAnswersFromRam() {
+    init(RDMA + " --profile fast");
+    assertThat(GroupFile.read(directory.resolve("group.yaml")).lossAtRestart(1)).isPresent();
   }
 
   @Test

@@ -113,6 +113,8 @@ public enum FileSection {
   /** The cards. */
   RDMA(
       """
+      profile | none | `fast` | Makes `ram` and 1000 the defaults of the next two settings, and lets \
+      a thread in `get()` poll the card. It has [costs and risks](../operate/rdma.md#the-profile-fast).
       answer-from | the disk, if the memory has one | `disk` or `ram` | Whether a write completes \
       when the host has forced it, or when the card has it. With `ram`, a crash empties the memory.
       spin-micros | 50; 15 on at most four processors | microseconds | How long an event loop polls \

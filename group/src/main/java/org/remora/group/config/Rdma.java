@@ -198,7 +198,7 @@ public final class Rdma {
   }
 
   private static Tuning tuning(RdmaSection rdma) {
-    Tuning tuning = Tuning.DEFAULT;
+    Tuning tuning = rdma.isFast() ? Tuning.DEFAULT.withPollingCallers() : Tuning.DEFAULT;
     if (rdma.spinMicros() >= 0) {
       tuning = tuning.withSpinNanos(1_000L * rdma.spinMicros());
     }

@@ -6,22 +6,42 @@ import java.util.Locale;
  * The section {@code rdma} of a group file. A number is −1 if the file does not set it.
  *
  * @param isGiven whether the file has the section
+ * @param isFast whether it has the profile {@code fast}, whose defaults the other components have
  * @param answerFrom {@code disk}, {@code ram}, or empty for the disk of each memory that has one
  */
 record RdmaSection(
-    boolean isGiven, String answerFrom, int spinMicros, int resendMicros, int trafficClass) {
+    boolean isGiven,
+    boolean isFast,
+    String answerFrom,
+    int spinMicros,
+    int resendMicros,
+    int trafficClass) {
+  private static final int FAST_SPIN_MICROS = 1_000;
+
   /** Reads the section. A file without it has the defaults. */
   static RdmaSection of(YamlMap top) {
     if (!top.has("rdma")) {
-      return new RdmaSection(false, "", -1, -1, -1);
+      return new RdmaSection(false, false, "", -1, -1, -1);
     }
     YamlMap rdma = top.map("rdma", FileSection.RDMA);
+    boolean isFast = rdma.has("profile") && rdma.value("profile", RdmaSection::isFast);
+    int spinMicros = number(rdma, "spin-micros", 0, 1_000_000);
     return new RdmaSection(
         true,
-        rdma.has("answer-from") ? rdma.value("answer-from", RdmaSection::place) : "",
-        number(rdma, "spin-micros", 0, 1_000_000),
+        isFast,
+        rdma.has("answer-from")
+            ? rdma.value("answer-from", RdmaSection::place)
+            : isFast ? "ram" : "",
+        isFast && spinMicros < 0 ? FAST_SPIN_MICROS : spinMicros,
         number(rdma, "resend-micros", 10, 10_000_000),
         number(rdma, "traffic-class", 0, 255));
+  }
+
+  private static boolean isFast(String profile) {
+    if (!profile.equalsIgnoreCase("fast")) {
+      throw new IllegalArgumentException("must be fast, or left out, not " + profile);
+    }
+    return true;
   }
 
   private static String place(String text) {

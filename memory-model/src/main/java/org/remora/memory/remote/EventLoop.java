@@ -6,6 +6,7 @@ import java.lang.invoke.VarHandle;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
@@ -152,6 +153,9 @@ public final class EventLoop implements Clock {
 
   /** When the watcher began to poll without finding work. Used by the watcher only. */
   private long idleSince;
+
+  /** A thread has left {@link #helpUntil} before its condition held. */
+  private volatile boolean hasBlockedCallers;
 
   /** The loop's own thread leaves the polling to helpers. */
   private volatile boolean aside;
@@ -365,6 +369,35 @@ public final class EventLoop implements Clock {
       return false;
     } finally {
       watcher = null;
+    }
+  }
+
+  /**
+   * Helps without sleeping until a condition holds, {@code nanosMax} nanoseconds at most. It
+   * returns earlier if another thread helps. The caller may block afterwards: the loop goes on
+   * without it.
+   */
+  public void helpUntil(BooleanSupplier condition, long nanosMax) {
+    Thread current = Thread.currentThread();
+    long began = now();
+    while (!condition.getAsBoolean()) {
+      Thread other = watcher;
+      if (stopped
+          || current instanceof LoopThread
+          || current.isInterrupted() // it would close the files that a callback uses
+          || (other != null && !other.equals(thread))
+          || now() - began >= nanosMax) {
+        hasBlockedCallers = true;
+        recall();
+        return;
+      }
+      if (!help(0)) {
+        Thread.onSpinWait();
+      }
+    }
+    if (hasBlockedCallers) { // They cannot poll for their own answers.
+      hasBlockedCallers = false;
+      recall();
     }
   }
 

@@ -10,15 +10,23 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
@@ -50,6 +58,7 @@ class CardPolling {
 
   private final List<VerbsNode> nodes = new ArrayList<>();
   private MemoryHost host;
+  private Tuning tuning = TUNING;
 
   @BeforeEach
   void startHost() throws IOException {
@@ -87,9 +96,7 @@ class CardPolling {
         });
   }
 
-  @Test
-  void anAppendOfAPollingLeaderMakesNoSystemCall() throws Exception {
-    VerbsNode node = start(1, 1);
+  private Replica leaderOn(VerbsNode node) throws Exception {
     LogSettings settings = LogSettings.of(1).withEntryBytes(512);
     node.defineEverywhere(HeartbeatOmega.region(1));
     node.defineEverywhere(ReplicatedLog.region(settings, 1));
@@ -103,6 +110,45 @@ class CardPolling {
             new ReplicaListener() {},
             Archive.NONE);
     leader.append(Value.ofWord(1)).get();
+    return leader;
+  }
+
+  @Test
+  void aCallerThatIsTunedToPollRunsTheLoopWhileItWaits() throws Exception {
+    tuning = TUNING.withSpinNanos(1_000_000).withPollingCallers();
+    VerbsNode node = start(1, 1);
+    Replica leader = leaderOn(node);
+    Thread caller = Thread.currentThread();
+    Function<Value, Boolean> isOnCaller =
+        sum -> node.isEventLoop() && caller.equals(Thread.currentThread());
+    assertThat(
+            Stream.generate(() -> leader.append(Value.ofWord(1)).thenApply(isOnCaller).join())
+                .limit(2_000))
+        .contains(true);
+  }
+
+  /** Only one can poll, and it gives up after the spin time. The others must not be forgotten. */
+  @ParameterizedTest
+  @ValueSource(longs = {0, 5_000, 1_000_000})
+  void allPollingCallersAreAnswered(long spinNanos) throws Exception {
+    tuning = TUNING.withSpinNanos(spinNanos).withPollingCallers();
+    Replica leader = leaderOn(start(1, 1));
+    Callable<List<Long>> caller =
+        () ->
+            Stream.generate(() -> leader.append(Value.ofWord(1)).join().word()).limit(500).toList();
+    ExecutorService threads = Executors.newCachedThreadPool();
+    List<Long> sums = new ArrayList<>();
+    for (Future<List<Long>> each : threads.invokeAll(Collections.nCopies(4, caller))) {
+      sums.addAll(each.get());
+    }
+    threads.shutdown();
+    assertThat(sums).hasSize(2_000).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void anAppendOfAPollingLeaderMakesNoSystemCall() throws Exception {
+    VerbsNode node = start(1, 1);
+    Replica leader = leaderOn(node);
     assertNoSystemCall(
         2,
         () -> {
@@ -308,7 +354,7 @@ class CardPolling {
         VerbsNode.of(self, new VerbsNode.Group(all, List.of(address(0))))
             .authentication(authentication)
             .hostsAfter(3)
-            .tuning(TUNING)
+            .tuning(tuning)
             .start();
     nodes.add(node);
     return node;
