@@ -58,23 +58,27 @@ public final class Overhead {
     for (Replicated<Overhead> member : members) {
       member.awaitReady(Duration.ofMinutes(2));
     }
-    int leader = members.get(0).log().summary().get().leader();
-    List<Supplier<Future<String>>> requests = new ArrayList<>();
-    for (Replicated<Overhead> at : List.of(members.get(leader - 1), members.get(leader % 3))) {
-      requests.add(() -> at.submit(new Put("colour", "red")));
-      requests.add(() -> at.read(new Get("colour")));
-    }
-    List<Object> row = new ArrayList<>(List.of(String.join(" ", args)));
-    for (Supplier<Future<String>> request : requests) {
-      median(request, Integer.getInteger("warm-up", 6));
-    }
-    for (Supplier<Future<String>> request : requests) {
-      row.add(median(request, 2));
-    }
+    row(members, args, 5); // Warms up.
+    Object[] row;
+    long term;
+    do { // The leader may change on a busy machine.
+      term = members.get(0).log().summary().get().term();
+      row = row(members, args, 1);
+    } while (term != members.get(0).log().summary().get().term());
     System.out.printf(
-        "%s: leader: submit %.1f us, read %.1f us; follower: submit %.1f us, read %.1f us%n",
-        row.toArray());
+        "%s: leader: submit %.1f us, read %.1f us; follower: submit %.1f us, read %.1f us%n", row);
     members.forEach(Replicated::close);
+  }
+
+  private static Object[] row(List<Replicated<Overhead>> members, String[] label, int seconds)
+      throws Exception {
+    int leader = Math.max(1, members.get(0).log().summary().get().leader());
+    List<Object> row = new ArrayList<>(List.of(String.join(" ", label)));
+    for (Replicated<Overhead> at : List.of(members.get(leader - 1), members.get(leader % 3))) {
+      row.add(median(() -> at.submit(new Put("colour", "red")), seconds));
+      row.add(median(() -> at.read(new Get("colour")), seconds));
+    }
+    return row.toArray();
   }
 
   private static double median(Supplier<Future<String>> request, int seconds) throws Exception {
