@@ -31,6 +31,8 @@ import org.remora.apps.group.ReplicaCommand;
 import org.remora.apps.group.ResolveCommand;
 import org.remora.apps.init.CertificatesCommand;
 import org.remora.apps.init.InitCommand;
+import org.remora.apps.init.IssueCommand;
+import org.remora.apps.init.RevokeCommand;
 import org.remora.apps.init.UpCommand;
 import org.remora.apps.node.ClusterCommand;
 import org.remora.apps.node.NodeCommand;
@@ -74,6 +76,8 @@ public final class Main implements Runnable {
           CoordinationCommand.class,
           OrderingCommand.class,
           CertificatesCommand.class,
+          IssueCommand.class,
+          RevokeCommand.class,
           InspectCommand.class,
           ResolveCommand.class,
           DevicesCommand.class,

@@ -13,6 +13,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.database.DatabaseMachine;
 import org.remora.group.service.Events;
 import org.remora.memory.Value;
+import org.remora.socket.ClientIdentity.Role;
 
 /**
  * A client of a {@link Service} that is no member, and holds no state. Made by {@code
@@ -53,6 +54,7 @@ public final class Client<S> implements ServiceAccess<S> {
 
   private final Service<S> service;
   private final Dispatcher dispatcher;
+  private final Role role;
   private final long timeoutNanos;
 
   /** A request was not answered in time. The message names the members that cannot be reached. */
@@ -77,7 +79,8 @@ public final class Client<S> implements ServiceAccess<S> {
     }
   }
 
-  private Client(Service<S> service, Dispatcher dispatcher, Duration timeout) {
+  private Client(Service<S> service, Dispatcher dispatcher, Role role, Duration timeout) {
+    this.role = role;
     this.service = service;
     this.dispatcher = dispatcher;
     timeoutNanos = Math.min(TimeUnit.NANOSECONDS.convert(timeout), TIMEOUT_NANOS_MAX);
@@ -89,8 +92,13 @@ public final class Client<S> implements ServiceAccess<S> {
       throw new GroupException(
           group + " is Byzantine, so a client needs a key: call client(service, number)");
     }
-    return new Client<>(
-        service, new Dispatcher(GroupFile.of(group), service.schema(), number), TIMEOUT);
+    GroupFile file = GroupFile.of(group);
+    Role role = file.credentials().clientRole();
+    if (!role.includes(Role.READER)) {
+      throw new GroupException(
+          "a client needs the role reader, but this machine has a monitor's credential");
+    }
+    return new Client<>(service, new Dispatcher(file, service.schema(), number), role, TIMEOUT);
   }
 
   /**
@@ -103,7 +111,7 @@ public final class Client<S> implements ServiceAccess<S> {
     if (timeout.isNegative() || timeout.isZero()) {
       throw new IllegalArgumentException("a timeout must be positive, not " + timeout);
     }
-    return new Client<>(service, dispatcher, timeout);
+    return new Client<>(service, dispatcher, role, timeout);
   }
 
   @Override
@@ -119,6 +127,10 @@ public final class Client<S> implements ServiceAccess<S> {
   }
 
   private CompletableFuture<Value> send(Value request, boolean isCommand) {
+    if (isCommand && !role.includes(Role.WRITER)) { // The replicas would refuse it, too.
+      return CompletableFuture.failedFuture(
+          new GroupException("a command needs the role writer, but this client is a " + role));
+    }
     CompletableFuture<Value> answer = dispatcher.send(request, isCommand, timeoutNanos);
     return service.program().isInDatabase() ? DatabaseMachine.withOriginalFailure(answer) : answer;
   }

@@ -17,6 +17,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.config.GroupFile;
 import org.remora.group.member.LeaderThread;
 import org.remora.group.member.Resources;
+import org.remora.group.member.RevocationExchange;
 import org.remora.group.service.ServiceBackup;
 import org.remora.group.service.ServiceCore;
 import org.remora.group.service.ServiceDriver;
@@ -53,6 +54,9 @@ final class MemberParts implements Lifetime {
 
   /** The machines of a Byzantine group; null unless a host runs this member. */
   volatile @Nullable Machines administered;
+
+  /** Null at a learner. */
+  volatile @Nullable RevocationExchange revocations;
 
   private final List<LeaderThread> tasks = new CopyOnWriteArrayList<>();
   private @Nullable Supervision supervision;

@@ -22,6 +22,7 @@ import org.remora.crash.log.ReplicaMetrics;
 import org.remora.crash.log.ReplicaStarter;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.client.GuestRights;
 import org.remora.group.client.Reception;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.FoundingSigns;
@@ -36,6 +37,7 @@ import org.remora.group.member.FaultLogger;
 import org.remora.group.member.MachineChanges;
 import org.remora.group.member.MachineListFollower;
 import org.remora.group.member.Resources;
+import org.remora.group.member.RevocationExchange;
 import org.remora.group.member.Wrappers;
 import org.remora.group.service.ServiceBackup;
 import org.remora.group.service.ServiceCore;
@@ -335,6 +337,7 @@ public final class MemberStarter {
     ServiceCore.of(machine).ifPresent(ServiceCore::join);
     ByzantineGroup byzantine = group.byzantine();
     group.lossAtRestart(self).ifPresent(loss -> LOG.warn("replica {}: {}", self, loss));
+    RevocationExchange.fileOf(group, self).ifPresent(group.credentials().revocations()::load);
     Resources held = new Resources(self);
     held.add(shared);
     DatabaseMachine stored = machine.feature(DatabaseMachine.class).orElse(null);
@@ -504,7 +507,12 @@ public final class MemberStarter {
     SocketGuest.Port port =
         answers == null
             ? null
-            : Starts.serveGuests(group, member.node, Reception.callBytesMax(group), answers);
+            : Starts.serveGuests(
+                group,
+                member.node,
+                Reception.callBytesMax(group),
+                new GuestRights(group, self, answers));
+    member.revocations = new RevocationExchange(group, member.node, member.resources::offload);
     if (port != null) {
       member.resources.add(port);
       member.resources.watch(() -> port.failure().map(why -> "the port for learners: " + why));

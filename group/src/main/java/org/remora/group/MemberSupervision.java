@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.config.Revocations;
 import org.remora.group.service.ServiceDriver;
 import org.remora.group.spi.Supervision;
 import org.remora.memory.ProcessSet;
@@ -45,6 +46,11 @@ final class MemberSupervision extends Supervision {
   @Override
   public long blockedNanosBefore() {
     return blockedBefore.get();
+  }
+
+  @Override
+  public CompletableFuture<@Nullable Void> revoke(Revocations.Entry entry) {
+    return Objects.requireNonNull(parts.revocations).revoke(entry);
   }
 
   @Override

@@ -161,8 +161,8 @@ final class GuestCaller implements Network.Ticking {
 
     @Override
     void greet() {
-      boolean asClient = process.security() instanceof PreSharedKeys keys && keys.isOfClient;
-      handshake.greet(Handshake.CALLS, process.run(), asClient ? Handshake.AS_CLIENT : 0);
+      long client = process.security() instanceof PreSharedKeys keys ? keys.client : 0;
+      handshake.greet(Handshake.CALLS, process.run(), client);
     }
 
     void call(int number, Value request, Consumer<Value> answer) {

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +50,7 @@ final class Guests {
   boolean onlyClients;
 
   private final SocketProcess process;
-  private final Function<Value, CompletableFuture<Value>> answers;
+  private final BiFunction<ClientIdentity, Value, CompletableFuture<Value>> answers;
 
   /** The event loop that does the work of the calls. It may be another than the process's. */
   private final Executor worker;
@@ -71,7 +71,7 @@ final class Guests {
       SocketProcess process,
       Executor worker,
       int requestBytesMax,
-      Function<Value, CompletableFuture<Value>> answers) {
+      BiFunction<ClientIdentity, Value, CompletableFuture<Value>> answers) {
     this.process = process;
     this.worker = worker;
     this.requestBytesMax = requestBytesMax;
@@ -79,12 +79,12 @@ final class Guests {
   }
 
   /** Adds an authenticated connection. The host with the most connections makes room for it. */
-  Guest admit(Connection connection, @Nullable SocketAddress from) {
+  Guest admit(Connection connection, ClientIdentity client, @Nullable SocketAddress from) {
     if (connected.size() >= CONNECTIONS_MAX) {
       closeGreediest(guest -> 1, "there are too many guests");
     }
     Guest guest =
-        new Guest(connection, from instanceof InetSocketAddress at ? at.getAddress() : "");
+        new Guest(connection, client, from instanceof InetSocketAddress at ? at.getAddress() : "");
     connected.add(guest);
     connection.keepSmallBuffers();
     return guest;
@@ -135,6 +135,7 @@ final class Guests {
   /** One connection of a guest. */
   final class Guest {
     private final Connection connection;
+    private final ClientIdentity client;
     private final Object host;
 
     /** Linked, because an array would keep its largest size without being counted. */
@@ -148,7 +149,8 @@ final class Guests {
     private long countedBytes;
     private long heard = process.network().clock.now();
 
-    Guest(Connection connection, Object host) {
+    Guest(Connection connection, ClientIdentity client, Object host) {
+      this.client = client;
       this.connection = connection;
       this.host = host;
     }
@@ -184,7 +186,7 @@ final class Guests {
       // A failed call gets no answer, like one that was lost.
       var unused =
           answers
-              .apply(call.request)
+              .apply(client, call.request)
               .thenAccept(
                   answer ->
                       Optional.ofNullable(caller.get()).ifPresent(it -> it.answer(number, answer)));

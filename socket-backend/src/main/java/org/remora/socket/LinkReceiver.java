@@ -179,7 +179,14 @@ final class LinkReceiver extends Connection {
 
   private boolean open(Handshake.Hello hello) {
     if (guests != null && hello.service() == Handshake.CALLS) {
-      guest = guests.admit(this, remoteAddress());
+      ClientIdentity client =
+          pipe instanceof TlsPipe tls
+              ? tls.peerCertificate().flatMap(ClientIdentity::of).orElse(null)
+              : PreSharedKeys.identity(hello.first());
+      if (client == null) {
+        return false;
+      }
+      guest = guests.admit(this, client, remoteAddress());
       begin(Wire.READY, 0, 0);
       return true;
     }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
+import org.remora.socket.tls.Certificates;
 import org.remora.socket.wire.SecuredSocket;
 
 /**
@@ -28,7 +29,7 @@ final class Pipes {
       throws IOException {
     Pipe pipe =
         security instanceof TlsSecurity tls
-            ? new TlsPipe(channel, scratch, tls.engine(client))
+            ? new TlsPipe(channel, scratch, tls.engine(client), tls.revoked)
             : new Pipe(channel, scratch);
     return new Secured(channel, pipe, security);
   }
@@ -46,13 +47,13 @@ final class Pipes {
     }
 
     @Override
-    public byte @Nullable [] clientKey(Identity self) {
-      return security instanceof PreSharedKeys keys ? keys.clientKey(self) : null;
+    public byte @Nullable [] clientKey(Identity self, long client) {
+      return security instanceof PreSharedKeys keys ? keys.clientKey(self, client) : null;
     }
 
     @Override
     public boolean certifiesClient() {
-      return pipe instanceof TlsPipe tls && tls.peerName().equals("remora:client");
+      return pipe instanceof TlsPipe tls && Certificates.isClient(tls.peerName());
     }
   }
 }

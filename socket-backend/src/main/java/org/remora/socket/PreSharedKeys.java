@@ -2,6 +2,7 @@ package org.remora.socket;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -20,14 +21,19 @@ public final class PreSharedKeys implements Security {
   /** The shortest key, in bytes. A shorter one could be guessed from an observed handshake. */
   public static final int KEY_BYTES_MIN = 16;
 
+  private static final int ROLE_SHIFT = 61;
+
   private final byte @Nullable [] secret;
   private final Map<Identity, byte[]> keys;
 
-  /** Whether {@link #secret} is the secret of the clients, and not that of the members. */
-  final boolean isOfClient;
+  /**
+   * Whose {@link #secret} it is: 0 for the members, {@link Handshake#AS_CLIENT} for all clients, or
+   * a {@link #clientNumber}.
+   */
+  final long client;
 
-  private PreSharedKeys(byte @Nullable [] secret, Map<Identity, byte[]> keys, boolean isOfClient) {
-    this.isOfClient = isOfClient;
+  private PreSharedKeys(byte @Nullable [] secret, Map<Identity, byte[]> keys, long client) {
+    this.client = client;
     this.secret = secret;
     this.keys = keys;
   }
@@ -39,7 +45,7 @@ public final class PreSharedKeys implements Security {
    * @throws IllegalArgumentException if it is shorter than {@value #KEY_BYTES_MIN} bytes
    */
   public static PreSharedKeys ofGroup(byte[] secret) {
-    return new PreSharedKeys(checked(secret), Map.of(), false);
+    return new PreSharedKeys(checked(secret), Map.of(), 0);
   }
 
   /**
@@ -49,7 +55,38 @@ public final class PreSharedKeys implements Security {
    * @throws IllegalArgumentException if it is shorter than {@value #KEY_BYTES_MIN} bytes
    */
   public static PreSharedKeys ofClient(byte[] clientSecret) {
-    return new PreSharedKeys(checked(clientSecret), Map.of(), true);
+    return ofClient(clientSecret, Handshake.AS_CLIENT);
+  }
+
+  /** As above, for one client with its {@link #clientSecret(byte[], long)}. */
+  public static PreSharedKeys ofClient(byte[] clientSecret, long number) {
+    return new PreSharedKeys(checked(clientSecret), Map.of(), number);
+  }
+
+  /** A number for one client. It holds the role, and 61 of the random bits. */
+  @SuppressWarnings("EnumOrdinal") // The order of the roles is fixed.
+  public static long clientNumber(ClientIdentity.Role role, long random) {
+    return Long.MIN_VALUE
+        | (long) role.ordinal() << ROLE_SHIFT
+        | random >>> (Long.SIZE - ROLE_SHIFT);
+  }
+
+  /** Derives the secret of the client with a {@link #clientNumber}. */
+  public static byte[] clientSecret(byte[] groupSecret, long number) {
+    return Authentication.hmac(
+        checked(groupSecret), ("remora client " + number).getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * The guest that has proven the secret with this number. The id is empty for the clients' shared
+   * secret.
+   */
+  static ClientIdentity identity(long number) {
+    if (number >= 0) {
+      return ClientIdentity.shared(number == 0 ? "member" : "");
+    }
+    ClientIdentity.Role role = ClientIdentity.Role.values()[(int) (number >>> ROLE_SHIFT) & 3];
+    return new ClientIdentity("typed-client", role, "", HexFormat.of().toHexDigits(number));
   }
 
   /** Derives the secret of a group's clients. It does not reveal the group's secret. */
@@ -58,9 +95,13 @@ public final class PreSharedKeys implements Security {
         checked(groupSecret), "remora clients".getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The key that {@code self} shares with the clients of its group; null if there is none. */
-  byte @Nullable [] clientKey(Identity self) {
-    return secret == null ? null : ofClient(clientSecret(secret)).key(self, Handshake.GUEST);
+  /** The key that {@code self} shares with the client of this number; null if there is none. */
+  byte @Nullable [] clientKey(Identity self, long number) {
+    if (secret == null || number > Handshake.AS_CLIENT) {
+      return null;
+    }
+    byte[] ofClient = number < 0 ? clientSecret(secret, number) : clientSecret(secret);
+    return ofClient(ofClient).key(self, Handshake.GUEST);
   }
 
   /**
@@ -72,7 +113,7 @@ public final class PreSharedKeys implements Security {
   public static PreSharedKeys ofPairs(Map<Identity, byte[]> keys) {
     Map<Identity, byte[]> copy = new HashMap<>();
     keys.forEach((peer, key) -> copy.put(Objects.requireNonNull(peer), checked(key)));
-    return new PreSharedKeys(null, copy, false);
+    return new PreSharedKeys(null, copy, 0);
   }
 
   /** The key that {@code self} shares with {@code peer}; null if there is none. */

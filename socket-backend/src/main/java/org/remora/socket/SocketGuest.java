@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -79,15 +80,37 @@ public final class SocketGuest extends ForwardingProcess implements Node {
   /**
    * As {@link SocketProcess#serveGuests}, for requests that do not prove their sender. Under TLS a
    * guest then needs the certificate of {@code remora:client}, because the authority may certify
-   * others too.
+   * others too. A {@link ClientIdentity} is served only if it is an administrator.
    */
   public static void serveClients(
       SocketProcess process,
       int requestBytesMax,
       Function<Value, CompletableFuture<Value>> answers) {
-    Guests clients = new Guests(process, process::execute, requestBytesMax, answers);
-    clients.onlyClients = true;
-    process.guests = clients;
+    serve(process, requestBytesMax, forAdministrators(answers), true);
+  }
+
+  /**
+   * Serves guests with a function that gets each caller's identity, and checks its role.
+   *
+   * @param onlyClients whether a guest under TLS needs the certificate of a client
+   */
+  public static void serve(
+      SocketProcess process,
+      int requestBytesMax,
+      BiFunction<ClientIdentity, Value, CompletableFuture<Value>> answers,
+      boolean onlyClients) {
+    Guests guests = new Guests(process, process::execute, requestBytesMax, answers);
+    guests.onlyClients = onlyClients;
+    process.guests = guests;
+  }
+
+  /** Safety: a function that knows no roles must not give a monitor all rights. */
+  static BiFunction<ClientIdentity, Value, CompletableFuture<Value>> forAdministrators(
+      Function<Value, CompletableFuture<Value>> answers) {
+    return (client, call) ->
+        client.role() == ClientIdentity.Role.ADMINISTRATOR
+            ? answers.apply(call)
+            : CompletableFuture.failedFuture(new IllegalStateException(client + " gets no answer"));
   }
 
   /**
@@ -209,6 +232,19 @@ public final class SocketGuest extends ForwardingProcess implements Node {
         Security security,
         int requestBytesMax,
         Function<Value, CompletableFuture<Value>> answers,
+        boolean onlyClients)
+        throws IOException {
+      return serve(
+          process, address, security, requestBytesMax, forAdministrators(answers), onlyClients);
+    }
+
+    /** As {@link #open}, with the function of {@link SocketGuest#serve}. */
+    public static Port serve(
+        ProcessContext process,
+        Endpoint address,
+        Security security,
+        int requestBytesMax,
+        BiFunction<ClientIdentity, Value, CompletableFuture<Value>> answers,
         boolean onlyClients)
         throws IOException {
       // The listener needs the number of the process. It never uses the addresses before its own.

@@ -333,7 +333,12 @@ public final class SocketProcess implements Node {
    *     in it. A failed future gives no answer
    */
   public void serveGuests(int requestBytesMax, Function<Value, CompletableFuture<Value>> answers) {
-    guests = new Guests(this, this::execute, requestBytesMax, Objects.requireNonNull(answers));
+    guests =
+        new Guests(
+            this,
+            this::execute,
+            requestBytesMax,
+            SocketGuest.forAdministrators(Objects.requireNonNull(answers)));
   }
 
   /** The endpoint at which this process listens. */

@@ -4,6 +4,9 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.security.cert.X509Certificate;
+import java.util.Optional;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
@@ -28,6 +31,10 @@ final class TlsPipe extends Pipe {
   private static final int UNANSWERED_MAX = 64;
 
   private final SSLEngine engine;
+  private final Predicate<String> revoked;
+
+  /** The hash of the peer's key; null before the handshake has ended. */
+  private @Nullable String peerKey;
 
   /** Encrypted bytes received, from 0 to the position. */
   private final ByteBuffer received;
@@ -43,8 +50,9 @@ final class TlsPipe extends Pipe {
   private boolean needsMore;
   private int unanswered;
 
-  TlsPipe(SocketChannel channel, ByteBuffer scratch, SSLEngine engine) {
+  TlsPipe(SocketChannel channel, ByteBuffer scratch, SSLEngine engine, Predicate<String> revoked) {
     super(channel, scratch);
+    this.revoked = revoked;
     this.engine = engine;
     received = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
     toSend = ByteBuffer.allocate(2 * engine.getSession().getPacketBufferSize());
@@ -62,11 +70,27 @@ final class TlsPipe extends Pipe {
   @Override
   public int read(ByteBuffer target) throws IOException {
     try {
-      return decrypt(target);
+      int bytes = decrypt(target);
+      checkPeer();
+      return bytes;
     } catch (SSLException e) {
       sendAlert(e);
       throw e;
     }
+  }
+
+  /** A resumed session skips the check of the handshake, and a revocation may come after it. */
+  private void checkPeer() throws IOException {
+    if (peerKey == null && established) {
+      peerKey = peerCertificate().map(TlsSecurity::keyHash).orElse("");
+    }
+    if (peerKey != null && revoked.test(peerKey)) {
+      throw new IOException("the certificate of " + peerName() + " is revoked");
+    }
+  }
+
+  Optional<X509Certificate> peerCertificate() {
+    return Optional.ofNullable(TlsSecurity.peerCertificate(engine));
   }
 
   /** Tells the other end why the connection ends. Otherwise it could not tell that from a crash. */
@@ -136,6 +160,7 @@ final class TlsPipe extends Pipe {
       if (!flush() || !established || !source.hasRemaining()) {
         return;
       }
+      checkPeer();
       wrap(source);
     }
   }

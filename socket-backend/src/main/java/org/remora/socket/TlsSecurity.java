@@ -8,10 +8,11 @@ import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
-import java.util.HashSet;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -46,9 +47,26 @@ public final class TlsSecurity implements Security {
 
   private final SSLContext context;
   private final @Nullable CredentialWatch watch;
-  private final Set<String> revoked;
+  final Predicate<String> revoked;
 
-  private TlsSecurity(SSLContext context, @Nullable CredentialWatch watch, Set<String> revoked) {
+  // Records, so that equal refusals share one context.
+  private record Among(Set<String> hashes) implements Predicate<String> {
+    @Override
+    public boolean test(String hash) {
+      return hashes.contains(hash);
+    }
+  }
+
+  private record Either(Predicate<String> one, Predicate<String> other)
+      implements Predicate<String> {
+    @Override
+    public boolean test(String hash) {
+      return one.test(hash) || other.test(hash);
+    }
+  }
+
+  private TlsSecurity(
+      SSLContext context, @Nullable CredentialWatch watch, Predicate<String> revoked) {
     this.revoked = revoked;
     this.context = context;
     this.watch = watch;
@@ -56,7 +74,7 @@ public final class TlsSecurity implements Security {
 
   /** Uses a context that holds this end's key and the certificates to trust. Checks nothing. */
   public static TlsSecurity of(SSLContext context) {
-    return new TlsSecurity(Objects.requireNonNull(context), null, Set.of());
+    return new TlsSecurity(Objects.requireNonNull(context), null, Certificates.NONE);
   }
 
   /**
@@ -104,7 +122,15 @@ public final class TlsSecurity implements Security {
     Path certificate = directory.resolve(name + ".crt");
     if (Files.notExists(store) && Files.notExists(certificate)) {
       throw new NoSuchFileException(
-          store.toString(), null, "no such file, and no " + name + ".crt beside it");
+          certificate.toString(),
+          null,
+          "no such file, and no %s.p12. This machine lacks the certificate of %s: %s"
+              .formatted(
+                  name,
+                  name,
+                  name.equals("client")
+                      ? "copy the files of a client, from 'remora init' or 'remora issue'"
+                      : "check the member's number, or copy that member's files"));
     } else if (Files.exists(store) && Files.exists(certificate)) {
       LOG.warn("{} is ignored, because {} exists", certificate, store.getFileName());
     }
@@ -142,7 +168,7 @@ public final class TlsSecurity implements Security {
       throws IOException, GeneralSecurityException {
     CredentialWatch watch = CredentialWatch.start(files, uri);
     // The handshake of members checks the name of the other end itself.
-    return new TlsSecurity(watch.context(""), watch, Set.of());
+    return new TlsSecurity(watch.context(""), watch, Certificates.NONE);
   }
 
   /** The SHA-256 hash of a certificate's public key, in lower-case hexadecimal. */
@@ -157,9 +183,35 @@ public final class TlsSecurity implements Security {
    * @throws IllegalStateException if this was made by {@link #of}
    */
   public TlsSecurity refusing(Set<String> keyHashes) {
-    Set<String> all = new HashSet<>(revoked);
-    all.addAll(keyHashes);
+    return refusingWhen(new Among(Set.copyOf(keyHashes)));
+  }
+
+  /**
+   * As {@link #refusing}, for revocations that may come later. An open connection of a member or a
+   * guest then ends at its next read or write.
+   *
+   * @param isRevoked gets a {@link #keyHash} on any thread, and must not block
+   */
+  public TlsSecurity refusingWhen(Predicate<String> isRevoked) {
+    Predicate<String> all = new Either(revoked, isRevoked);
     return new TlsSecurity(watch().context("", all), watch, all);
+  }
+
+  /**
+   * This end's present certificate, and its end.
+   *
+   * @param until the end of the certificate, or an earlier one of its authority
+   * @param warning names the file if that end is near or past; otherwise empty
+   */
+  public record Validity(X509Certificate certificate, Instant until, String warning) {}
+
+  /**
+   * The state of this end's certificate, at most a second ago.
+   *
+   * @throws IllegalStateException if this was made by {@link #of}
+   */
+  public Validity validity() {
+    return new Validity(watch().certificate(), watch().expiry(), watch().warning().orElse(""));
   }
 
   /**
@@ -168,7 +220,8 @@ public final class TlsSecurity implements Security {
    * server must still demand a client certificate.
    *
    * @param peer the only accepted peer, named as in {@link #ofDirectory}. Without a number, {@code
-   *     process} accepts every process
+   *     process} accepts every process. {@code clients} accepts {@code client} and each {@link
+   *     ClientIdentity}, whose role the caller must then check
    * @throws IllegalStateException if this was made by {@link #of}
    */
   public SSLContext context(String peer) {
@@ -203,17 +256,28 @@ public final class TlsSecurity implements Security {
     return engine;
   }
 
+  /** The other end's certificate; null before the handshake has ended. */
+  static @Nullable X509Certificate peerCertificate(SSLEngine engine) {
+    try {
+      return engine.getSession().getPeerCertificates()[0] instanceof X509Certificate own
+          ? own
+          : null;
+    } catch (SSLPeerUnverifiedException unproven) {
+      return null;
+    }
+  }
+
   /** The {@code remora:} URI in the other end's certificate; empty unless it has exactly one. */
   static String peerName(SSLEngine engine) {
+    X509Certificate certificate = peerCertificate(engine);
+    if (certificate == null) {
+      return "";
+    }
     try {
-      Certificate[] chain = engine.getSession().getPeerCertificates();
-      if (!(chain[0] instanceof X509Certificate certificate)) {
-        return "";
-      }
       List<String> names = Authentication.uris(certificate);
       names.removeIf(uri -> !uri.startsWith("remora:"));
       return names.size() == 1 ? names.get(0) : "";
-    } catch (SSLPeerUnverifiedException | CertificateParsingException unproven) {
+    } catch (CertificateParsingException unproven) {
       return "";
     }
   }

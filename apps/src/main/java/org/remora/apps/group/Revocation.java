@@ -7,6 +7,7 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -21,8 +22,11 @@ import org.remora.admin.MachineClient;
 import org.remora.admin.signed.Succession;
 import org.remora.apps.common.BadInputException;
 import org.remora.group.Group;
+import org.remora.group.config.GroupFile;
 import org.remora.group.config.InputFile;
+import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Replacement;
+import org.remora.group.config.Revocations;
 import org.remora.group.config.Successions;
 import org.remora.memory.remote.Authentication;
 import org.remora.socket.TlsSecurity;
@@ -60,20 +64,28 @@ public final class Revocation implements MachineClient.Revoker {
     spec = command;
   }
 
-  /** Whether a file exists, and has a certificate that a replacement has revoked. */
+  /** Whether a file exists, and has a certificate that is revoked. */
   public static boolean isRevoked(Group group, Path certificate) {
     Set<String> hashes = Successions.revoked(group);
-    return !hashes.isEmpty()
+    Revocations list = GroupFile.of(group).credentials().revocations();
+    return !(hashes.isEmpty() && list.entries().isEmpty())
         && Files.exists(certificate)
-        && hashes.contains(TlsSecurity.keyHash(read(certificate)));
+        && list.or(hashes::contains).test(TlsSecurity.keyHash(read(certificate)));
   }
 
-  private static X509Certificate read(Path file) {
+  /** The first certificate in a PEM file. */
+  public static X509Certificate read(Path file) {
+    return (X509Certificate)
+        all(file).stream()
+            .findFirst()
+            .orElseThrow(() -> new BadInputException(file + " is no certificate in PEM"));
+  }
+
+  private static Collection<? extends Certificate> all(Path file) {
     byte[] text = InputFile.read(file, FILE_BYTES_MAX).getBytes(StandardCharsets.UTF_8);
     try {
-      return (X509Certificate)
-          CertificateFactory.getInstance("X.509")
-              .generateCertificate(new ByteArrayInputStream(text));
+      return CertificateFactory.getInstance("X.509")
+          .generateCertificates(new ByteArrayInputStream(text));
     } catch (CertificateException e) {
       throw new BadInputException(file + " is no certificate in PEM: " + e.getMessage());
     }
@@ -200,6 +212,7 @@ public final class Revocation implements MachineClient.Revoker {
       Collection<List<?>> names =
           Files.exists(file) ? read(file).getSubjectAlternativeNames() : null;
       if (names != null
+          && !isRevoked(group, file)
           && names.stream().anyMatch(each -> each.contains(host))
           && (keepsKey || Files.exists(key))) {
         return true;
@@ -222,7 +235,14 @@ public final class Revocation implements MachineClient.Revoker {
     }
     if (!group.toleratesLies() && !revoked.isEmpty()) {
       throw new BadInputException(
-          "--revoke needs a Byzantine group; others change their authority");
+          "--revoke needs a Byzantine group; for others, use 'remora revoke'");
+    }
+    Path issuer = authority(group).resolve("ca.crt");
+    if (MachineListFiles.certificate(group, "ca").isPresent()
+        && canIssue(group)
+        && !all(file(group, "ca")).contains(read(issuer))) {
+      throw new BadInputException(
+          "the group no longer trusts " + issuer + "; name its present authority with --authority");
     }
   }
 

@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
+import java.util.stream.Stream;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -115,21 +116,19 @@ final class Authority {
   }
 
   /**
-   * Issues a certificate. It ends with the authority's own, if that is earlier.
-   *
-   * @param name such as {@code process-1} or {@code client}
-   * @param hosts the names of its machine, for clients that check them, such as curl
+   * Issues a certificate. It ends with the authority's own, if that is earlier. It names the
+   * holder's hosts for clients that check them, such as curl.
    */
   X509CertificateHolder issue(
-      String name, SubjectPublicKeyInfo subject, List<String> hosts, Instant now, Duration lifetime)
+      Holder holder, SubjectPublicKeyInfo subject, Instant now, Duration lifetime)
       throws IOException {
     Instant end = certificate.getNotAfter().toInstant();
     if (end.isBefore(now)) {
       throw new BadInputException("the certificate of the authority expired at " + end);
     }
     List<GeneralName> names = new ArrayList<>();
-    names.add(uri(name));
-    for (String host : hosts) {
+    names.add(new GeneralName(GeneralName.uniformResourceIdentifier, holder.uri()));
+    for (String host : holder.hosts()) {
       names.add(
           new GeneralName(
               IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host));
@@ -138,7 +137,12 @@ final class Authority {
     Instant until = now.plus(lifetime).isBefore(end) ? now.plus(lifetime) : end;
     X509CertificateHolder issued =
         sign(
-            builder(certificate.getSubject(), new X500Name("CN=" + name), subject, now, until)
+            builder(
+                    certificate.getSubject(),
+                    new X500Name("CN=" + holder.name()),
+                    subject,
+                    now,
+                    until)
                 .addExtension(
                     Extension.authorityKeyIdentifier,
                     false,
@@ -166,16 +170,14 @@ final class Authority {
     }
   }
 
-  /** Whether a certificate has the URI of this holder. */
-  static boolean names(X509CertificateHolder certificate, String name) {
+  /** The URIs among the subject alternative names. */
+  static List<String> uris(X509CertificateHolder certificate) {
     GeneralNames names =
         GeneralNames.fromExtensions(certificate.getExtensions(), Extension.subjectAlternativeName);
-    return names != null && List.of(names.getNames()).contains(uri(name));
-  }
-
-  private static GeneralName uri(String name) {
-    return new GeneralName(
-        GeneralName.uniformResourceIdentifier, "remora:" + name.replace('-', ':'));
+    return Stream.of(names == null ? new GeneralName[0] : names.getNames())
+        .filter(name -> name.getTagNo() == GeneralName.uniformResourceIdentifier)
+        .map(name -> name.getName().toString())
+        .toList();
   }
 
   private static X509v3CertificateBuilder builder(

@@ -43,7 +43,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "A renewed certificate has the same key, which need not be on this machine. A member without"
-          + " a certificate, or with a revoked one, gets a new key, too. Running members take new files without a restart.",
+          + " a certificate, or with a revoked one, gets a new key. So do all under another authority. Running members take new files without a restart.",
       "Exit code: 0 if the files were written, 2 for bad usage or bad input.",
       "",
       "Examples:",
@@ -62,7 +62,8 @@ public final class CertificatesCommand implements Callable<Integer> {
   @Parameters(
       index = "1..*",
       paramLabel = "NAME",
-      description = "Such as process-1 (a replica), memory-2 or client; by default all.")
+      description =
+          "Such as process-1 (a replica), memory-2, client, or a name of 'remora issue'; by default all.")
   private List<String> names = new ArrayList<>();
 
   @Option(
@@ -96,10 +97,10 @@ public final class CertificatesCommand implements Callable<Integer> {
   public Integer call() {
     Duration lifetime = InitCommand.lifetime(days);
     Group group = Group.read(directory.resolve(NewGroup.FILE));
-    List<Holder> holders = holders(group);
     List<Issued> issued = new ArrayList<>();
     try (NewFiles files = new NewFiles(directory)) {
-      Authority authority = authority();
+      List<Holder> holders = holders(group);
+      Authority authority = authority(directory, authorityDirectory);
       Instant now = Instant.now();
       for (Holder holder : holders) {
         Path old = directory.resolve(holder.certificateFile());
@@ -121,11 +122,12 @@ public final class CertificatesCommand implements Callable<Integer> {
             ATOMIC_MOVE);
       }
       // A running member never sees half of a certificate.
-      for (Holder holder : holders) {
-        Files.move(
-            directory.resolve(holder.certificateFile() + DRAFT),
-            directory.resolve(holder.certificateFile()),
-            ATOMIC_MOVE);
+      for (Issued each : issued) {
+        // The key first: if the certificate does not follow, the next run makes both anew.
+        for (int i = each.files.size() - 1; i >= 0; i--) {
+          String file = each.files.get(i);
+          Files.move(directory.resolve(file + DRAFT), directory.resolve(file), ATOMIC_MOVE);
+        }
       }
     } catch (IOException e) {
       throw new BadInputException("cannot write to " + directory + ": " + OutputFile.reason(e));
@@ -134,8 +136,8 @@ public final class CertificatesCommand implements Callable<Integer> {
     return ExitCode.HOLDS;
   }
 
-  private List<Holder> holders(Group group) {
-    List<Holder> all =
+  private List<Holder> holders(Group group) throws IOException {
+    List<Holder> members =
         Holder.all(
                 group.replicas(),
                 group.memories(),
@@ -148,6 +150,12 @@ public final class CertificatesCommand implements Callable<Integer> {
                     (each.name().startsWith("memory") ? group.removedMemories() : group.removed())
                         .stream().noneMatch(n -> each.name().endsWith("-" + n)))
             .toList();
+    List<Holder> all = new ArrayList<>(members);
+    all.addAll(Holder.clients(group));
+    Holder ofMembers = NewGroup.MEMBERS_CLIENT;
+    if (!all.contains(ofMembers) && names.contains(ofMembers.name())) {
+      all.add(ofMembers);
+    }
     List<String> known = all.stream().map(Holder::name).toList();
     for (String name : names) {
       if (!known.contains(name)) {
@@ -179,14 +187,14 @@ public final class CertificatesCommand implements Callable<Integer> {
         : List.of();
   }
 
-  private Path trusted() {
+  private static Path trusted(Path directory) {
     return directory.resolve(NewGroup.CERTIFICATES).resolve("ca.crt");
   }
 
-  private Authority authority() throws IOException {
-    Path trusted = trusted();
-    Path from =
-        authorityDirectory == null ? directory.resolve(NewGroup.AUTHORITY) : authorityDirectory;
+  /** The authority of the group in a directory; {@code moved} is null if it lies there too. */
+  static Authority authority(Path directory, @Nullable Path moved) throws IOException {
+    Path trusted = trusted(directory);
+    Path from = moved == null ? directory.resolve(NewGroup.AUTHORITY) : moved;
     if (Files.notExists(trusted)) {
       throw new BadInputException(
           trusted + ": no such file; this command is for groups from 'remora init --tls'");
@@ -202,18 +210,18 @@ public final class CertificatesCommand implements Callable<Integer> {
     return authority;
   }
 
-  /** Writes a draft of the certificate, and a key if the holder has no certificate yet. */
+  /** Writes a draft of the certificate, and of a key unless this authority has certified one. */
   private Issued issue(
       Authority authority, Holder holder, NewFiles files, Instant now, Duration lifetime)
       throws IOException {
     List<String> toCopy = new ArrayList<>(List.of(holder.certificateFile()));
     Path old = directory.resolve(holder.certificateFile());
-    SubjectPublicKeyInfo key;
+    SubjectPublicKeyInfo key = null;
     if (Files.exists(old)) {
       X509CertificateHolder previous = Authority.certificates(old).get(0);
       // Otherwise a file that was copied to the wrong name would certify another's key as this one.
-      if (!Authority.names(previous, holder.name())
-          || Authority.certificates(trusted()).stream()
+      if (!Authority.uris(previous).contains(holder.uri())
+          || Authority.certificates(trusted(directory)).stream()
               .noneMatch(issuer -> Authority.isSigned(previous, issuer))) {
         throw new BadInputException(
             old
@@ -221,18 +229,23 @@ public final class CertificatesCommand implements Callable<Integer> {
                 + holder.name()
                 + "; restore it, or delete it and its key to get new ones");
       }
-      key = previous.getSubjectPublicKeyInfo();
+      // Safety: a certificate is public, so the thief of an old key would have the new pair too.
+      key =
+          Authority.isSigned(previous, authority.certificate())
+              ? previous.getSubjectPublicKeyInfo()
+              : null;
     } else if (Files.exists(directory.resolve(holder.keyFile()))) {
       throw new BadInputException(
           old + " is missing, but its key exists; restore the certificate, or delete the key");
-    } else {
+    }
+    if (key == null) {
       KeyPair pair = Authority.newKey();
-      files.writeSecret(holder.keyFile(), Authority.text(pair));
+      Files.deleteIfExists(directory.resolve(holder.keyFile() + DRAFT));
+      files.writeSecret(holder.keyFile() + DRAFT, Authority.text(pair));
       toCopy.add(holder.keyFile());
       key = Authority.publicKey(pair);
     }
-    X509CertificateHolder certificate =
-        authority.issue(holder.name(), key, holder.hosts(), now, lifetime);
+    X509CertificateHolder certificate = authority.issue(holder, key, now, lifetime);
     // A run that was killed may have left a draft.
     Files.deleteIfExists(directory.resolve(holder.certificateFile() + DRAFT));
     files.write(holder.certificateFile() + DRAFT, Authority.text(certificate));

@@ -516,6 +516,8 @@ public final class InitCommand implements Callable<Integer> {
       out.println("\nCopy these files from " + directory + " to each machine, with their paths.");
       out.println("Run the command there, in the directory that has " + NewGroup.FILE + ".");
       group.machines().forEach(machine -> machine.print(out));
+      group.clientMachines().forEach(machine -> machine.print(out));
+      out.println("\nGive each further client its own credential: remora issue --help");
       if (!group.tls()) {
         out.println(
             isOverRdma()
@@ -581,7 +583,13 @@ public final class InitCommand implements Callable<Integer> {
     if (group.isOrdering() && succeeds == null) {
       new NewOrderers(group).json(object);
     }
-    object.writeArrayFieldStart("machines");
+    write(object, "machines", machines);
+    write(object, "clientMachines", succeeds == null ? group.clientMachines() : List.of());
+  }
+
+  private static void write(JsonGenerator object, String field, List<NewGroup.Machine> machines)
+      throws IOException {
+    object.writeArrayFieldStart(field);
     for (NewGroup.Machine machine : machines) {
       object.writeStartObject();
       object.writeStringField("name", machine.name());

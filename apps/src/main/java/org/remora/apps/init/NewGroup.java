@@ -3,7 +3,6 @@ package org.remora.apps.init;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,8 +17,10 @@ import org.remora.apps.group.OrdererFiles;
 import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
+import org.remora.group.config.Credentials;
 import org.remora.group.config.Trust;
 import org.remora.memory.release.Release;
+import org.remora.socket.ClientIdentity.Role;
 import org.remora.socket.Endpoint;
 
 /**
@@ -61,14 +62,31 @@ record NewGroup(
   static final String LOOPBACK = "127.0.0.1";
   private static final String LEARNER = "app";
   private static final String LEARNER_FILE = LearnerFile.FOLDER + "/" + LEARNER + ".yaml";
-  private static final String KEY = "group.key";
+  static final String KEY = "group.key";
   static final String KEYS = "keys";
   static final String MEMBERS = "members";
   static final String MEMORIES = "memories";
 
+  /** With this, each machine asks the others for their status, and for the end of a log. */
+  static final Holder MEMBERS_CLIENT = Holder.of(Credentials.OF_MEMBERS, Role.MONITOR);
+
+  private static final Holder MONITOR = Holder.of("monitor", Role.MONITOR);
+  private static final Holder APPLICATION = Holder.of("app", Role.WRITER);
+
+  /** The name of the administrator's machine in a group without signing clients, for scripts. */
+  private static final String SHARED_MACHINE = "clients";
+
   /** The names in the directory that a group may use. */
   static final List<String> NAMES =
-      List.of(FILE, KEY, CERTIFICATES, AUTHORITY, KEYS, MEMBERS, LearnerFile.FOLDER);
+      List.of(
+          FILE,
+          KEY,
+          CERTIFICATES,
+          AUTHORITY,
+          KEYS,
+          MEMBERS,
+          LearnerFile.FOLDER,
+          Credentials.CLIENTS);
 
   /** The ports of a member, with their numbers on a host of its own. */
   enum Port {
@@ -96,7 +114,7 @@ record NewGroup(
    */
   record Machine(String name, List<String> files, String command) {
     void print(PrintWriter out) {
-      out.println("\n" + name);
+      out.println("\n" + (name.equals(SHARED_MACHINE) ? "the administrator's machine" : name));
       out.println("  copy: " + String.join(" ", files));
       out.println("  run:  remora " + command);
     }
@@ -185,20 +203,25 @@ record NewGroup(
   /** Writes all files. The group file is the last, so that it never names a missing one. */
   void write(NewFiles files, Duration lifetime, List<String> aliases) throws IOException {
     if (tls) {
-      writeCertificates(
-          files,
-          lifetime,
-          aliases,
+      List<Holder> holders =
           Holder.all(
               addresses(Port.REPLICA),
               addresses(Port.MEMORY),
               n -> List.of(hosts.get(n - 1)),
-              aliases));
+              aliases);
+      holders.add(MEMBERS_CLIENT);
+      holders.addAll(clients());
+      IntStream.rangeClosed(2, isOrdering() ? 0 : signingClients)
+          .forEach(n -> holders.add(signingClient(n)));
+      writeCertificates(files, lifetime, aliases, holders);
     }
     if (hasKey()) {
       byte[] key = new byte[32];
       new SecureRandom().nextBytes(key);
       files.writeSecret(KEY, HexFormat.of().formatHex(key) + "\n");
+      for (Holder client : tls ? List.<Holder>of() : clients()) {
+        client.writeToken(files, key);
+      }
     }
     if (isByzantine()) {
       List<String> signers = new ArrayList<>(numbered("process", hosts.size()));
@@ -215,6 +238,31 @@ record NewGroup(
       new NewOrderers(this).write(files);
     }
     files.write(FILE, yaml());
+  }
+
+  /** The credentials for Prometheus and for an application, with the least roles. */
+  List<Holder> clients() {
+    return hasLearner() || (isStore() && !isByzantine())
+        ? List.of(MONITOR, APPLICATION)
+        : List.of(MONITOR);
+  }
+
+  private static Holder signingClient(int number) {
+    return Holder.of("client-" + number, Role.WRITER);
+  }
+
+  /** The machines of those of {@link #clients} that {@link #machines} lacks. */
+  List<Machine> clientMachines() {
+    List<Machine> machines = new ArrayList<>();
+    String client = "client --group " + FILE;
+    if (isStore() && !isByzantine()) {
+      machines.add(
+          new Machine("an application", APPLICATION.needs(tls), client + " put colour red"));
+    }
+    List<String> files = MONITOR.needs(tls);
+    files.addAll(isByzantine() ? List.of(MEMBERS) : List.of());
+    machines.add(new Machine("Prometheus", files, client + " status"));
+    return machines;
   }
 
   void writeMemoryKeys(NewFiles files) throws IOException {
@@ -247,13 +295,7 @@ record NewGroup(
       files.write(ALIASES, String.join(",", aliases) + "\n");
     }
     for (Holder holder : holders) {
-      KeyPair pair = Authority.newKey();
-      files.writeSecret(holder.keyFile(), Authority.text(pair));
-      files.write(
-          holder.certificateFile(),
-          Authority.text(
-              authority.issue(
-                  holder.name(), Authority.publicKey(pair), holder.hosts(), now, lifetime)));
+      holder.writeCertificate(files, authority, now, lifetime);
     }
   }
 
@@ -350,11 +392,18 @@ record NewGroup(
    * The machines of the members, then those of the clients. None gets a key that it need not have.
    */
   List<Machine> machines() {
+    return machines(MEMBERS_CLIENT);
+  }
+
+  /** As above, where members call each other's ports for clients as this holder. */
+  List<Machine> machines(Holder caller) {
     List<Machine> machines = new ArrayList<>();
     boolean together = isTogether();
     for (int n = 1; n <= hosts.size(); n++) {
       List<String> files =
-          together ? memberNeeds("process-" + n, "memory-" + n) : memberNeeds("process-" + n);
+          together
+              ? memberNeeds(caller, "process-" + n, "memory-" + n)
+              : memberNeeds(caller, "process-" + n);
       if (isByzantine()) {
         files.add(KEYS + "/process-" + n + ".pem");
       }
@@ -370,7 +419,7 @@ record NewGroup(
           new Machine(hosts.get(n - 1), files, together ? command + " --with-memory" : command));
     }
     for (int n = together ? hosts.size() + 1 : 1; n <= memoryHosts.size(); n++) {
-      List<String> files = memberNeeds("memory-" + n);
+      List<String> files = memberNeeds(caller, "memory-" + n);
       if (hasMemoryKeys()) {
         files.add(KEYS + "/memory-" + n + ".pem");
       }
@@ -378,7 +427,7 @@ record NewGroup(
           new Machine(memoryHosts.get(n - 1), files, "memory --group " + FILE + " --number " + n));
     }
     for (int n = 1; !isOrdering() && n <= signingClients; n++) {
-      List<String> files = needs("client");
+      List<String> files = n == 1 ? needs("client") : needs(signingClient(n));
       files.add(KEYS + "/client-" + n + ".pem");
       String action = hasLearner() ? " status" : " --client " + n + " get colour";
       if (hasLearner() && n == 1) {
@@ -388,23 +437,33 @@ record NewGroup(
       machines.add(new Machine("client " + n, files, "client --group " + FILE + action));
     }
     if (hasLearner()) {
-      List<String> files = needs("client");
+      List<String> files = needs(APPLICATION);
       files.addAll(List.of(KEYS + "/client-" + (signingClients + 1) + ".pem", LEARNER_FILE));
       String command = service + " --group " + FILE + " --learner " + LEARNER;
       machines.add(new Machine("the application's machine", files, command));
     }
     if (!isByzantine() || isOrdering()) {
-      machines.add(new Machine("clients", needs("client"), "client --group " + FILE + " status"));
+      machines.add(
+          new Machine(SHARED_MACHINE, needs("client"), "client --group " + FILE + " status"));
     }
     return machines;
   }
 
   /** Clients with TLS do not get the shared key, with which they could act as members. */
-  private List<String> memberNeeds(String... names) {
+  private List<String> memberNeeds(Holder caller, String... names) {
     List<String> files = needs(names);
+    if (tls) {
+      files.addAll(caller.files(true));
+    }
     if (tls && isOverRdma()) {
       files.add(hasKey() ? KEY : MEMORIES);
     }
+    return files;
+  }
+
+  private List<String> needs(Holder signingClient) {
+    List<String> files = signingClient.needs(true);
+    files.add(MEMBERS);
     return files;
   }
 
@@ -416,11 +475,6 @@ record NewGroup(
     }
     if (isByzantine()) {
       files.add(MEMBERS);
-      // Members learn of the replacement of a replica at the ports for clients.
-      Holder client = new Holder("client", List.of());
-      if (!files.contains(client.keyFile())) {
-        files.addAll(List.of(client.certificateFile(), client.keyFile()));
-      }
     }
     return files;
   }

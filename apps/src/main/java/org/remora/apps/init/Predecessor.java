@@ -18,6 +18,7 @@ import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.Credentials;
 import org.remora.group.config.InputFile;
 import org.remora.group.config.Successions;
 import org.remora.memory.Value;
@@ -83,15 +84,14 @@ final class Predecessor {
         given.isEmpty() ? CertificatesCommand.keptAliases(file.resolveSibling("")) : given;
     List<Endpoint> memories = next.addresses(NewGroup.Port.MEMORY);
     // Safety: under the old authority, the former host of a memory could still act as that memory.
-    NewGroup.writeCertificates(
-        files,
-        lifetime,
-        aliases,
+    List<Holder> holders =
         Holder.all(
             group.replicas(),
             memories,
             n -> CertificatesCommand.hostsForClients(group, n),
-            aliases));
+            aliases);
+    holders.addAll(Holder.clients(group));
+    NewGroup.writeCertificates(files, lifetime, aliases, holders);
     int replicas = group.replicas().size();
     ByzantineGroup old = ByzantineGroup.of(group);
     List<PublicKey> keys = NewGroup.writeKeys(files, NewGroup.numbered("process", replicas));
@@ -171,7 +171,12 @@ final class Predecessor {
   static List<Machine> machines(NewGroup next, List<String> written) {
     List<Machine> machines = new ArrayList<>();
     int members = next.memoryHosts().size();
-    for (Machine machine : next.machines().subList(0, members + 1)) {
+    // The machines of an earlier group have the shared certificate, and would keep using it.
+    Holder caller =
+        written.contains(NewGroup.MEMBERS_CLIENT.keyFile())
+            ? NewGroup.MEMBERS_CLIENT
+            : new Holder("client", List.of());
+    for (Machine machine : next.machines(caller).subList(0, members + 1)) {
       List<String> files = new ArrayList<>(written);
       files.removeIf(name -> !name.startsWith(FOLDER) && !machine.files().contains(name));
       if (machines.size() < next.hosts().size()) {
@@ -210,6 +215,10 @@ final class Predecessor {
       out.println("  " + CommandLineText.line(List.of("up", home)));
     }
     machines.forEach(machine -> machine.print(out));
+    if (!machines.isEmpty() && Files.isDirectory(directory.resolve(Credentials.CLIENTS))) {
+      out.println(
+          "\nA client with a certificate of its own gets the new one from 'clients' instead.");
+    }
     if (next.isOrdering()) {
       out.println("\nThe channels need no update. " + NewOrderers.gateway(next.hosts().size()));
     }

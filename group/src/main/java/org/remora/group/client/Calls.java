@@ -56,6 +56,9 @@ final class Calls {
    */
   static final int MOVED = 0x31;
 
+  /** The client's credential does not permit the call. The body says why. */
+  static final int DENIED = 0x32;
+
   /** An outcome has one of these kinds, and a value: the result, or else a text. */
   static final int RESULT = 0;
 

@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.MachineList;
@@ -22,6 +25,8 @@ import org.remora.socket.SocketGuest;
 final class Replicas implements AutoCloseable {
   int count;
 
+  private static final int DENIAL_BYTES_MAX = 200;
+
   /** How many replicas must say the same, so that one of them is correct. */
   final int needed;
 
@@ -33,6 +38,7 @@ final class Replicas implements AutoCloseable {
   private @Nullable MachineList machineList;
 
   private volatile List<String> troubles = List.of();
+  private final Map<Integer, String> denials = new ConcurrentSkipListMap<>();
   private volatile boolean isClosed;
 
   /** Gets the notes of a successor. They are not checked yet. */
@@ -63,7 +69,7 @@ final class Replicas implements AutoCloseable {
 
   /** Says for each replica that cannot be reached why that is so. */
   List<String> troubles() {
-    return troubles;
+    return Stream.concat(denials.values().stream(), troubles.stream()).toList();
   }
 
   /** Calls a replica. {@code answer} gets the body later, or never. */
@@ -72,10 +78,18 @@ final class Replicas implements AutoCloseable {
     Runnable again = () -> ask(replica, kind, body, answer);
     guest.execute(
         () ->
-            guest.ask(replica, call, bytes -> loop.execute(() -> received(bytes, answer, again))));
+            guest.ask(
+                replica,
+                call,
+                bytes -> loop.execute(() -> received(replica, bytes, answer, again))));
   }
 
-  private void received(Value bytes, Consumer<Value> answer, Runnable again) {
+  private void received(int replica, Value bytes, Consumer<Value> answer, Runnable again) {
+    Value denial = Calls.body(Calls.DENIED, bytes);
+    if (denial != null) {
+      String why = denial.slice(0, Math.min(denial.length(), DENIAL_BYTES_MAX)).asText();
+      denials.put(replica, "replica " + replica + " refuses: " + why.replaceAll("\\p{C}", "?"));
+    }
     Value body = Calls.body(Calls.ANSWER, bytes);
     Value note = Calls.body(Calls.MOVED, bytes);
     if (body != null && !isClosed) {

@@ -9,11 +9,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.GroupException;
 import org.remora.memory.platform.Platform;
+import org.remora.socket.ClientIdentity;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.Security;
 import org.remora.socket.TlsSecurity;
@@ -27,7 +30,14 @@ public final class Credentials {
   /** The file beside the group file with the clients' secret, in hexadecimal. */
   private static final String TOKEN = "client.token";
 
+  /** The folder beside the group file with the credentials of single clients. */
+  public static final String CLIENTS = "clients";
+
+  /** The monitor's certificate with which members and their machines ask the other members. */
+  public static final String OF_MEMBERS = "members";
+
   private final YamlMap top;
+  private final Revocations revocations = new Revocations();
   private final @Nullable YamlMap tls;
 
   /** The key of a group that was built in code. */
@@ -48,6 +58,18 @@ public final class Credentials {
     this.top = top;
     tls = top.has("tls") ? top.map("tls", FileSection.TLS) : null;
     given = key == null ? null : Secrets.checked(key.clone(), "the key");
+    revocationFile().ifPresent(revocations::load);
+  }
+
+  /** The credentials that the group refuses, as far as this process knows. */
+  public Revocations revocations() {
+    return revocations;
+  }
+
+  /** {@code group.revoked} for {@code group.yaml}; empty for a group that was built in code. */
+  public Optional<Path> revocationFile() {
+    String name = String.valueOf(top.file().getFileName()).replaceFirst("[.]ya?ml$", "");
+    return Optional.of(top.file().resolveSibling(name + ".revoked")).filter(file -> top.isFile());
   }
 
   boolean usesTls() {
@@ -67,7 +89,9 @@ public final class Credentials {
 
   Optional<SSLContext> tls(String name, String peer, Set<String> revoked) {
     return Optional.ofNullable(tls)
-        .map(part -> certificate(part, name).refusing(revoked).context(peer));
+        .map(
+            part ->
+                certificate(part, name).refusingWhen(revocations).refusing(revoked).context(peer));
   }
 
   /** The PEM file with a certificate, such as that of {@code process-1}. It need not exist. */
@@ -83,22 +107,90 @@ public final class Credentials {
     return security("process-" + number);
   }
 
+  /** Those of a learner or a typed client, which needs no member's key. */
   Security ofClient() {
-    return security("client");
+    return tls != null || isKeyHere()
+        ? security(ClientIdentity.SHARED)
+        : ClientToken.keys(token().orElseThrow());
   }
 
-  /** Those of a typed client of the crash log, which needs no member's key. */
-  Security ofTypedClient() {
-    if (tls != null || given != null || Files.exists(top.path("key-file"))) {
-      return ofClient();
+  private boolean isKeyHere() {
+    return given != null || (top.has("key-file") && Files.exists(top.path("key-file")));
+  }
+
+  /** The token that this machine's clients send; empty under TLS. */
+  public Optional<String> token() {
+    if (tls != null) {
+      return Optional.empty();
+    } else if (isKeyHere()) {
+      byte[] key = key().orElseThrow();
+      ClientIdentity holder =
+          new ClientIdentity("group-key", ClientIdentity.Role.ADMINISTRATOR, "", "");
+      return Optional.of(
+          sharedTokenId().filter(revocations).isEmpty()
+              ? ClientToken.shared(key)
+              : ClientToken.issue(key, holder, 0));
     }
-    Path token = top.file().resolveSibling(TOKEN);
-    if (!Files.exists(token)) {
+    Path shared = top.file().resolveSibling(TOKEN);
+    Path file = Files.exists(shared) ? shared : onlyClient(".token").orElse(null);
+    if (file == null) {
       throw new GroupException(
-          "a client needs %s. Create it where the group's key is: remora client --group %s token > %s"
-              .formatted(token, top.file().getFileName(), TOKEN));
+          ("a client needs %s, or a token of its own. Make one where the group's key is:"
+                  + " remora issue DIR NAME --role ROLE. A member needs %s")
+              .formatted(shared, top.path("key-file")));
     }
-    return PreSharedKeys.ofClient(Secrets.token(token));
+    return Optional.of(Secrets.token(file));
+  }
+
+  /** The id of the token that all clients may share; empty under TLS, or without the key. */
+  public Optional<String> sharedTokenId() {
+    return tls != null || !isKeyHere()
+        ? Optional.empty()
+        : ClientToken.claim(ClientToken.shared(key().orElseThrow())).map(ClientIdentity::id);
+  }
+
+  /** The role that this machine's clients have. */
+  public ClientIdentity.Role clientRole() {
+    return (tls == null
+            ? token().flatMap(ClientToken::claim)
+            : ClientIdentity.of(certificate(tls, ClientIdentity.SHARED).validity().certificate()))
+        .map(ClientIdentity::role)
+        .orElse(ClientIdentity.Role.MONITOR);
+  }
+
+  /** A file of the client with this name. It need not exist. */
+  public Path clientFile(String name, String ending) {
+    return top.file().resolveSibling(CLIENTS).resolve(name + ending);
+  }
+
+  /** The credential of the one client whose files are here. That of the members comes last. */
+  private Optional<Path> onlyClient(String ending) {
+    Path folder = top.file().resolveSibling(CLIENTS);
+    if (!top.isFile() || !Files.isDirectory(folder)) {
+      return Optional.empty();
+    }
+    List<Path> found;
+    try (Stream<Path> files = Files.list(folder)) {
+      found =
+          new ArrayList<>(files.filter(file -> file.toString().endsWith(ending)).sorted().toList());
+    } catch (IOException e) {
+      throw new GroupException("cannot list " + folder + ": " + e);
+    }
+    if (found.size() > 1) {
+      found.remove(clientFile(OF_MEMBERS, ending));
+    }
+    if (found.size() > 1) {
+      throw new GroupException(
+          "a client needs a folder with its own credential alone, but there are " + found);
+    }
+    return found.stream().findFirst();
+  }
+
+  /** By name, the state of the certificates that this process has used so far. */
+  public Map<String, TlsSecurity.Validity> validities() {
+    Map<String, TlsSecurity.Validity> all = new TreeMap<>();
+    certificates.forEach((name, security) -> all.put(name, security.validity()));
+    return all;
   }
 
   private Security security(String name) {
@@ -111,8 +203,21 @@ public final class Credentials {
         unused -> {
           String password =
               part.has("password-file") ? Secrets.password(part.path("password-file")) : "";
+          Path stores = part.path("stores");
+          boolean isHere =
+              Stream.of(".crt", ".p12").anyMatch(end -> Files.exists(stores.resolve(name + end)));
+          Path own =
+              isHere || !name.equals(ClientIdentity.SHARED)
+                  ? null
+                  : onlyClient(".key").orElse(null);
           try {
-            return TlsSecurity.ofDirectory(part.path("stores"), name, password.toCharArray());
+            if (own != null) {
+              Path certificate =
+                  own.resolveSibling(String.valueOf(own.getFileName()).replaceFirst("key$", "crt"));
+              return TlsSecurity.ofPem(
+                  certificate, own, stores.resolve("ca.crt"), password.toCharArray());
+            }
+            return TlsSecurity.ofDirectory(stores, name, password.toCharArray());
           } catch (IOException | GeneralSecurityException e) {
             throw new GroupException(String.valueOf(e.getMessage()));
           }

@@ -132,9 +132,15 @@ public final class MachineListFiles {
     GroupFile file = GroupFile.of(group);
     List<Path> files = new ArrayList<>(List.of(group.file()));
     List<String> holders = new ArrayList<>(seat.members());
-    if (group.toleratesLies()) {
-
+    Credentials credentials = file.credentials();
+    credentials.revocationFile().filter(Files::exists).ifPresent(files::add);
+    if (Files.exists(credentials.clientFile(Credentials.OF_MEMBERS, ".key"))) {
+      files.add(credentials.clientFile(Credentials.OF_MEMBERS, ".crt"));
+      files.add(credentials.clientFile(Credentials.OF_MEMBERS, ".key"));
+    } else if (group.toleratesLies()) {
       holders.add("client");
+    }
+    if (group.toleratesLies()) {
       files.addAll(file.byzantineFiles());
       files.addAll(ByzantineGroup.of(group).keyFilesOf(seat));
     } else {

@@ -99,6 +99,26 @@ public final class NoteSignatures {
     return isSigned(keys, ofOrder(keys, order), signature);
   }
 
+  /** An entry of {@link Revocations}, with the signature that the group demands. */
+  public static Revocations.Entry revocation(Group group, String id, String name) {
+    String signature =
+        group.toleratesLies()
+            ? String.join(",", sign(ByzantineGroup.of(group), ofRevocation(id, name), true))
+            : "-";
+    return new Revocations.Entry(id, name, signature);
+  }
+
+  /** Whether the administrator of a Byzantine group has signed a revocation. */
+  public static boolean acceptsRevocation(Group group, Revocations.Entry entry) {
+    return isSigned(
+        ByzantineGroup.of(group), ofRevocation(entry.id(), entry.name()), entry.signature());
+  }
+
+  /** Names no log, because a revocation holds in all successors. */
+  private static Value ofRevocation(String id, String name) {
+    return Value.of("Remora: the administrator revokes " + id + " of " + name);
+  }
+
   private static boolean isSigned(ByzantineGroup keys, Value message, String signature) {
     List<String> links =
         Stream.of(signature.split(",", -1)).filter(link -> link.matches(LINK)).toList();

@@ -47,13 +47,14 @@ public final class Secrets {
     return checked(key, "the key " + file);
   }
 
-  /** The bytes of the clients' token. */
-  static byte[] token(Path file) {
+  /** The token in a client's file. */
+  public static String token(Path file) {
     String text = text(file).strip();
-    if (!text.matches("\\p{XDigit}{64}")) {
-      throw new GroupException(file + " must hold the line that 'remora client token' prints");
+    if (ClientToken.claim(text).isEmpty()) {
+      throw new GroupException(
+          file + " must hold the line that 'remora client token' prints, or 'remora issue' writes");
     }
-    return HexFormat.of().parseHex(text);
+    return text;
   }
 
   /** Returns a key, if it is long enough. */

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.GroupException;
 import org.remora.memory.Archive;
@@ -27,6 +27,7 @@ import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.hash.Sha256;
 import org.remora.memory.platform.Platform;
+import org.remora.socket.ClientIdentity;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
@@ -97,6 +98,10 @@ public final class Starts {
     }
     boolean ownKeys = given.has("key-file") || given.has("tls-store");
     Security security = ownKeys ? given.security() : file.credentials().ofMemory(number);
+    if (security instanceof TlsSecurity && !Platform.current().isSimulated()) {
+      // No replica tells a memory that runs alone.
+      file.credentials().revocationFile().ifPresent(file.credentials().revocations()::watch);
+    }
     Endpoint bound =
         new MemorySettings(own).has("listen")
             ? given.listen()
@@ -114,10 +119,14 @@ public final class Starts {
   }
 
   /**
-   * Refuses replaced members. With its certificate, each would be one more liar in the successor.
+   * Refuses revoked and replaced members. With its certificate, a replaced one would be one more
+   * liar in the successor.
    */
   private static Security current(GroupFile file, Security own) {
-    return own instanceof TlsSecurity tls ? tls.refusing(file.revoked()) : own;
+    Revocations revocations = file.credentials().revocations();
+    return own instanceof TlsSecurity tls
+        ? tls.refusing(file.revoked()).refusingWhen(revocations)
+        : own;
   }
 
   private static Host byzantineMemory(
@@ -263,8 +272,7 @@ public final class Starts {
    */
   public static SocketGuest guest(GroupFile file, @Nullable Signer signer, boolean callerRuns)
       throws IOException {
-    Credentials own = file.credentials();
-    Security security = signer == null ? own.ofTypedClient() : own.ofClient();
+    Security security = file.credentials().ofClient();
     SocketGuest guest =
         SocketGuest.start(file.learners(), current(file, security), signer, callerRuns);
     guest.execute(() -> file.removed().stream().forEach(guest::disconnect));
@@ -286,17 +294,15 @@ public final class Starts {
       GroupFile file,
       Node replica,
       int requestBytesMax,
-      Function<Value, CompletableFuture<Value>> answers)
+      BiFunction<ClientIdentity, Value, CompletableFuture<Value>> answers)
       throws IOException {
-    if (replica instanceof SocketProcess sockets && file.toleratesLies()) {
-      sockets.serveGuests(requestBytesMax, answers);
-    } else if (replica instanceof SocketProcess sockets) {
-      SocketGuest.serveClients(sockets, requestBytesMax, answers);
+    if (replica instanceof SocketProcess sockets) {
+      SocketGuest.serve(sockets, requestBytesMax, answers, !file.toleratesLies());
     }
     if (file.learners(replica.self()).isEmpty()) {
       return null;
     }
-    return SocketGuest.Port.open(
+    return SocketGuest.Port.serve(
         replica,
         file.boundReplica(replica.self(), "learners"),
         current(file, file.credentials().ofReplica(replica.self())),

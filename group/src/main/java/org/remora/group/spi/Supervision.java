@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Member;
+import org.remora.group.config.Revocations;
 import org.remora.memory.ProcessSet;
 
 /** What the admin port shows of a member and does to it, beyond its log. Thread-safe. */
@@ -52,6 +53,13 @@ public abstract class Supervision {
    * Why a task of {@link Member#whileLeading} does not run although the member leads; else empty.
    */
   public abstract String taskTrouble();
+
+  /**
+   * Makes a replica refuse a credential, and pass that on. Completes when it is stored.
+   *
+   * @throws org.remora.group.GroupException if the replica does not accept the entry
+   */
+  public abstract CompletableFuture<@Nullable Void> revoke(Revocations.Entry entry);
 
   /** Empty for a state machine of bytes. */
   public abstract Optional<Service> service();

@@ -3,19 +3,23 @@ package org.remora.admin;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Group;
+import org.remora.group.config.ClientToken;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.Revocations;
 import org.remora.memory.platform.Calls;
 import org.remora.memory.platform.Platform;
-import org.remora.memory.remote.Authentication;
+import org.remora.socket.ClientIdentity;
 
 /**
  * How a replica's HTTP port and its clients authenticate each other. Immutable.
@@ -27,6 +31,8 @@ import org.remora.memory.remote.Authentication;
  *   <li>By mutual TLS 1.3: the replica's certificate names {@code remora:process:P}, where P is its
  *       number. The client's certificate names {@code remora:client}. Both names are URIs among the
  *       subject alternative names.
+ *   <li>A client may have a token or a certificate of its own, with a {@link ClientIdentity}. It
+ *       then reaches only the routes that its role {@linkplain Route#needs permits}.
  *   <li>For clients that are not Remora's: by {@linkplain #ofServer any trusted certificate}, or
  *       {@linkplain #none not at all}.
  * </ul>
@@ -43,10 +49,27 @@ public final class Access {
   /** Whether the clients are other products, which may use TLS 1.2 or have no certificate. */
   final boolean isForeign;
 
+  /** With it, a port also admits the tokens of single clients; null without. */
+  private final byte @Nullable [] key;
+
+  /** Tests the id of a client's credential. */
+  final Predicate<String> revoked;
+
   private Access(
       @Nullable String authorization,
       @Nullable Function<String, SSLContext> contexts,
       boolean isForeign) {
+    this(authorization, contexts, isForeign, null, id -> false);
+  }
+
+  private Access(
+      @Nullable String authorization,
+      @Nullable Function<String, SSLContext> contexts,
+      boolean isForeign,
+      byte @Nullable [] key,
+      Predicate<String> revoked) {
+    this.key = key;
+    this.revoked = revoked;
     this.isForeign = isForeign;
     this.authorization = authorization;
     this.contexts = contexts;
@@ -58,24 +81,31 @@ public final class Access {
    * @throws org.remora.group.GroupException if they cannot be read
    */
   public static Access ofReplica(Group group, int replica) {
-    return of(group, "process-" + replica);
+    String name = "process-" + replica;
+    Revocations revoked = GroupFile.of(group).credentials().revocations();
+    Optional<SSLContext> own = group.tls(name, "clients");
+    if (own.isEmpty()) {
+      byte[] key = group.key().orElseThrow();
+      return new Access(SCHEME + ClientToken.shared(key), null, false, key, revoked);
+    }
+    Function<String, SSLContext> contexts =
+        peer -> peer.equals("client") ? own.get() : group.tls(name, peer).orElseThrow();
+    return new Access(null, contexts, false, null, revoked);
   }
 
   /**
-   * The credentials of a client, as the group defines them.
+   * The credentials of a client: the shared ones if this machine has them, or else those in the
+   * folder {@code clients}.
    *
    * @throws org.remora.group.GroupException if they cannot be read
    */
   public static Access ofClient(Group group) {
-    return of(group, "client");
-  }
-
-  private static Access of(Group group, String name) {
-    Optional<SSLContext> own = group.tls(name);
+    Optional<SSLContext> own = group.tls("client");
     if (own.isEmpty()) {
-      return ofKey(group.key().orElseThrow());
+      return ofToken(GroupFile.of(group).credentials().token().orElseThrow());
     }
-    return ofTls(peer -> peer.equals("client") ? own.get() : group.tls(name, peer).orElseThrow());
+    return ofTls(
+        peer -> peer.equals("client") ? own.get() : group.tls("client", peer).orElseThrow());
   }
 
   /**
@@ -89,8 +119,7 @@ public final class Access {
       throw new IllegalArgumentException(
           "a key of " + key.length + " bytes is too short; at least 16 are needed");
     }
-    byte[] derived = Authentication.hmac(key, "remora clients".getBytes(StandardCharsets.UTF_8));
-    return ofToken(HexFormat.of().formatHex(derived));
+    return ofToken(ClientToken.shared(key));
   }
 
   /** Authentication by the token that {@code remora client token} prints. */
@@ -173,21 +202,22 @@ public final class Access {
     return authorization == null ? request : request.header("Authorization", authorization);
   }
 
-  /** Whether that header has the token. The time does not reveal where the two differ. */
-  boolean admits(@Nullable String header) {
+  /** The client whose token is in that header. The time does not reveal a right token. */
+  Optional<ClientIdentity> client(@Nullable String header) {
     if (authorization == null) {
-      return contexts == null;
+      return Optional.of(ClientIdentity.shared("")).filter(anybody -> contexts == null);
     } else if (header == null || !header.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
-      return false;
+      return Optional.empty();
     }
     String token = header.substring(SCHEME.length()).stripLeading();
-    if (SCHEME.length() + token.length() != authorization.length()) {
-      return false;
+    if (key != null) {
+      return ClientToken.check(key, token);
     }
-    int difference = 0;
-    for (int i = 0; i < token.length(); i++) {
-      difference |= token.charAt(i) ^ authorization.charAt(SCHEME.length() + i);
-    }
-    return difference == 0;
+    return Optional.of(ClientIdentity.shared(""))
+        .filter(any -> MessageDigest.isEqual(bytes(authorization), bytes(SCHEME + token)));
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
   }
 }

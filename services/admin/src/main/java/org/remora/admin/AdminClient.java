@@ -17,6 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -31,6 +33,7 @@ import org.remora.admin.http.FailureText;
 import org.remora.admin.machines.Ports;
 import org.remora.group.Group;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.Revocations;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.platform.Platform;
 
@@ -338,6 +341,36 @@ public final class AdminClient {
       }
       calls.download(path, out, progress);
     }
+  }
+
+  /**
+   * Tells every replica of a revocation, as {@code remora revoke} does. The replicas pass it on.
+   *
+   * @param line a line of the file {@code group.revoked}
+   * @return by replica, why it has not stored the revocation; empty if all have
+   * @throws IllegalArgumentException if the line has another form
+   */
+  public SortedMap<Integer, String> revoke(String line) throws InterruptedException {
+    Revocations.Entry entry = Revocations.Entry.parse(line);
+    String path = RevocationRoute.PATH + entry.name() + "/" + entry.id();
+    Map<String, String> headers = Map.of(RestoreRoute.SIGNATURE, entry.signature());
+    List<AdminCalls.Asked> all = new ArrayList<>();
+    for (int replica = 1; replica <= calls.count(); replica++) {
+      if (!ports().removed().contains(replica)) {
+        all.add(calls.ask(replica, "POST", path, headers, patience));
+      }
+    }
+    SortedMap<Integer, String> failures = new TreeMap<>();
+    for (AdminCalls.Asked asked : all) {
+      try {
+        if (asked.await().isEmpty()) {
+          failures.put(asked.replica, calls.silences.getOrDefault(asked.replica, ""));
+        }
+      } catch (AdminException refused) {
+        failures.put(asked.replica, String.valueOf(refused.getMessage()));
+      }
+    }
+    return failures;
   }
 
   Answer post(String path) throws AdminException, InterruptedException {

@@ -23,11 +23,13 @@ import org.remora.admin.signed.SignedRoutes;
 import org.remora.crash.log.CapturedState;
 import org.remora.group.Member;
 import org.remora.group.StateLimit;
+import org.remora.group.config.GroupFile;
 import org.remora.group.config.NoteSignatures;
 import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
+import org.remora.socket.ClientIdentity;
 
 /**
  * The admin port of one member, for any service on either log. Thread-safe.
@@ -57,6 +59,7 @@ import org.remora.memory.Value;
  * POST /upgrade-service/V      at a typed service: 200 once the group runs version V, or 409. Each
  *                              further /N is a replica that the switch does not wait for
  * POST /reset-time/MILLIS      likewise: sets the agreed time back. MILLIS is the caller's time
+ * POST /revoke/NAME/ID         at a {@link Member}: 200 once it has stored that revocation
  * POST /sessions               200 and the number of a new session, which takes an entry
  * POST /requests               at a Byzantine {@link Member}: answers a {@link SignedClient}
  * GET  /successions/…          likewise: the ends of earlier logs, after a replacement
@@ -64,7 +67,9 @@ import org.remora.memory.Value;
  *
  * <p>The routes after {@code /metrics} answer 501 if the log lacks the feature. Status 503 means
  * that the member had no answer in time; the client should ask again, or ask another member. A
- * request without the credentials of {@link Access} gets 401. {@link HttpPort} names the limits.
+ * request without the credentials of {@link Access} gets 401, and one with too low a role or a
+ * revoked credential 403. A monitor may get health, status, metrics, machines and successions.
+ * {@link HttpPort} names the limits.
  */
 public final class AdminServer implements AutoCloseable {
   private final HttpPort port;
@@ -92,6 +97,8 @@ public final class AdminServer implements AutoCloseable {
     builder.page.add(member);
     Supervision supervision = Supervision.of(member);
     builder.status.supervision = supervision;
+    builder.route(RevocationRoute.of(supervision));
+    builder.status.credentials = GroupFile.of(member.group()).credentials();
     if (supervision.service().isPresent()) {
       new ServiceRoutes(member, supervision).all().forEach(builder::route);
     }
@@ -295,9 +302,12 @@ public final class AdminServer implements AutoCloseable {
       }
       page.measure(log, now -> status.health(now).thenApply(Health::word));
       List<Route> all = new ArrayList<>(new LogRoutes(log).all());
-      all.add(Route.of("GET", "/health", request -> status.health()));
+      all.add(
+          Route.of("GET", "/health", request -> status.health())
+              .needs(ClientIdentity.Role.MONITOR));
       all.add(Route.of("GET", "/ready", request -> status.health()).open());
-      all.add(Route.of("GET", "/status", request -> status.json()));
+      all.add(
+          Route.of("GET", "/status", request -> status.json()).needs(ClientIdentity.Role.MONITOR));
       all.add(page.route());
       RestoreRoute restores =
           new RestoreRoute(

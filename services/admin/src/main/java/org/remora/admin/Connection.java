@@ -32,6 +32,7 @@ import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +45,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.machines.Ports;
 import org.remora.memory.Value;
+import org.remora.socket.ClientIdentity;
 
 /**
  * One connection of an {@link HttpPort}. It serves one request at a time, and every state has a
@@ -110,7 +112,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private long held;
 
   private boolean shookHands;
-  private boolean hasCertificate;
+
+  /** The client that the certificate names; null without one. */
+  private @Nullable ClientIdentity certified;
+
   private boolean authenticated;
   private boolean keepAlive;
   private boolean isHead;
@@ -224,8 +229,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (event instanceof SslHandshakeCompletionEvent handshake) {
       shookHands = handshake.isSuccess();
-      hasCertificate = shookHands && showedCertificate();
-      authenticated = hasCertificate;
+      certified = shookHands ? certifiedClient() : null;
+      authenticated = certified != null;
       if (!shookHands) {
         handshakeFailed(handshake.cause());
       }
@@ -241,12 +246,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private boolean showedCertificate() {
+  private @Nullable ClientIdentity certifiedClient() {
     try {
       SslHandler tls = channel.pipeline().get(SslHandler.class);
-      return tls != null && tls.engine().getSession().getPeerCertificates().length > 0;
+      return tls != null
+              && tls.engine().getSession().getPeerCertificates()[0] instanceof X509Certificate own
+          ? ClientIdentity.of(own).orElse(null)
+          : null;
     } catch (SSLPeerUnverifiedException none) {
-      return false;
+      return null;
     }
   }
 
@@ -313,10 +321,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
     Request request = new Request(head);
     isHead = request.isHead();
     keepAlive = HttpUtil.isKeepAlive(head);
-    boolean admitted =
-        hasCertificate || port.access.admits(head.headers().get(HttpHeaderNames.AUTHORIZATION));
-    authenticated |= admitted;
-    Route route = port.route(request, admitted, channel.remoteAddress());
+    Route route;
+    try {
+      route = port.route(request, certified, channel.remoteAddress());
+    } finally {
+      authenticated |= request.client != null;
+    }
     method = request.method();
     methodsOfRoute = route.methods;
     route.check(request);
@@ -372,7 +382,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         complete.timeoutNanos + complete.request.body().length() * HANDLER_NANOS_PER_BYTE);
     CompletableFuture<Response> answer;
     try {
-      answer = complete.route.handler.handle(complete.request);
+      answer = port.handle(complete.route, complete.request, channel.remoteAddress());
     } catch (HttpException refusal) {
       answer = CompletableFuture.failedFuture(refusal);
     } catch (RuntimeException bug) {

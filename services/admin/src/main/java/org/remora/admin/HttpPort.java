@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -41,10 +42,12 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.config.Audit;
 import org.remora.memory.platform.Calls;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.remote.LogThrottle;
 import org.remora.memory.remote.SilenceTimeout;
+import org.remora.socket.ClientIdentity;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -107,6 +110,8 @@ public final class HttpPort implements AutoCloseable {
             60 * SECOND,
             SECOND);
   }
+
+  private String lastRestore = "";
 
   final Access access;
   final Limits limits;
@@ -360,22 +365,52 @@ public final class HttpPort implements AutoCloseable {
   /**
    * The route of a request whose headers have arrived.
    *
-   * @throws HttpException if there is none, or the client lacks its credentials
+   * @param certified the client that the connection's certificate names; null for none
+   * @throws HttpException if there is none, or the client lacks its credentials or role
    */
-  Route route(Request request, boolean authenticated, Object from) {
+  Route route(Request request, @Nullable ClientIdentity certified, Object from) {
+    ClientIdentity client =
+        certified != null
+            ? certified
+            : access.client(request.header("Authorization").orElse(null)).orElse(null);
+    // For each request, because a connection may outlive a revocation.
+    boolean isRevoked = client != null && access.revoked.test(client.id());
+    request.client = isRevoked ? null : client;
+    request.member = name;
     String first = request.firstSegment();
     Route route = request.restLength() > 0 ? below.get(first) : null;
     if (route == null && request.restLength() <= 1) {
       route = exact.get(first);
     }
-    if (!authenticated && !(route == null ? isForMonitors() : route.open)) {
+    if (request.client == null && !(route == null ? isForMonitors() : route.open)) {
+      if (isRevoked) {
+        String why = "the credential of " + client + " is revoked";
+        Audit.refused(name, why);
+        throw new HttpException(403, why);
+      }
       throw unauthenticated(from);
     }
 
     if (route == null) {
       throw new HttpException(404, "unknown request: " + request.method() + " " + request.path());
+    } else if (!route.open) {
+      request.demand(route.role);
     }
     return route;
+  }
+
+  /** Lets a route answer a complete request. An administrative one is logged before its effect. */
+  CompletableFuture<Response> handle(Route route, Request request, Object from) {
+    if (route.role == ClientIdentity.Role.ADMINISTRATOR && !route.open && !access.isForeign) {
+      // A restore has many pieces and polls, which differ only in their queries.
+      String restore = route.path.equals("/restore") ? request.client + request.path() : "";
+      if (restore.isEmpty() || !restore.equals(lastRestore)) {
+        Audit.action(
+            name, Objects.requireNonNull(request.client), request.line() + " from " + from);
+      }
+      lastRestore = restore;
+    }
+    return route.handler.handle(request);
   }
 
   /** Monitors have no credentials, so a port that serves them tells them that a path is unknown. */

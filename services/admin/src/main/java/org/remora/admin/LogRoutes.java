@@ -16,6 +16,7 @@ import org.remora.log.LeadTransfer;
 import org.remora.log.Log;
 import org.remora.memory.Names;
 import org.remora.memory.Value;
+import org.remora.socket.ClientIdentity;
 
 /** The routes that need a feature of the log. Without the feature they answer 501. */
 final class LogRoutes {
@@ -30,7 +31,7 @@ final class LogRoutes {
 
   List<Route> all() {
     return List.of(
-        Route.of("POST", "/sessions", request -> openSession()),
+        Route.of("POST", "/sessions", request -> openSession()).needs(ClientIdentity.Role.WRITER),
         Route.of("POST", "/members/*", this::change),
         Route.of("POST", "/lead", request -> lead()).timeout(Duration.ofSeconds(12)),
         Route.of("POST", "/log", this::resize).parameters("setting", SETTINGS),

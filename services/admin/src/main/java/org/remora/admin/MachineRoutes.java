@@ -12,6 +12,7 @@ import org.remora.group.Location;
 import org.remora.group.Machines;
 import org.remora.group.Member;
 import org.remora.memory.Value;
+import org.remora.socket.ClientIdentity;
 
 /**
  * The routes of {@link Machines}. A change answers with the machine's number, and then the list.
@@ -25,10 +26,11 @@ final class MachineRoutes {
   static List<Route> of(Member member) {
     return List.of(
         Route.of(
-            "GET",
-            "/machines",
-            request ->
-                CompletableFuture.completedFuture(Response.text(200, member.machines().text()))),
+                "GET",
+                "/machines",
+                request ->
+                    CompletableFuture.completedFuture(Response.text(200, member.machines().text())))
+            .needs(ClientIdentity.Role.MONITOR),
         Route.of("POST", "/machines/*", request -> change(member, request))
             .parameters("host", "card", "port")
             .timeout(Duration.ofSeconds(12)));

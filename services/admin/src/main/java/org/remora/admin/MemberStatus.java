@@ -1,6 +1,7 @@
 package org.remora.admin;
 
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -8,17 +9,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.DetailedStatus;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.group.StateLimit;
+import org.remora.group.config.Credentials;
 import org.remora.group.spi.Supervision;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
 import org.remora.memory.release.Release;
+import org.remora.socket.TlsSecurity;
 
 /**
  * The health and the status of a member, for any service on either log. {@code /health}, {@code
@@ -33,6 +38,9 @@ final class MemberStatus {
 
   /** Null for a log without a member. */
   @Nullable Supervision supervision;
+
+  /** Null for a log without a member. */
+  @Nullable Credentials credentials;
 
   Supplier<Optional<String>> waitsFor = Optional::empty;
   @Nullable Value question;
@@ -69,11 +77,24 @@ final class MemberStatus {
   private Health health(LogStatus status, @Nullable Value answer) {
     Optional<String> ofState =
         answer == null || stateWaitsFor == null ? Optional.empty() : stateWaitsFor.apply(answer);
-    Health health = Health.of(status, waitsFor.get().or(() -> ofState));
-    String task = supervision == null ? "" : supervision.taskTrouble();
-    return task.isEmpty() || !health.word().equals(LogStatus.Health.UP.name())
+    Optional<TlsSecurity.Validity> ending =
+        Stream.ofNullable(credentials)
+            .flatMap(all -> all.validities().values().stream())
+            .filter(validity -> !validity.warning().isEmpty())
+            .min(Comparator.comparing(TlsSecurity.Validity::until));
+    // The log goes on over its open connections, but a new one is refused.
+    Optional<String> expired =
+        ending
+            .filter(
+                validity ->
+                    validity.until().toEpochMilli() < Platform.current().currentTimeMillis())
+            .map(TlsSecurity.Validity::warning);
+    Health health = Health.of(status, waitsFor.get().or(() -> ofState).or(() -> expired));
+    String trouble = supervision == null ? "" : supervision.taskTrouble();
+    trouble = trouble.isEmpty() ? ending.map(TlsSecurity.Validity::warning).orElse("") : trouble;
+    return trouble.isEmpty() || !health.word().equals(LogStatus.Health.UP.name())
         ? health
-        : new Health(LogStatus.Health.DEGRADED.name(), true, task);
+        : new Health(LogStatus.Health.DEGRADED.name(), true, trouble);
   }
 
   private Map<String, Object> fields(@Nullable Value answer) {

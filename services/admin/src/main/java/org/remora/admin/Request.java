@@ -18,8 +18,12 @@ import java.util.Collections;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.remora.group.config.Audit;
 import org.remora.memory.Value;
+import org.remora.socket.ClientIdentity;
 
 /** An HTTP request that has arrived completely. Any thread may read it. */
 public final class Request {
@@ -31,6 +35,10 @@ public final class Request {
   private final int split;
 
   private Value body = Value.EMPTY;
+
+  // The port sets these before a handler sees the request.
+  @Nullable ClientIdentity client;
+  String member = "";
 
   Request(HttpRequest head) {
     this.head = head;
@@ -99,6 +107,46 @@ public final class Request {
       }
     }
     return Collections.unmodifiableMap(parameters);
+  }
+
+  /** The client that has sent this request; empty for an unknown one at an open route. */
+  public Optional<ClientIdentity> client() {
+    return Optional.ofNullable(client);
+  }
+
+  /**
+   * Checks the role of the client.
+   *
+   * @throws HttpException with 403 if it is lower, or the client is unknown
+   */
+  public void demand(ClientIdentity.Role role) {
+    if (client == null || !client.role().includes(role)) {
+      throw forbidden("lacks the role " + role + " for " + method() + " " + firstSegment());
+    }
+  }
+
+  /**
+   * Also checks that a key, or all keys with this beginning, are under the client's prefix.
+   *
+   * @throws HttpException with 403 if not
+   */
+  public void demand(ClientIdentity.Role role, String key) {
+    demand(role);
+    String prefix = Objects.requireNonNull(client).prefix();
+    if (!key.startsWith(prefix)) {
+      throw forbidden("may use only keys that begin with '" + prefix + "'");
+    }
+  }
+
+  private HttpException forbidden(String why) {
+    String text = (client == null ? "an unknown client" : client) + " " + why;
+    Audit.refused(member, text);
+    return new HttpException(403, text);
+  }
+
+  /** The method, the path and the query. */
+  String line() {
+    return method() + " " + path + (query.isEmpty() ? "" : "?" + query);
   }
 
   /** The first header of that name, in any letter case. */

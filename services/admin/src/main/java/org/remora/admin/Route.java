@@ -2,8 +2,10 @@ package org.remora.admin;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
+import org.remora.socket.ClientIdentity;
 
 /**
  * A path of an HTTP port, with its handler and limits. Immutable.
@@ -38,6 +40,7 @@ public final class Route {
 
   // Changed only in a new copy, before it is returned.
   boolean open;
+  ClientIdentity.Role role = ClientIdentity.Role.ADMINISTRATOR;
   List<String> parameters = List.of();
   String parameterNoun = "parameter";
   IntSupplier bodyBytesMax = () -> BODY_BYTES_MAX;
@@ -52,9 +55,9 @@ public final class Route {
   }
 
   /**
-   * A route that needs authentication, takes no parameters and bodies of at most 8 KiB, and answers
-   * 503 if the handler takes longer than 2 seconds. That time doubles, up to 16 seconds, while
-   * handlers succeed late.
+   * A route that needs an administrator, takes no parameters and bodies of at most 8 KiB, and
+   * answers 503 if the handler takes longer than 2 seconds. That time doubles, up to 16 seconds,
+   * while handlers succeed late.
    *
    * @param methods separated by spaces, such as {@code "GET PUT"}; GET includes HEAD
    * @param path one segment, such as {@code /status}. With {@code /*} after it, the route has all
@@ -77,6 +80,7 @@ public final class Route {
   private Route copy() {
     Route copy = new Route(methods, path, hasRest, handler);
     copy.open = open;
+    copy.role = role;
     copy.parameters = parameters;
     copy.parameterNoun = parameterNoun;
     copy.bodyBytesMax = bodyBytesMax;
@@ -89,6 +93,16 @@ public final class Route {
   public Route open() {
     Route copy = copy();
     copy.open = true;
+    return copy;
+  }
+
+  /**
+   * This route for clients with at least this role; others get 403. A handler can demand more with
+   * {@link Request#demand}. A route that needs an administrator logs each request with its author.
+   */
+  public Route needs(ClientIdentity.Role least) {
+    Route copy = copy();
+    copy.role = Objects.requireNonNull(least);
     return copy;
   }
 

@@ -68,8 +68,7 @@ final class SimulatedHttp extends HttpClient {
     request.complete(sent.body);
     CompletableFuture<Response> answer;
     try {
-      boolean isAdmitted = port.access.admits(request.header("Authorization").orElse(null));
-      Route route = port.route(request, isAdmitted, "a simulated machine");
+      Route route = port.route(request, null, "a simulated machine");
       route.check(request);
       if (WITH_THREADS.contains(route.path)) {
         throw new HttpException(501, route.path + " does not run under a seed");
@@ -77,7 +76,7 @@ final class SimulatedHttp extends HttpClient {
       answer =
           Platform.current()
               .orTimeout(
-                  route.handler.handle(request).copy(),
+                  port.handle(route, request, "a simulated machine").copy(),
                   route.timeoutNanos > 0 ? route.timeoutNanos : port.handlers.nanos(port.now()));
     } catch (HttpException refusal) {
       answer = CompletableFuture.failedFuture(refusal);

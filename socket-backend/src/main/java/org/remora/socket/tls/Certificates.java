@@ -6,6 +6,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.hash.Sha256;
 import org.remora.memory.remote.Authentication;
@@ -14,7 +15,20 @@ import org.remora.memory.remote.Authentication;
 public final class Certificates {
   private static final int CHARS_MAX = 100;
 
+  static final String CLIENT = "remora:client";
+
+  /** As an expected peer, this stands for the shared certificate and for those with a role. */
+  static final String ALL_CLIENTS = "remora:clients";
+
+  /** Revokes no certificate. */
+  public static final Predicate<String> NONE = hash -> false;
+
   private Certificates() {}
+
+  /** Whether a URI names the shared certificate of the clients, or one client. */
+  public static boolean isClient(String uri) {
+    return uri.equals(CLIENT) || uri.startsWith(CLIENT + ":");
+  }
 
   /** The {@code remora:} URIs among the subject alternative names. */
   static List<String> uris(X509Certificate certificate) throws CertificateParsingException {

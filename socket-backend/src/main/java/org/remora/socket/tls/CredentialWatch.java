@@ -8,10 +8,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -108,11 +108,11 @@ public final class CredentialWatch {
    *     checks the name
    */
   public SSLContext context(String peer) {
-    return context(peer, Set.of());
+    return context(peer, Certificates.NONE);
   }
 
-  /** As {@link #context(String)}, but it refuses the certificates with these hashes of keys. */
-  public SSLContext context(String peer, Set<String> revoked) {
+  /** As {@link #context(String)}, but it refuses certificates by the hashes of their keys. */
+  public SSLContext context(String peer, Predicate<String> revoked) {
     return new RenewingContext(
         () -> current.context(peer, revoked, !files.isOfMember(), this::peerRefused));
   }
@@ -138,6 +138,11 @@ public final class CredentialWatch {
   /** The current certificate. */
   public X509Certificate certificate() {
     return current.certificate();
+  }
+
+  /** When the current certificate ends, or one that it depends on. */
+  public Instant expiry() {
+    return current.firstExpiry();
   }
 
   /** Names the file and the certificate that expires soon or has expired, as the log does. */

@@ -17,8 +17,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -49,7 +49,7 @@ final class Credentials {
   /** By the peer that they accept. Each has its own sessions, so none resumes another's. */
   private final Map<Accepted, SSLContext> contexts = new ConcurrentHashMap<>();
 
-  private record Accepted(String peer, Set<String> revoked) {}
+  private record Accepted(String peer, Predicate<String> revoked) {}
 
   /** A private key with its certificates. */
   record Key(PrivateKey key, List<X509Certificate> chain) {
@@ -97,7 +97,10 @@ final class Credentials {
 
   /** The context that accepts this peer; see {@link PeerTrust}. */
   SSLContext context(
-      String peer, Set<String> revoked, boolean namesAuthorities, PeerTrust.Refusals refusals) {
+      String peer,
+      Predicate<String> revoked,
+      boolean namesAuthorities,
+      PeerTrust.Refusals refusals) {
     return contexts.computeIfAbsent(
         new Accepted(peer, revoked),
         unused -> {
@@ -123,7 +126,7 @@ final class Credentials {
     all.addAll(further);
     Credentials wider = new Credentials(file, key, chain, all, listsAuthorities, List.of());
     return new CredentialWatch.Managers(
-        chain.get(0), keys[0], new PeerTrust(wider.trust, "", Set.of(), true, refusals));
+        chain.get(0), keys[0], new PeerTrust(wider.trust, "", Certificates.NONE, true, refusals));
   }
 
   X509Certificate certificate() {
@@ -153,7 +156,9 @@ final class Credentials {
       throw error("the private key does not belong to this certificate");
     }
     List<String> uris = Certificates.uris(chain.get(0));
-    if (uri != null && !uris.contains(uri)) {
+    boolean isClient =
+        Certificates.CLIENT.equals(uri) && uris.stream().anyMatch(Certificates::isClient);
+    if (uri != null && !uris.contains(uri) && !isClient) {
       throw error(
           "the certificate must have the URI %s among its subject alternative names, but names %s"
               .formatted(uri, owner()));
@@ -201,7 +206,7 @@ final class Credentials {
   @Nullable String refusalBy(Credentials other) throws CertificateException {
     List<String> uris = Certificates.uris(chain.get(0));
     try {
-      if (!uris.equals(List.of("remora:client"))) {
+      if (uris.size() != 1 || !Certificates.isClient(uris.get(0))) {
         other.trust.checkServerTrusted(array(chain), PeerTrust.TLS_13);
       }
       if (uris.stream().anyMatch(uri -> !uri.startsWith("remora:memory:"))) {
@@ -221,14 +226,7 @@ final class Credentials {
    * @param always30Days whether "soon" is 30 days for a short-lived certificate too
    */
   @Nullable String expiresSoon(Instant now, boolean always30Days) throws CertificateException {
-    List<X509Certificate> all = new ArrayList<>(chain);
-    X509Certificate last = chain.get(chain.size() - 1);
-    // A renewed authority may be listed beside its old certificate.
-    authorities.stream()
-        .filter(each -> each.getSubjectX500Principal().equals(last.getIssuerX500Principal()))
-        .max(Comparator.comparing(each -> each.getNotAfter().toInstant()))
-        .ifPresent(all::add);
-    for (X509Certificate each : all) {
+    for (X509Certificate each : withAuthority()) {
       Instant until = each.getNotAfter().toInstant();
       Duration fifth = Duration.between(each.getNotBefore().toInstant(), until).dividedBy(5);
       Duration ahead = always30Days || fifth.compareTo(WARNING_MAX) > 0 ? WARNING_MAX : fifth;
@@ -238,6 +236,25 @@ final class Credentials {
       }
     }
     return null;
+  }
+
+  /** The end of the certificate, or of one that it depends on. */
+  Instant firstExpiry() {
+    return withAuthority().stream()
+        .map(each -> each.getNotAfter().toInstant())
+        .min(Comparator.naturalOrder())
+        .orElseThrow();
+  }
+
+  private List<X509Certificate> withAuthority() {
+    List<X509Certificate> all = new ArrayList<>(chain);
+    X509Certificate last = chain.get(chain.size() - 1);
+    // A renewed authority may be listed beside its old certificate.
+    authorities.stream()
+        .filter(each -> each.getSubjectX500Principal().equals(last.getIssuerX500Principal()))
+        .max(Comparator.comparing(each -> each.getNotAfter().toInstant()))
+        .ifPresent(all::add);
+    return all;
   }
 
   GeneralSecurityException error(String what) {

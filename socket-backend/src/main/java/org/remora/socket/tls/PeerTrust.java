@@ -8,7 +8,7 @@ import java.security.cert.PKIXReason;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -32,7 +32,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
   private final X509ExtendedTrustManager authorities;
   private final String peer;
-  private final Set<String> revoked;
+  private final Predicate<String> revoked;
   private final boolean namesAuthorities;
   private final Refusals refusals;
 
@@ -40,13 +40,13 @@ final class PeerTrust extends X509ExtendedTrustManager {
    * Creates the trust in one peer, or in a kind of peers.
    *
    * @param peer a URI, or its beginning up to a colon. Empty if the caller checks the name
-   * @param revoked the {@link Certificates#keyHash} of each certificate to refuse
+   * @param revoked tests the {@link Certificates#keyHash} of a certificate
    * @param namesAuthorities see {@link #getAcceptedIssuers}
    */
   PeerTrust(
       X509ExtendedTrustManager authorities,
       String peer,
-      Set<String> revoked,
+      Predicate<String> revoked,
       boolean namesAuthorities,
       Refusals refusals) {
     this.authorities = authorities;
@@ -121,7 +121,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
       // The JDK chooses the alert for the other end by this cause.
       throw new CertificateException(why, e.getCause());
     }
-    if (revoked.contains(Certificates.keyHash(chain[0]))) {
+    if (revoked.test(Certificates.keyHash(chain[0]))) {
       String why =
           "the certificate of "
               + Certificates.owner(chain[0])
@@ -132,13 +132,20 @@ final class PeerTrust extends X509ExtendedTrustManager {
     if (!peer.isEmpty() && Certificates.uris(chain[0]).stream().noneMatch(this::isExpected)) {
       String why =
           "the certificate does not name %s, but %s"
-              .formatted(peer.endsWith(":") ? peer + "N" : peer, Certificates.owner(chain[0]));
+              .formatted(
+                  peer.endsWith(":")
+                      ? peer + "N"
+                      : peer.equals(Certificates.ALL_CLIENTS) ? Certificates.CLIENT : peer,
+                  Certificates.owner(chain[0]));
       refusals.refused(why);
       throw new CertificateException(why);
     }
   }
 
   private boolean isExpected(String uri) {
+    if (peer.equals(Certificates.ALL_CLIENTS)) {
+      return Certificates.isClient(uri);
+    }
     return peer.endsWith(":") ? uri.startsWith(peer) : uri.equals(peer);
   }
 

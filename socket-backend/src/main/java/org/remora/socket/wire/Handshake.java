@@ -118,7 +118,8 @@ public final class Handshake {
    *     earlier release takes for random ones
    * @param session generated anew at each start of the client; 0 to a memory in earlier releases
    * @param first for a link, the number of the oldest message that the sender still has; for a
-   *     memory, 0 or {@link Wire#WANTS_PROGRESS}; for calls, 0 or {@link #AS_CLIENT}
+   *     memory, 0 or {@link Wire#WANTS_PROGRESS}; for calls, 0, {@link #AS_CLIENT}, or the negative
+   *     number of one client
    */
   public record Hello(
       int version,

@@ -23,9 +23,9 @@ public interface SecuredSocket {
   /** The identity in the other end's certificate; null without TLS, or if it names none. */
   @Nullable Identity certified();
 
-  /** The key that a member shares with its group's clients; null if there is none. */
-  byte @Nullable [] clientKey(Identity self);
+  /** The key that a member shares with the client of this number; null if there is none. */
+  byte @Nullable [] clientKey(Identity self, long client);
 
-  /** Whether the other end's certificate is that of the group's clients. */
+  /** Whether the other end's certificate is that of a client of the group. */
   boolean certifiesClient();
 }

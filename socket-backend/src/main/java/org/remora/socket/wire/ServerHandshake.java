@@ -194,8 +194,8 @@ public final class ServerHandshake {
     if (security instanceof PreSharedKeys) {
       // The clients' secret opens the service for guests alone, so a client cannot act as a member.
       key =
-          isGuest && said.first() == Handshake.AS_CLIENT
-              ? connection.socket.clientKey(self)
+          isGuest && said.first() != 0
+              ? connection.socket.clientKey(self, said.first())
               : connection.socket.key(self, said.from());
       if (key == null) {
         return refuse(Handshake.Refusal.NOT_PROVEN);

@@ -24,6 +24,7 @@ import org.remora.admin.Route;
 import org.remora.admin.text.PrometheusText;
 import org.remora.group.Group;
 import org.remora.group.Member;
+import org.remora.group.config.Credentials;
 import org.remora.group.config.GroupFile;
 import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
@@ -32,6 +33,7 @@ import org.remora.memory.Host;
 import org.remora.memory.Value;
 import org.remora.memory.metrics.DiskMetrics;
 import org.remora.memory.release.Release;
+import org.remora.socket.ClientIdentity;
 
 /**
  * The route {@code /metrics} of a replica, learner or memory. The page leaves out a {@link Part}
@@ -55,6 +57,7 @@ public final class MetricsPage {
   private @Nullable Supplier<CompletableFuture<String>> service;
   private Supplier<Map<String, Long>> cardErrors = Map::of;
   private @Nullable Supervision supervision;
+  private @Nullable Credentials credentials;
   private @Nullable String group;
   private @Nullable LogMetrics log;
   private @Nullable PrometheusMeters registry;
@@ -70,6 +73,7 @@ public final class MetricsPage {
       throws IOException {
     MetricsPage page = new MetricsPage("memory", memory.number());
     page.group = group == null ? null : GroupFile.of(group).label();
+    page.credentials = group == null ? null : GroupFile.of(group).credentials();
     page.add(memory);
     return HttpPort.start(
         "memory " + memory.number(), List.of(address), Access.none(), List.of(page.route().open()));
@@ -79,6 +83,7 @@ public final class MetricsPage {
   public void add(Member member) {
     group = GroupFile.of(member.group()).label();
     supervision = Supervision.of(member);
+    credentials = GroupFile.of(member.group()).credentials();
     cardErrors = member.node()::cardErrors;
     member.metrics().ifPresent(meters::add);
     member.storeMetrics().ifPresent(disk -> addDisk(STORE, disk));
@@ -133,6 +138,7 @@ public final class MetricsPage {
       parts.add(new Part("disk", PART_MAX, () -> completedFuture(DiskSpace.text(paths))));
     }
     return Route.of("GET", "/metrics", request -> collect(parts))
+        .needs(ClientIdentity.Role.MONITOR)
         .timeout(METERS_MAX.plus(PART_MAX));
   }
 
@@ -206,6 +212,14 @@ public final class MetricsPage {
               "files",
               Map.of(STORE, store),
               DiskMetrics::neededBytes);
+    }
+    if (credentials != null && !credentials.validities().isEmpty()) {
+      all.gauges(
+          "group_certificate_expiry_seconds",
+          "When a certificate for the group's connections expires, in seconds since 1970",
+          "name",
+          credentials.validities(),
+          validity -> validity.until().getEpochSecond());
     }
     Map<String, Long> ofCard = new TreeMap<>(cardErrors.get());
     if (!ofCard.isEmpty()) {

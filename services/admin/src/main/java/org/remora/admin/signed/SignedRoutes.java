@@ -25,12 +25,15 @@ import org.remora.admin.Route;
 import org.remora.byzantine.log.FinalState;
 import org.remora.group.Group;
 import org.remora.group.Member;
+import org.remora.group.config.Audit;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.SignedRights;
 import org.remora.group.config.Successions;
 import org.remora.log.SignedRequests;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
+import org.remora.socket.ClientIdentity;
 
 /**
  * The routes by which a replica takes signed requests. It also passes on the ends of earlier logs,
@@ -67,13 +70,14 @@ public final class SignedRoutes {
   /** Refuses the unsigned requests of a client that expects the crash log. */
   public static final Route KEYS =
       Route.of(
-          "GET PUT DELETE",
-          "/keys/*",
-          request -> {
-            // Not 404, which a client of the other store would take for a missing key.
-            throw new HttpException(
-                501, "a Byzantine group takes only signed requests: use 'remora client'");
-          });
+              "GET PUT DELETE",
+              "/keys/*",
+              request -> {
+                // Not 404, which a client of the other store would take for a missing key.
+                throw new HttpException(
+                    501, "a Byzantine group takes only signed requests: use 'remora client'");
+              })
+          .needs(ClientIdentity.Role.MONITOR);
 
   static final String SUCCESSIONS = "/successions/";
 
@@ -115,8 +119,42 @@ public final class SignedRoutes {
 
   /** The routes of a running replica. */
   public static List<Route> of(Member member, Access access) {
+    return of(member, access, Keys.NONE);
+  }
+
+  /** The same for a service whose clients may have prefixes. */
+  public static List<Route> of(Member member, Access access, Keys keys) {
     SignedRequests signed = member.log().feature(SignedRequests.class).orElseThrow();
-    return of(member.group(), access, request -> answer(signed.answer(request.body())));
+    GroupFile group = GroupFile.of(member.group());
+    return of(
+        group,
+        access,
+        request -> {
+          if (access.token().isEmpty()) {
+            check(request, SignedRights.of(group, request.body()), keys, member.number());
+          }
+          return answer(signed.answer(request.body()));
+        });
+  }
+
+  /** Finds the key of a command or a question of the store. */
+  public interface Keys {
+    /** For a service without keys, which no client with a prefix may use. */
+    Keys NONE = (bytes, isCommand) -> "";
+
+    /** The key, or the common beginning of all keys that it touches. Any input is safe. */
+    String of(Value bytes, boolean isCommand);
+  }
+
+  private static void check(Request request, SignedRights rights, Keys keys, int replica) {
+    request.demand(rights.role());
+    ClientIdentity client = request.client().orElseThrow();
+    if (rights.role() == ClientIdentity.Role.ADMINISTRATOR) {
+      Audit.action("replica " + replica, client, rights.order());
+    } else if (!client.prefix().isEmpty()) {
+      rights.commands().forEach(each -> request.demand(rights.role(), keys.of(each, true)));
+      rights.questions().forEach(each -> request.demand(rights.role(), keys.of(each, false)));
+    }
   }
 
   private static List<Route> of(Group group, Access access, Route.Handler replica) {
@@ -127,9 +165,13 @@ public final class SignedRoutes {
                 .elsewhere(request)
                 .map(CompletableFuture::completedFuture)
                 .orElseGet(() -> replica.handle(request));
-    Route ends = Route.of("GET", SUCCESSIONS + "*", get -> completedFuture(successions.end(get)));
+    Route ends =
+        Route.of("GET", SUCCESSIONS + "*", get -> completedFuture(successions.end(get)))
+            .needs(ClientIdentity.Role.MONITOR);
     int bytesMax = ByzantineGroup.of(group).log().entryBytes() + REQUEST_BYTES;
-    return List.of(requests(handler, access, bytesMax), withoutToken(ends, access));
+    return List.of(
+        requests(handler, access, bytesMax).needs(ClientIdentity.Role.READER),
+        withoutToken(ends, access));
   }
 
   /**

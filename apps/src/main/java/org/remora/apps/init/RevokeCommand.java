@@ -1,0 +1,245 @@
+package org.remora.apps.init;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.remora.admin.AdminClient;
+import org.remora.admin.signed.Succession;
+import org.remora.admin.text.JsonText;
+import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.OutputFile;
+import org.remora.apps.common.Version;
+import org.remora.apps.group.Revocation;
+import org.remora.group.Group;
+import org.remora.group.config.ClientToken;
+import org.remora.group.config.Credentials;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.NoteSignatures;
+import org.remora.group.config.Revocations;
+import org.remora.group.config.Seat;
+import org.remora.group.config.Secrets;
+import org.remora.socket.ClientIdentity;
+import org.remora.socket.TlsSecurity;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The {@code remora revoke} command: makes a running group refuse credentials for good. */
+@Command(
+    name = "revoke",
+    mixinStandardHelpOptions = true,
+    versionProvider = Version.class,
+    description = "Makes a running group refuse the credential of a client or machine, for good.",
+    sortOptions = false,
+    sortSynopsis = false,
+    usageHelpWidth = 100,
+    footer = {
+      "",
+      "Open connections are refused too. A replica that is down learns of it from the others.",
+      "Exit code: 0 if most replicas have stored it, 1 if not, 2 for bad usage or bad input.",
+      "",
+      "Examples:",
+      "  remora revoke shop orders",
+      "  remora revoke shop machine-2"
+    })
+public final class RevokeCommand implements Callable<Integer> {
+  @Spec private CommandSpec spec;
+
+  @Parameters(index = "0", paramLabel = "DIR", description = "The directory with group.yaml.")
+  private Path directory = Path.of("");
+
+  @Parameters(
+      index = "1..*",
+      arity = "1..*",
+      paramLabel = "NAME",
+      description =
+          "A client of 'remora issue', machine-N, memory-N for one that runs alone, 'client' for"
+              + " the shared token, or the path of a .crt or .token file.")
+  private List<String> names = new ArrayList<>();
+
+  @Option(
+      names = "--patience",
+      paramLabel = "SECONDS",
+      description = "How long to wait for each replica; 10 by default.")
+  private int patience = 10;
+
+  @Option(names = "--json", description = "Prints one JSON object.")
+  private boolean json;
+
+  RevokeCommand() {}
+
+  /** The id of the certificate or token in a file. */
+  static String idOf(Path file) {
+    return file.toString().endsWith(".token")
+        ? ClientToken.claim(Secrets.token(file)).orElseThrow().id()
+        : TlsSecurity.keyHash(Revocation.read(file));
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (patience < 1) {
+      throw new BadInputException("--patience must be at least 1, not " + patience);
+    }
+    Group read = Group.read(directory.resolve(NewGroup.FILE));
+    Credentials credentials = GroupFile.of(read).credentials();
+    Map<String, String> holders = new LinkedHashMap<>();
+    names.forEach(name -> holders.putAll(holders(read, name)));
+    if (credentials.clientRole() != ClientIdentity.Role.ADMINISTRATOR) {
+      throw new BadInputException("only an administrator can revoke; " + directory + " has none");
+    }
+    Group group = read.toleratesLies() ? Succession.newest(read) : read;
+    List<Revocations.Entry> entries = new ArrayList<>();
+    holders.forEach((id, name) -> entries.add(NoteSignatures.revocation(group, id, name)));
+    // First here, so that no new machine gets a list without them.
+    entries.forEach(credentials.revocations()::add);
+    Path file = credentials.revocationFile().orElseThrow();
+    try {
+      credentials.revocations().save(file);
+    } catch (IOException e) {
+      throw OutputFile.notWritable("the revocations", file, OutputFile.reason(e));
+    }
+    AdminClient client = AdminClient.of(group, group.admins(), 1, Duration.ofSeconds(patience));
+    SortedMap<Integer, String> untold = new TreeMap<>();
+    for (Revocations.Entry entry : entries) {
+      untold.putAll(client.revoke(entry.toString()));
+    }
+    boolean holds = 2 * untold.size() < group.replicas().size() - group.removed().size();
+    report(group, entries, untold, holds, file);
+    return holds ? ExitCode.HOLDS : ExitCode.FAILS;
+  }
+
+  /** By id, the holders that one argument stands for. */
+  private Map<String, String> holders(Group group, String name) {
+    Credentials credentials = GroupFile.of(group).credentials();
+    boolean tls = credentials.certificateFile("ca").isPresent();
+    if (name.equals(ClientIdentity.SHARED) && !tls) {
+      return Map.of(credentials.sharedTokenId().orElseThrow(() -> noFile(NewGroup.KEY)), name);
+    }
+    List<Path> files;
+    if (name.matches(".*[.](crt|token)")) {
+      files = List.of(Path.of(name));
+    } else if (name.matches("(machine|memory)-[0-9]{1,4}")) {
+      files = ofMachine(group, name).stream().map(each -> certificate(credentials, each)).toList();
+    } else if (name.equals(ClientIdentity.SHARED)) {
+      files = List.of(certificate(credentials, name));
+    } else {
+      files = List.of(credentials.clientFile(name, tls ? ".crt" : ".token"));
+    }
+    Map<String, String> holders = new LinkedHashMap<>();
+    for (Path file : files) {
+      if (!Files.exists(file)) {
+        throw noFile(file.toString());
+      } else if (tls == file.toString().endsWith(".token")) {
+        throw new BadInputException(
+            file + ": this group uses " + (tls ? "certificates" : "tokens"));
+      }
+      holders.put(idOf(file), holderOf(file));
+      refuseIfNeeded(group, file, idOf(file));
+    }
+    return holders;
+  }
+
+  private static Path certificate(Credentials credentials, String name) {
+    return credentials.certificateFile(name).orElseThrow();
+  }
+
+  private static BadInputException noFile(String name) {
+    return new BadInputException(
+        name + ": no such file. Run this where the credential was made, or give its file's path");
+  }
+
+  private static List<String> ofMachine(Group group, String name) {
+    if (GroupFile.of(group).credentials().certificateFile("ca").isEmpty()) {
+      throw new BadInputException(
+          "without TLS all machines share one key, so change that: docs/operate/certificates.md");
+    }
+    return Succession.seats(group).stream()
+        .filter(seat -> seat.name().equals(name.replace("machine-", "")))
+        .findAny()
+        .orElseThrow(() -> new BadInputException("the group has no " + name))
+        .members();
+  }
+
+  private static String holderOf(Path file) {
+    return file.toString().endsWith(".token")
+        ? ClientToken.claim(Secrets.token(file)).orElseThrow().name()
+        : Holder.nameIn(Authority.certificates(file).get(0));
+  }
+
+  /** Refuses a revocation that would lock the operator out, or that another command does better. */
+  private static void refuseIfNeeded(Group group, Path file, String id) {
+    Credentials credentials = GroupFile.of(group).credentials();
+    if (group.toleratesLies() && holderOf(file).matches("(process|memory)-[0-9]+")) {
+      throw new BadInputException(
+          "a Byzantine machine also has a signing key. 'remora client machine replace' and"
+              + " 'machine remove' revoke all its keys");
+    }
+    List<Path> inUse = new ArrayList<>();
+    credentials.certificateFile(ClientIdentity.SHARED).ifPresent(inUse::add);
+    inUse.add(credentials.clientFile(Credentials.OF_MEMBERS, ".crt"));
+    for (Path own : inUse) {
+      if (Files.exists(own) && idOf(own).equals(id)) {
+        throw new BadInputException(
+            own
+                + " is still in use. Move it and its key away, run 'remora certificates DIR "
+                + holderOf(own)
+                + "', give the new files to their holders, and then revoke the old file");
+      }
+    }
+  }
+
+  private void report(
+      Group group,
+      List<Revocations.Entry> entries,
+      Map<Integer, String> untold,
+      boolean holds,
+      Path file) {
+    List<String> revoked = entries.stream().map(Revocations.Entry::name).toList();
+    boolean hasProcess = revoked.stream().anyMatch(name -> name.matches("process-[0-9]+"));
+    List<String> memories =
+        Succession.seats(group).stream()
+            .filter(seat -> hasProcess && !seat.hasReplica() && !seat.isRemoved())
+            .map(Seat::name)
+            .toList();
+    PrintWriter out = spec.commandLine().getOut();
+    if (json) {
+      out.print(
+          JsonText.line(
+              object -> {
+                InitCommand.strings(object, "revoked", revoked);
+                object.writeBooleanField("stored", holds);
+                object.writeObjectFieldStart("untold");
+                for (Map.Entry<Integer, String> each : untold.entrySet()) {
+                  object.writeStringField(each.getKey().toString(), each.getValue());
+                }
+                object.writeEndObject();
+                InitCommand.strings(object, "copyTo", memories);
+              }));
+    } else {
+      out.println(
+          holds
+              ? "Revoked: " + String.join(", ", revoked) + "."
+              : "Too few replicas have stored the revocation. Run this again when they answer.");
+      untold.forEach((replica, why) -> out.printf("  replica %s was not told: %s%n", replica, why));
+      if (!memories.isEmpty()) {
+        out.printf("Copy %s to %s. No restart is needed.%n", file, String.join(", ", memories));
+      }
+      if (hasProcess && group.isOverRdma()) {
+        out.println("The cards use the shared key, so change that too.");
+      }
+    }
+    out.flush();
+  }
+}

@@ -1,0 +1,60 @@
+package org.remora.byzantine.log;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.byzantine.log.format.Batch;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Operation;
+import org.remora.byzantine.log.format.Poll;
+import org.remora.byzantine.log.format.Request;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+
+/**
+ * What a request to {@link ByzantineReplica#answer} asks for, so that a port can check its sender's
+ * rights. The signature is not checked here. Immutable.
+ *
+ * @param order describes a request that only the administrator may sign; otherwise empty
+ * @param commands for the state machine
+ * @param questions for the state machine. A learner's poll, which can fetch the whole state, has ⊥
+ */
+public record RequestContents(String order, List<Value> commands, List<Value> questions) {
+  /** Copies the lists. */
+  public RequestContents {
+    commands = List.copyOf(commands);
+    questions = List.copyOf(questions);
+  }
+
+  /** Reads any bytes. A malformed request, which every replica refuses, asks for nothing. */
+  public static RequestContents of(ByzantineLog log, Value bytes) {
+    if (Poll.isPoll(bytes)) {
+      return new RequestContents("", List.of(), List.of(Value.BOTTOM));
+    }
+    Config config = log.config();
+    List<Request> parts;
+    try {
+      parts = Batch.parts(Request.decode(bytes), config);
+    } catch (MalformedValueException garbage) {
+      parts = List.of();
+    }
+    String order = "";
+    List<Value> commands = new ArrayList<>();
+    List<Value> questions = new ArrayList<>();
+    for (Request part : parts) {
+      Operation operation = Operation.decode(part.command());
+      if (operation != null) {
+        String signer = ", signed as client " + (part.client() - config.processes());
+        switch (operation.kind()) {
+          case COMMAND -> commands.add(operation.content());
+          case QUESTION -> questions.add(operation.content());
+          case END -> order = "the end of the log" + signer;
+          case FETCH -> order = "a part of the final state" + signer;
+          case CLIENTS -> order = "the table of clients, or a change of it" + signer;
+          case LEAD -> order = "another leader" + signer;
+          case SESSIONS, BATCH -> {}
+        }
+      }
+    }
+    return new RequestContents(order, commands, questions);
+  }
+}
