@@ -1,5 +1,5 @@
 /*
- * A provider of the verbs without a card, for one process: both ends of every connection are in it.
+ * A provider of the verbs without a card. Alone it serves one process; network.c joins several, and adds cables and delay.
  *
  * It takes the place of libibverbs.so.1 and librdmacm.so.1 (LD_LIBRARY_PATH), below the product's own libraries, and does
  * what the verbs' documentation allows a card to do and what Soft-RoCE never does. REMORA_PROVIDER selects that:
@@ -15,7 +15,8 @@
  *   loopback=1  the card has the addresses 127.0.0.1 to 127.0.0.4, which TCP can use too, in place of 10.77.0.1 to 4
  *   instant=1   requests are executed inside the call that posts them, to measure the software above the card
  *
- * A message that finds no buffer waits for the receiver's RNR timer, as on a card.
+ * As on a card, a message that finds no buffer waits for the receiver's RNR timer. A request without an answer is sent again
+ * after the queue pair's resend time, and fails after its retries.
  *
  * And what no card may do, to test the checks that have to notice it:
  *
@@ -45,19 +46,18 @@
 
 enum {
   PACKET = 1024,
+  MESSAGE_PART = 16 * PACKET, /* moved in one step */
   REQUEST_DATA = 56,
   REPLY_DATA = 196,
   REJECT_DATA = 148,
   NETWORK = 0x0A4D0000,  /* 10.77.0.0/24 */
   LOOPBACK = 0x7F000000, /* 127.0.0.0/24 */
   NODES = 4,
+  TIMEOUT_OF_ROUTES = 17, /* the connection manager's default on RoCE */
   REJECTED_NOBODY = 8,
   REJECTED_BY_PEER = 28,
   ALL_RIGHTS = IBV_ACCESS_REMOTE_WRITE | IBV_ACCESS_REMOTE_READ | IBV_ACCESS_REMOTE_ATOMIC,
 };
-
-/* A peer that does not answer is given up after this: a real card takes seconds. */
-static const uint64_t NO_ANSWER_NANOS = 300000000;
 
 /* ---- What is played ---- */
 
@@ -113,11 +113,13 @@ struct mr {
 struct work {
   struct ibv_send_wr wr;
   struct ibv_sge sge;
-  uint8_t *copy; /* of inline data */
+  uint8_t *copy;    /* of inline data, or of a part that another process has sent */
+  uint32_t skipped; /* the bytes before that part */
   uint32_t done;
   bool finished;
   enum ibv_wc_status status;
   uint64_t since, seen;
+  uint64_t posted_at, completes_at; /* 0 without a network */
   struct work *next;
 };
 
@@ -134,8 +136,12 @@ struct qp {
   int used, sends_max, unreported;
   uint32_t inline_max, peer, sends_from, receives_from, access;
   int depth_out, depth_in;
-  uint8_t timeout, traffic_class, rnr_timer;
-  uint64_t resends_at; /* after a message that found no buffer */
+  uint8_t timeout, traffic_class, service_level, rnr_timer, retries, tries;
+  uint16_t machines;   /* the last bytes of the addresses of both ends */
+  uint64_t resends_at; /* after a request that was lost, or found no buffer */
+  int wire;            /* the socket to the peer's process; 0 for none */
+  bool awaits;         /* an answer on that socket */
+  bool moves;          /* its last step did something */
   bool spent; /* it cannot be connected again */
   struct qp *next;
 };
@@ -188,12 +194,35 @@ static long locked;
 static int fail_status;
 static bool fail_applied;
 static bool holds_writes;
-static long doorbells;
+static long doorbells, deliveries;
 static long bytes_read, bytes_moved, bytes_registered;
 
 static struct ibv_device device = {.node_type = IBV_NODE_CA, .transport_type = IBV_TRANSPORT_IB, .name = "played0"};
 static struct ibv_context card, standby;
 static struct ibv_context *addressed = &card;
+
+/*
+ * What network.c puts between the cards; null without it. All are called with the lock. An id without a channel stands for
+ * the other end of a connection.
+ */
+static const struct between {
+  int (*carry)(struct qp *pair, struct work *work); /* as execute, or -1 if the request has arrived in this process */
+  void (*unwire)(struct qp *pair);
+  bool (*listen)(struct id *id);
+  void (*deafen)(struct id *id);
+  struct id *(*dial)(const struct id *id); /* null if nobody listens */
+  void (*tell)(struct id *far, enum rdma_cm_event_type type, const void *data, size_t bytes);
+} *between;
+
+/* When the card's thread must look again; 0 for never. */
+static uint64_t wakes_at;
+
+/* Whether a time is still to come. The card's thread then wakes at it. */
+static bool is_ahead(uint64_t time) {
+  bool ahead = time != 0 && now() < time;
+  wakes_at = ahead && (wakes_at == 0 || time < wakes_at) ? time : wakes_at;
+  return ahead;
+}
 
 /* ---- Completions and events ---- */
 
@@ -230,6 +259,9 @@ static void free_work(struct work *work) {
 
 static void flush(struct qp *pair) {
   pair->qp.state = IBV_QPS_ERR;
+  if (between != NULL) {
+    between->unwire(pair);
+  }
   for (struct work *work = pair->sends; work != NULL; work = pair->sends) {
     complete(pair, pair->qp.send_cq, (struct ibv_wc){.wr_id = work->wr.wr_id, .status = IBV_WC_WR_FLUSH_ERR},
              1 + pair->unreported);
@@ -246,7 +278,7 @@ static void flush(struct qp *pair) {
 
 /* Reports, in order, what has finished. */
 static void retire(struct qp *pair) {
-  while (pair->sends != NULL && pair->sends->finished) {
+  while (pair->sends != NULL && pair->sends->finished && !is_ahead(pair->sends->completes_at)) {
     struct work *work = pair->sends;
     pair->sends = work->next;
     if (work->status != IBV_WC_SUCCESS || (work->wr.send_flags & IBV_SEND_SIGNALED) != 0) {
@@ -286,6 +318,8 @@ static void reset(struct qp *pair) {
   pair->used = 0;
   pair->unreported = 0;
   pair->peer = 0;
+  pair->tries = 0;
+  pair->resends_at = 0;
   pair->qp.state = IBV_QPS_RESET;
 }
 
@@ -416,6 +450,11 @@ static int refuse(struct qp *peer, struct work *work, enum ibv_wc_status status)
   return finish(work, status);
 }
 
+/* The bytes of a request at its sender, from this position. */
+static uint8_t *bytes_of(const struct work *work, uint32_t from) {
+  return work->copy != NULL ? work->copy + (from - work->skipped) : (uint8_t *)(uintptr_t)work->sge.addr + from;
+}
+
 static int atomic(struct qp *pair, struct qp *peer, struct work *work) {
   uint64_t at = work->wr.wr.atomic.remote_addr;
   if (play.atomics == 0 || (at & 7) != 0 || (peer->access & IBV_ACCESS_REMOTE_ATOMIC) == 0) {
@@ -424,7 +463,7 @@ static int atomic(struct qp *pair, struct qp *peer, struct work *work) {
   if (!opens(peer->qp.pd, work->wr.wr.atomic.rkey, at, 8, IBV_ACCESS_REMOTE_ATOMIC)) {
     return refuse(peer, work, IBV_WC_REM_ACCESS_ERR);
   }
-  if (!opens(pair->qp.pd, work->sge.lkey, work->sge.addr, 8, IBV_ACCESS_LOCAL_WRITE)) {
+  if (work->copy == NULL && !opens(pair->qp.pd, work->sge.lkey, work->sge.addr, 8, IBV_ACCESS_LOCAL_WRITE)) {
     return finish(work, IBV_WC_LOC_PROT_ERR);
   }
   uint64_t *word = (uint64_t *)(uintptr_t)at;
@@ -441,7 +480,7 @@ static int atomic(struct qp *pair, struct qp *peer, struct work *work) {
   if (after != before) {
     __atomic_store_n(word, after, __ATOMIC_RELEASE);
   }
-  copy((void *)(uintptr_t)work->sge.addr, &before, 8);
+  copy(bytes_of(work, 0), &before, 8);
   return finish(work, IBV_WC_SUCCESS);
 }
 
@@ -463,6 +502,7 @@ static bool is_not_ready(struct qp *pair, const struct qp *peer) {
 static void deliver(struct qp *peer, const struct ibv_send_wr *wr, uint32_t bytes) {
   struct receive *receive = peer->receives;
   end_lingering(peer, NULL, 0);
+  deliveries++;
   peer->receives = receive->next;
   complete(peer, peer->qp.recv_cq,
            (struct ibv_wc){.wr_id = receive->wr.wr_id,
@@ -491,7 +531,7 @@ static int transfer(struct qp *pair, struct qp *peer, struct work *work) {
   }
   uint32_t bytes = length - work->done < PACKET ? length - work->done : PACKET;
   uint8_t *there = (uint8_t *)(uintptr_t)remote + work->done;
-  uint8_t *here = (work->copy != NULL ? work->copy : (uint8_t *)(uintptr_t)work->sge.addr) + work->done;
+  uint8_t *here = bytes_of(work, work->done);
   bool delivers = work->wr.opcode == IBV_WR_RDMA_WRITE_WITH_IMM && work->done + bytes == length;
   if (delivers && is_not_ready(pair, peer)) {
     return 2;
@@ -514,13 +554,17 @@ static int message(struct qp *pair, struct qp *peer, struct work *work) {
   if (is_not_ready(pair, peer)) {
     return 2; /* it is sent again until there is a buffer */
   }
-  uint32_t bytes = work->wr.num_sge == 0 ? 0 : work->sge.length;
-  if (receive->sge.length < bytes) {
+  uint32_t length = work->sge.length;
+  if (receive->sge.length < length) {
     return refuse(peer, work, IBV_WC_REM_INV_REQ_ERR);
   }
-  memcpy((void *)(uintptr_t)receive->sge.addr,
-         work->copy != NULL ? (void *)work->copy : (void *)(uintptr_t)work->sge.addr, bytes);
-  deliver(peer, &work->wr, bytes);
+  uint32_t bytes = length - work->done < MESSAGE_PART ? length - work->done : MESSAGE_PART;
+  memcpy((uint8_t *)(uintptr_t)receive->sge.addr + work->done, bytes_of(work, work->done), bytes);
+  work->done += bytes;
+  if (work->done < length) {
+    return 1;
+  }
+  deliver(peer, &work->wr, length);
   return finish(work, IBV_WC_SUCCESS);
 }
 
@@ -529,25 +573,48 @@ static bool is_read_or_atomic(const struct work *work) {
          work->wr.opcode == IBV_WR_ATOMIC_FETCH_AND_ADD;
 }
 
-/* One step of a request: 0 if there is nothing to do, 1 if it was done, 2 if it has to wait. */
-static int execute(struct qp *pair, struct qp *peer, struct work *work) {
-  if (peer == NULL) {
-    work->since = work->since == 0 ? now() : work->since;
-    return now() - work->since < NO_ANSWER_NANOS ? 2 : finish(work, IBV_WC_RETRY_EXC_ERR);
+static bool is_send(const struct work *work) {
+  return work->wr.opcode == IBV_WR_SEND || work->wr.opcode == IBV_WR_SEND_WITH_IMM;
+}
+
+/* One step of a request that has reached its peer. */
+static int apply(struct qp *pair, struct qp *peer, struct work *work) {
+  return is_send(work)                                                ? message(pair, peer, work)
+         : is_write(&work->wr) || work->wr.opcode == IBV_WR_RDMA_READ ? transfer(pair, peer, work)
+                                                                      : atomic(pair, peer, work);
+}
+
+/* A request got no answer. */
+static int lose(struct qp *pair, struct work *work) {
+  if (pair->tries++ > pair->retries) {
+    return finish(work, IBV_WC_RETRY_EXC_ERR);
   }
-  if (pair->resends_at != 0 && now() < pair->resends_at) {
-    return 2;
+  pair->resends_at = now() + (4096ULL << (pair->timeout != 0 ? pair->timeout : TIMEOUT_OF_ROUTES));
+  return 2;
+}
+
+/* One step of a request: 0 if there is nothing to do until a timer or an answer, 1 if it was done, 2 to try again soon. */
+static int execute(struct qp *pair, struct qp *peer, struct work *work) {
+  if (is_ahead(pair->resends_at)) {
+    return 0;
   }
   pair->resends_at = 0;
-  if (work->wr.opcode == IBV_WR_SEND || work->wr.opcode == IBV_WR_SEND_WITH_IMM) {
+  int carried = between == NULL ? -1 : between->carry(pair, work);
+  if (carried >= 0) {
+    return carried;
+  }
+  if (peer == NULL) {
+    return lose(pair, work);
+  }
+  pair->tries = 0;
+  if (is_send(work)) {
     return message(pair, peer, work);
   }
   int status = fail_status;
   if (status != 0) {
     fail_status = 0;
     while (fail_applied && !work->finished) {
-      (void)(is_read_or_atomic(work) && work->wr.opcode != IBV_WR_RDMA_READ ? atomic(pair, peer, work)
-                                                                           : transfer(pair, peer, work));
+      (void)apply(pair, peer, work);
     }
     flush(peer);
     return finish(work, (enum ibv_wc_status)status);
@@ -559,7 +626,7 @@ static int execute(struct qp *pair, struct qp *peer, struct work *work) {
   if (is_read_or_atomic(work) && pair->depth_out > peer->depth_in && in_flight > peer->depth_in) {
     return refuse(peer, work, IBV_WC_REM_INV_REQ_ERR);
   }
-  return is_write(&work->wr) || work->wr.opcode == IBV_WR_RDMA_READ ? transfer(pair, peer, work) : atomic(pair, peer, work);
+  return apply(pair, peer, work);
 }
 
 static int step(struct qp *pair) {
@@ -567,14 +634,16 @@ static int step(struct qp *pair) {
   while (work != NULL && work->finished && work->status == IBV_WC_SUCCESS) {
     work = work->next;
   }
-  if (pair->qp.state != IBV_QPS_RTS || work == NULL) {
+  if (pair->qp.state != IBV_QPS_RTS || work == NULL || work->finished) {
+    retire(pair);
     return 0;
   }
   if (holds_writes && is_write(&work->wr)) {
     return 2;
   }
   struct work *first = work;
-  while (play.reads != 0 && !work->finished && is_read_or_atomic(work) && draw(4) != 0) {
+  struct qp *peer = answering(pair);
+  while (play.reads != 0 && peer != NULL && !work->finished && is_read_or_atomic(work) && draw(4) != 0) {
     struct work *next = work->next;
     while (next != NULL && (next->finished || next->wr.opcode == IBV_WR_RDMA_READ)) {
       next = next->next;
@@ -584,16 +653,13 @@ static int step(struct qp *pair) {
     }
     work = next;
   }
-  struct qp *peer = answering(pair);
   int did = execute(pair, peer, work);
   /* The peer answers in order: first the reads and atomics before the request that it refuses. */
   while (work->finished && work->status != IBV_WC_SUCCESS && first != work) {
     if (first->finished) {
       first = first->next;
     } else {
-      (void)(peer == NULL                           ? finish(first, IBV_WC_RETRY_EXC_ERR)
-             : first->wr.opcode == IBV_WR_RDMA_READ ? transfer(pair, peer, first)
-                                                    : atomic(pair, peer, first));
+      (void)(work->status == IBV_WC_RETRY_EXC_ERR ? finish(first, work->status) : apply(pair, peer, first));
     }
   }
   retire(pair);
@@ -621,8 +687,10 @@ static void *run(void *unused) {
   for (;;) {
     bool worked = false;
     bool waits = land_due(NULL);
+    wakes_at = 0;
     for (struct qp *pair = pairs; pair != NULL; pair = pair->next) {
-      int did = pair->sends == NULL ? 0 : draw(4) == 0 ? 2 : step(pair); /* pairs run at different speeds */
+      int did = pair->sends == NULL ? 0 : pair->moves && draw(4) == 0 ? 2 : step(pair); /* pairs run at different speeds */
+      pair->moves = did != 0;
       worked |= did == 1;
       waits |= did == 2;
     }
@@ -634,6 +702,9 @@ static void *run(void *unused) {
       pthread_mutex_unlock(&lock);
       usleep(20);
       pthread_mutex_lock(&lock);
+    } else if (wakes_at != 0) {
+      struct timespec until = {.tv_sec = (time_t)(wakes_at / 1000000000), .tv_nsec = (long)(wakes_at % 1000000000)};
+      pthread_cond_clockwait(&posted, &lock, CLOCK_MONOTONIC, &until);
     } else {
       pthread_cond_wait(&posted, &lock);
     }
@@ -672,7 +743,7 @@ static int req_notify_cq(struct ibv_cq *cq, int solicited) {
 /* Executes a permitted read or write at once, if nothing is before it; false if it must be queued. With the lock. */
 static bool is_instant(struct qp *pair, const struct ibv_send_wr *wr) {
   bool write = wr->opcode == IBV_WR_RDMA_WRITE;
-  if (play.instant == 0 || pair->sends != NULL || pair->qp.state != IBV_QPS_RTS || (!write && wr->opcode != IBV_WR_RDMA_READ)) {
+  if (play.instant == 0 || between != NULL || pair->sends != NULL || pair->qp.state != IBV_QPS_RTS || (!write && wr->opcode != IBV_WR_RDMA_READ)) {
     return false;
   }
   struct qp *peer = answering(pair);
@@ -717,6 +788,8 @@ static int post_send(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_send_
     } else if (!is_instant(pair, wr)) {
       struct work *work = calloc(1, sizeof *work);
       work->wr = *wr;
+      work->posted_at = between == NULL ? 0 : now();
+      pair->moves = true;
       if (wr->num_sge != 0) {
         work->sge = *wr->sg_list;
       }
@@ -836,6 +909,7 @@ int ibv_close_device(struct ibv_context *context) {
 int ibv_query_device(struct ibv_context *context, struct ibv_device_attr *attr) {
   (void)context;
   memset(attr, 0, sizeof *attr);
+  attr->vendor_id = 1; /* Soft-RoCE has none */
   attr->max_mr_size = 1UL << 40;
   attr->max_qp = attr->max_cq = attr->max_mr = attr->max_pd = 1 << 16;
   attr->max_qp_wr = 1 << 14;
@@ -1038,6 +1112,9 @@ int ibv_modify_qp(struct ibv_qp *qp, struct ibv_qp_attr *attr, int mask) {
     pair->receives_from = (mask & IBV_QP_RQ_PSN) != 0 ? attr->rq_psn : pair->receives_from;
     pair->sends_from = (mask & IBV_QP_SQ_PSN) != 0 ? attr->sq_psn : pair->sends_from;
     pair->timeout = (mask & IBV_QP_TIMEOUT) != 0 ? attr->timeout : pair->timeout;
+    pair->retries = (mask & IBV_QP_RETRY_CNT) != 0 ? attr->retry_cnt : pair->retries;
+    pair->machines = (mask & IBV_QP_AV) != 0 ? attr->ah_attr.dlid : pair->machines;
+    pair->service_level = (mask & IBV_QP_AV) != 0 ? attr->ah_attr.sl : pair->service_level;
     pair->rnr_timer = (mask & IBV_QP_MIN_RNR_TIMER) != 0 ? attr->min_rnr_timer : pair->rnr_timer;
     pair->traffic_class = (mask & IBV_QP_AV) != 0 ? attr->ah_attr.grh.traffic_class : pair->traffic_class;
     pair->depth_out = (mask & IBV_QP_MAX_QP_RD_ATOMIC) != 0 ? attr->max_rd_atomic : pair->depth_out;
@@ -1093,6 +1170,10 @@ void ibv_ack_async_event(struct ibv_async_event *event) { (void)event; }
 
 static void tell(struct id *id, enum rdma_cm_event_type type, int status, struct id *listening, const void *data,
                  size_t bytes, size_t padded) {
+  if (id->id.channel == NULL) {
+    between->tell(id, type, data, bytes);
+    return;
+  }
   struct event *event = calloc(1, sizeof *event);
   event->event.id = &id->id;
   event->event.listen_id = listening == NULL ? NULL : &listening->id;
@@ -1148,7 +1229,7 @@ static void part(struct id *id, const void *data, size_t bytes) {
   id->peer = NULL;
   if (peer != NULL) {
     peer->peer = NULL;
-    if (peer->state == CONNECTING) {
+    if (peer->state == CONNECTING || peer->id.channel == NULL) {
       tell(peer, RDMA_CM_EVENT_REJECTED, REJECTED_BY_PEER, NULL, data, bytes, bytes > 0 ? REJECT_DATA : 0);
     } else if (peer->state == CONNECTED) {
       tell(peer, RDMA_CM_EVENT_DISCONNECTED, 0, NULL, NULL, 0, 0);
@@ -1163,6 +1244,9 @@ int rdma_destroy_id(struct rdma_cm_id *cm_id) {
   struct id *id = (struct id *)cm_id;
   pthread_mutex_lock(&lock);
   part(id, NULL, 0);
+  if (between != NULL && id->state == LISTENING) {
+    between->deafen(id);
+  }
   for (struct event **at = &((struct channel *)cm_id->channel)->events; *at != NULL;) {
     struct event *event = *at;
     eventfd_t count;
@@ -1224,9 +1308,11 @@ int rdma_bind_addr(struct rdma_cm_id *id, struct sockaddr *address) {
 int rdma_listen(struct rdma_cm_id *id, int backlog) {
   (void)backlog;
   pthread_mutex_lock(&lock);
-  ((struct id *)id)->state = LISTENING;
+  bool listens = between == NULL || between->listen((struct id *)id);
+  ((struct id *)id)->state = listens ? LISTENING : NEW;
   pthread_mutex_unlock(&lock);
-  return 0;
+  errno = listens ? 0 : EADDRINUSE;
+  return listens ? 0 : -1;
 }
 
 int rdma_resolve_addr(struct rdma_cm_id *id, struct sockaddr *source, struct sockaddr *to, int ms) {
@@ -1297,10 +1383,10 @@ int rdma_connect(struct rdma_cm_id *cm_id, struct rdma_conn_param *param) {
     host = host->next;
   }
   id->state = CONNECTING;
-  if (host == NULL) {
+  struct id *request = between != NULL ? between->dial(id) : host != NULL ? create(host->id.channel) : NULL;
+  if (request == NULL) {
     tell(id, RDMA_CM_EVENT_REJECTED, REJECTED_NOBODY, NULL, NULL, 0, 0);
   } else {
-    struct id *request = create(host->id.channel);
     request->state = REQUESTED;
     request->id.verbs = &card;
     request->id.port_num = 1;
@@ -1354,6 +1440,11 @@ int rdma_disconnect(struct rdma_cm_id *id) {
   return 0;
 }
 
+static uint16_t machines_of(const struct id *id) {
+  const struct rdma_addr *both = &id->id.route.addr;
+  return (uint16_t)((ntohl(both->src_sin.sin_addr.s_addr) & 255) << 8 | (ntohl(both->dst_sin.sin_addr.s_addr) & 255));
+}
+
 int rdma_init_qp_attr(struct rdma_cm_id *cm_id, struct ibv_qp_attr *attr, int *mask) {
   struct id *id = (struct id *)cm_id;
   *mask = IBV_QP_STATE;
@@ -1364,10 +1455,12 @@ int rdma_init_qp_attr(struct rdma_cm_id *cm_id, struct ibv_qp_attr *attr, int *m
     attr->dest_qp_num = id->peer_number;
     attr->rq_psn = id->peer_sequence;
     attr->ah_attr.grh.traffic_class = id->traffic_class;
+    attr->ah_attr.dlid = machines_of(id);
     *mask |= IBV_QP_DEST_QPN | IBV_QP_RQ_PSN | IBV_QP_AV | IBV_QP_PATH_MTU;
   } else {
     attr->sq_psn = id->own_sequence;
     attr->timeout = id->timeout;
+    attr->retry_cnt = 6;
     *mask |= IBV_QP_SQ_PSN | IBV_QP_TIMEOUT | IBV_QP_RETRY_CNT;
   }
   return 0;
@@ -1510,7 +1603,20 @@ static long count_spares(void) {
   return found;
 }
 
+JNIEXPORT jint JNICALL Java_org_remora_tests_verbs_PlayedCard_pairsAtLevel(JNIEnv *env, jclass type, jint level) {
+  (void)env;
+  (void)type;
+  jint count = 0;
+  pthread_mutex_lock(&lock);
+  for (struct qp *pair = pairs; pair != NULL; pair = pair->next) {
+    count += pair->qp.state == IBV_QPS_RTS && pair->service_level == level;
+  }
+  pthread_mutex_unlock(&lock);
+  return count;
+}
+
 COUNTER(doorbells, doorbells)
+COUNTER(deliveries, deliveries)
 COUNTER(bytesRead, bytes_read)
 COUNTER(bytesMoved, bytes_moved)
 COUNTER(bytesRegistered, bytes_registered)

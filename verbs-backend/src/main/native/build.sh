@@ -67,4 +67,4 @@ build() {
 }
 
 build libdisni.so disni.c -libverbs -lrdmacm
-build libremora-verbs.so verbs.c -libverbs -lrdmacm
+build libremora-verbs.so verbs.c -libverbs -lrdmacm -ldl

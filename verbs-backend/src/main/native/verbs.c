@@ -5,6 +5,7 @@
  */
 #include "remora.h"
 
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <infiniband/verbs.h>
 #include <poll.h>
@@ -297,10 +298,10 @@ NAT(void, resetQp)(JNIEnv *env, jclass type, jlong qp) {
 /*
  * Connects a queue pair to the peer's of that number, on the path of an established connection id and without the
  * connection manager. A used one is reset first. Sequences are of 24 bits; timeout is the exponent of 4 us.
- * The peer answers at most peer_depth reads and atomics at once.
+ * The peer answers at most peer_depth reads and atomics at once. A negative service level keeps that of the path.
  */
 NAT(void, restartQp)(JNIEnv *env, jclass type, jlong id, jlong qp, jint access, jint peer_number, jint peer_sequence,
-                     jint own_sequence, jint depth, jint peer_depth, jint timeout) {
+                     jint own_sequence, jint depth, jint peer_depth, jint timeout, jint service_level) {
   (void)type;
   if (!present(env, "ibv_modify_qp", id) || !present(env, "ibv_modify_qp", qp)) {
     return;
@@ -326,6 +327,7 @@ NAT(void, restartQp)(JNIEnv *env, jclass type, jlong id, jlong qp, jint access, 
     code = rdma_init_qp_attr(path, &attr, &mask) != 0 ? errno : 0;
   }
   if (code == 0) {
+    attr.ah_attr.sl = service_level < 0 ? attr.ah_attr.sl : (uint8_t)(service_level & 15);
     attr.dest_qp_num = (uint32_t)peer_number & 0xFFFFFF;
     attr.rq_psn = (uint32_t)peer_sequence & 0xFFFFFF;
     attr.max_dest_rd_atomic = depth_of(pair->context, depth, 0);
@@ -346,6 +348,15 @@ NAT(void, restartQp)(JNIEnv *env, jclass type, jlong id, jlong qp, jint access, 
                              IBV_QP_RNR_RETRY);
   }
   check(env, "ibv_modify_qp", code);
+}
+
+/* Whether the driver confirms that the bytes of a write land in order. Before version 36, libibverbs cannot ask it. */
+NAT(jboolean, placesInOrder)(JNIEnv *env, jclass type, jlong qp) {
+  (void)type;
+  int (*query)(struct ibv_qp *, enum ibv_wr_opcode, uint32_t) = NULL;
+  void *found = dlsym(RTLD_DEFAULT, "ibv_query_qp_data_in_order");
+  memcpy(&query, &found, sizeof found);
+  return present(env, "ibv_query_qp_data_in_order", qp) && query != NULL && query(pointer(qp), IBV_WR_RDMA_WRITE, 0) == 1;
 }
 
 NAT(void, setQpAccess)(JNIEnv *env, jclass type, jlong qp, jint access) {

@@ -239,7 +239,7 @@ final class HostPeer implements AutoCloseable {
    *
    * @param noticing whether the process can send notices
    */
-  void open(int pairNumber, int sequence, int own, int timeout, boolean noticing)
+  void open(int pairNumber, int sequence, int own, Tuning tuning, boolean noticing)
       throws IOException {
     if (opened) {
       // From here on, nothing that was sent to the previous queue pair takes effect.
@@ -247,7 +247,7 @@ final class HostPeer implements AutoCloseable {
       createData();
     }
     QueuePair pair = data();
-    pair.restart(id, Access.REMOTE_ALL, pairNumber, sequence, own, timeout);
+    pair.restart(id, Access.REMOTE_ALL, pairNumber, sequence, own, tuning.prepare(pair));
     if (noticing && notices != null) {
       Objects.requireNonNull(sender).open();
       window = notices.window;
@@ -259,6 +259,10 @@ final class HostPeer implements AutoCloseable {
     out.putInt(card.readsMax()).put((byte) 1).put(journal.storage()).putLong(journal.start);
     out.putLong(shown == null ? 0 : shown.token());
     send(out.put((byte) (journal.forcesEachWrite() ? 1 : 0)).putInt(window).flip());
+  }
+
+  boolean placesInOrder() throws IOException {
+    return data().placesInOrder();
   }
 
   /** Lets the process poll without the card, if it is in this JVM. */

@@ -128,6 +128,7 @@ final class HostServer {
 
   final RegionChanges changes;
   private int generations;
+  private boolean hasToldOrder;
 
   /** The processes that were reported as beyond {@link #processes}. */
   private final BitSet beyond = new BitSet();
@@ -141,8 +142,6 @@ final class HostServer {
   private volatile @Nullable Throwable failure;
 
   HostServer(MemoryHost.Settings settings) throws IOException {
-    tuning = settings.tuning;
-    connections.use(tuning.path());
     number = settings.number;
     reportsRestarts = settings.firstStartFile != null;
     processes = Math.max(settings.processes, settings.growsTo);
@@ -166,6 +165,8 @@ final class HostServer {
       id = connections.listen(at, BACKLOG);
       address = connections.localAddress(id);
       card = connections.card(id);
+      tuning = settings.tuning.on(card);
+      connections.use(tuning.path());
       keepsSpares = Registrations.allowsSpares(card);
       regions =
           new HostedRegions(
@@ -532,7 +533,14 @@ final class HostServer {
     journal.opens(peer.process, names != HostMessages.NAMES_NOTHING);
     long began = loop.now();
     boolean noticing = names >= HostMessages.NAMES_BY_NOTICES;
-    peer.open(pairNumber, sequence, random.nextInt(1 << 24), tuning.path().timeout(), noticing);
+    peer.open(pairNumber, sequence, random.nextInt(1 << 24), tuning, noticing);
+    if (!hasToldOrder) {
+      hasToldOrder = true;
+      LOG.info(
+          "memory {}: the card's driver {} that the bytes of a write land in order",
+          number,
+          peer.placesInOrder() ? "confirms" : "does not tell");
+    }
     pace.charge(peer.process, began, loop.now());
   }
 

@@ -192,7 +192,7 @@ public final class MemoryHost implements Host {
       return this;
     }
 
-    /** The spin time and the resend time; {@link Tuning#DEFAULT} by default. */
+    /** The spin time, resend time and service level; {@link Tuning#DEFAULT} by default. */
     public Settings tuning(Tuning chosen) {
       tuning = Objects.requireNonNull(chosen);
       return this;

@@ -1,7 +1,9 @@
 package org.remora.verbs;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -149,6 +151,18 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
         new Problem(card.getFileName() + why, "use RoCE v2 or InfiniBand, or the transport tcp"));
   }
 
+  /**
+   * An IPv4 address of the card that has this directory in sysfs. On InfiniBand the port does not
+   * know it, because it belongs to an interface of IPoIB on the same device.
+   */
+  static Optional<InetAddress> addressOverInfiniBand(Path card) throws IOException {
+    return NetworkInterface.networkInterfaces()
+        .filter(each -> Files.exists(card.resolve("device/net").resolve(each.getName())))
+        .flatMap(NetworkInterface::inetAddresses)
+        .filter(Inet4Address.class::isInstance)
+        .findFirst();
+  }
+
   /** Uses a card as a memory's host and its processes do. */
   private static void tryOut(Device device, List<Problem> problems) {
     Optional<String> address =
@@ -157,11 +171,14 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
             .flatMap(port -> port.addresses().stream())
             .filter(gid -> gid.startsWith(IPV4))
             .findFirst();
-    if (address.isEmpty()) {
-      return; // on InfiniBand the port does not know its IPv4 address
-    }
     try {
-      CardTrial.run(InetAddress.getByName(address.get().substring(IPV4.length())));
+      Optional<InetAddress> found =
+          address.isPresent()
+              ? Optional.of(InetAddress.getByName(address.get().substring(IPV4.length())))
+              : addressOverInfiniBand(DEVICES.resolve(device.name()));
+      if (found.isPresent()) {
+        CardTrial.run(found.get());
+      }
     } catch (IOException e) {
       problems.add(
           new Problem(
@@ -190,7 +207,7 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
         advice.add(
             new Problem(
                 device.name() + " may place writes out of order if the subnet has adaptive routing",
-                "turn it off for Remora's service level: for OpenSM, clear its bit in ar_sl_mask"));
+                "set rdma.service-level to a level without it: for OpenSM, one that ar_sl_mask lacks"));
       }
       if (!device.atomics()) {
         advice.add(

@@ -4,9 +4,7 @@ import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +17,6 @@ import org.remora.memory.remote.RemoteConnection;
 import org.remora.memory.remote.RemoteMemory;
 import org.remora.verbs.access.OperationBuffers;
 import org.remora.verbs.access.WorkId;
-import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.ConnectionEvent;
 import org.slf4j.Logger;
@@ -55,11 +52,6 @@ final class VerbsConnection implements RemoteConnection {
   private static final Logger LOG = LoggerFactory.getLogger(VerbsConnection.class);
 
   /**
-   * Most requests to the host in flight; fewer than its buffers, so that none waits for a buffer.
-   */
-  private static final int REQUESTS = Mailbox.SLOTS / 2;
-
-  /**
    * Most operations that wait here. Changes of permission overtake reads and writes that wait, for
    * each change may break the queue pair.
    */
@@ -78,15 +70,7 @@ final class VerbsConnection implements RemoteConnection {
   /** The regions as the host has described them on this connection. */
   private final Geometries regions = new Geometries();
 
-  /** Requests to the host in flight, by ticket. */
-  private final Map<Integer, VerbsOperation> requests = new HashMap<>();
-
-  private final ArrayDeque<VerbsOperation> requestsWaiting = new ArrayDeque<>();
-
-  private int tickets;
-
-  /** Definitions in flight. The host answers them in order. */
-  private final ArrayDeque<VerbsOperation> definitions = new ArrayDeque<>();
+  private final HostRequests requests;
 
   /** Reads and writes that wait for the queue pair, or for room in it. */
   private final ArrayDeque<VerbsOperation> waiting = new ArrayDeque<>();
@@ -134,6 +118,7 @@ final class VerbsConnection implements RemoteConnection {
     this.way = way;
     this.work = work;
     results = new Results(client);
+    requests = new HostRequests(this, transport, client, regions);
     generation = way.generation();
     attempt =
         transport
@@ -170,7 +155,7 @@ final class VerbsConnection implements RemoteConnection {
 
   @Override
   public boolean canPost() {
-    return isOpen() && waiting.size() + requestsWaiting.size() < WAITING_MAX;
+    return isOpen() && waiting.size() + requests.waiting() < WAITING_MAX;
   }
 
   @Override
@@ -222,22 +207,18 @@ final class VerbsConnection implements RemoteConnection {
   private void submit(VerbsOperation operation) {
     int region = Objects.requireNonNull(operation.region).id();
     switch (operation.kind) {
-      case DEFINE -> {
-        definitions.add(operation);
-        out.clear();
-        send(out.put(HostMessages.DEFINE).putInt(region).put(valueOf(operation).asBuffer()).flip());
-      }
-      case CHANGE_PERMISSION, WISH -> ask(operation);
+      case DEFINE -> requests.define(operation);
+      case CHANGE_PERMISSION, WISH -> requests.ask(operation);
       case READ, READ_RANGE, WRITE, COMPARE_AND_SWAP -> {
         Geometry geometry = regions.get(region);
         if (geometry == null || !operation.isAllowed(geometry)) {
           // By what is known here, the memory would refuse the operation and break the queue pair.
           // Ask the host instead, which may have granted the right in the meantime.
-          ask(operation);
+          requests.ask(operation);
         } else if (!geometry.lacksKeys()) {
           post(operation, geometry);
         } else if (mayAskForKeys(geometry)) {
-          ask(operation);
+          requests.ask(operation);
         } else {
           waiting.add(operation); // until the operations of the earlier epoch have ended
         }
@@ -249,12 +230,8 @@ final class VerbsConnection implements RemoteConnection {
    * Safety: no operation under a key of an earlier epoch may be in flight, because a new key may
    * equal it ({@link HostPeer#grantKeys}).
    */
-  private boolean mayAskForKeys(Geometry geometry) {
+  boolean mayAskForKeys(Geometry geometry) {
     return geometry.lacksKeys() && open && !work.uses(geometry.region());
-  }
-
-  private static Value valueOf(VerbsOperation operation) {
-    return Objects.requireNonNull(operation.value);
   }
 
   private void post(VerbsOperation operation, Geometry geometry) {
@@ -280,8 +257,13 @@ final class VerbsConnection implements RemoteConnection {
     }
   }
 
+  /** Lets a read or write wait for {@link #postWaiting}. */
+  void postLater(VerbsOperation operation) {
+    waiting.add(operation);
+  }
+
   /** Posts what waits here, and then what waits at the client. */
-  private void postWaiting() {
+  void postWaiting() {
     for (int left = waiting.size();
         left > 0 && open && !isOver() && work.admits(waiting.element());
         left--) {
@@ -414,7 +396,7 @@ final class VerbsConnection implements RemoteConnection {
     }
     Geometry posted = operation.posted;
     if (posted.allows(Geometry.SOLE)
-        && !(requests.isEmpty() && posted.equals(regions.get(posted.region())))) {
+        && !(requests.isIdle() && posted.equals(regions.get(posted.region())))) {
       // Safety: this process may have regained a lost permission, under the same key. Then another
       // has written meanwhile, and the notice of an earlier write does not stand for this one.
       operation.notice = 0;
@@ -422,7 +404,7 @@ final class VerbsConnection implements RemoteConnection {
     results.add(operation, storage.isEach());
   }
 
-  private void ended(VerbsOperation operation, Outcome outcome) {
+  void ended(VerbsOperation operation, Outcome outcome) {
     client.ended(operation, outcome, Value.BOTTOM, List.of(), 0, "");
   }
 
@@ -515,20 +497,7 @@ final class VerbsConnection implements RemoteConnection {
 
   // Messages
 
-  private void ask(VerbsOperation operation) {
-    if (requests.size() >= REQUESTS) {
-      requestsWaiting.add(operation);
-      return;
-    }
-    int region = Objects.requireNonNull(operation.region).id();
-    int ticket = ++tickets == 0 ? ++tickets : tickets;
-    requests.put(ticket, operation);
-    Geometry known = regions.get(region);
-    Geometry keyless = known != null && mayAskForKeys(known) ? known : null;
-    send(HostMessages.putRequest(out.clear(), ticket, operation, keyless).flip());
-  }
-
-  private void send(ByteBuffer message) {
+  void send(ByteBuffer message) {
     messages++;
     try {
       way.mailbox().send(message);
@@ -635,8 +604,7 @@ final class VerbsConnection implements RemoteConnection {
       int reads = HostMessages.takeReads(in);
       hasFences = HostMessages.takeHasFences(in);
       storage = established ? storage : HostMessages.takeStorage(in);
-      way.data()
-          .restart(way.id(), Access.NONE, pairNumber, hostSequence, sequence, way.timeout(), reads);
+      way.connectData(pairNumber, hostSequence, sequence, reads);
       if (storage.notices() > 0) {
         way.expectAnswers(generation);
         results.opened(storage);
@@ -651,67 +619,7 @@ final class VerbsConnection implements RemoteConnection {
       long theirs = in.getLong();
       return () -> hostNamed(theirs);
     }
-    if (kind == HostMessages.DEFINED) {
-      int region = in.getInt();
-      byte how = in.get();
-      VerbsOperation definition = definitions.poll();
-      if (definition == null || Objects.requireNonNull(definition.region).id() != region) {
-        throw new IllegalArgumentException(
-            "the answer of the memory's host does not match the request");
-      }
-      return () -> defined(definition, how);
-    }
-    if (kind != HostMessages.TELL && kind != HostMessages.CHANGED) {
-      throw new IllegalArgumentException("the memory's host sent an unknown kind of message");
-    }
-    int ticket = in.getInt();
-    boolean changed = in.get() != 0;
-    Geometry geometry = known(HostMessages.takeGeometry(in));
-    VerbsOperation operation = requests.remove(ticket);
-    regions.told(geometry, operation != null);
-    if (operation == null) {
-      return () -> {};
-    }
-    if ((kind == HostMessages.CHANGED) != operation.isChange()
-        || geometry.region() != Objects.requireNonNull(operation.region).id()) {
-      throw new IllegalArgumentException(
-          "the answer of the memory's host does not match the request");
-    }
-    return () -> answered(operation, changed, geometry);
-  }
-
-  /** Notes whether one of the two cards lacks atomic operations. */
-  private Geometry known(Geometry told) {
-    if (told.isPlain()) {
-      transport.lacksAtomics(client.number());
-    }
-    return transport.supportsCompareAndSwap(client.number()) ? told : told.plain();
-  }
-
-  private void answered(VerbsOperation operation, boolean changed, Geometry geometry) {
-    VerbsOperation next = requestsWaiting.poll();
-    if (next != null) {
-      ask(next);
-    }
-    if (operation.kind == Operation.Kind.WISH && changed) {
-      client.ended(operation, Outcome.ACK, Value.BOTTOM, List.of(), geometry.epoch(), "");
-    } else if (operation.isChange()) {
-      ended(operation, changed ? Outcome.ACK : Outcome.NAK);
-    } else if (operation.isAllowed(geometry)) {
-      waiting.add(operation);
-    } else {
-      ended(operation, Outcome.NAK);
-    }
-    postWaiting();
-  }
-
-  private void defined(VerbsOperation definition, byte how) {
-    if (how == HostMessages.DONE) {
-      client.ended(definition, Outcome.ACK, Value.BOTTOM, List.of(), 0, "");
-    } else {
-      client.definitionRefused(definition, how == HostMessages.DIFFERS, HostMessages.refusal(how));
-    }
-    postWaiting();
+    return requests.received(kind, in);
   }
 
   // The connection

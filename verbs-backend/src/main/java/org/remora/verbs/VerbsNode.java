@@ -323,7 +323,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
       return this;
     }
 
-    /** The spin time, resend time and traffic class; {@link Tuning#DEFAULT} by default. */
+    /** The settings for this machine and network; {@link Tuning#DEFAULT} by default. */
     public Settings tuning(Tuning chosen) {
       tuning = Objects.requireNonNull(chosen);
       return this;

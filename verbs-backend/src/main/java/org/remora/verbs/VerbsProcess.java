@@ -150,9 +150,9 @@ final class VerbsProcess implements ProcessContext {
     this.authentication = authentication;
     this.hosts = new CopyOnWriteArrayList<>(hosts.stream().map(NamedAddress::of).toList());
     this.used = used;
-    this.tuning = tuning;
-    connections.use(tuning.path());
     Card card = connections.cardAt(address);
+    this.tuning = tuning.on(card);
+    connections.use(this.tuning.path());
     atomics = card.hasAtomics();
     domain = ProtectionDomain.of(card);
     queue =
@@ -219,7 +219,7 @@ final class VerbsProcess implements ProcessContext {
         authentication,
         owner,
         generation,
-        tuning.path().timeout());
+        tuning);
   }
 
   void advance(WayConnection connection, ConnectionEvent event) throws IOException {

@@ -12,6 +12,7 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
+import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.ConnectionEvent;
 import org.remora.verbs.nic.Connections;
@@ -46,7 +47,7 @@ final class WayConnection {
   private final Connections connections;
   private final int owner;
   private final int generation;
-  private final int timeout;
+  private final Tuning tuning;
   private final Handshake.Hello hello;
   private final int member;
   private final PeerAuthentication authentication;
@@ -86,7 +87,6 @@ final class WayConnection {
    * @param member the group member that the host must prove to be
    * @param owner names the connection in the numbers of work requests
    * @param generation marks the work requests of its messages
-   * @param timeout see {@link #timeout()}
    */
   WayConnection(
       Connections connections,
@@ -97,7 +97,7 @@ final class WayConnection {
       PeerAuthentication authentication,
       int owner,
       int generation,
-      int timeout)
+      Tuning tuning)
       throws IOException {
     this.connections = connections;
     this.hello = hello;
@@ -105,7 +105,7 @@ final class WayConnection {
     this.authentication = authentication;
     this.owner = owner;
     this.generation = generation;
-    this.timeout = timeout;
+    this.tuning = tuning;
     id = connections.resolveAddress(from, host, STEP_MILLIS_MAX);
   }
 
@@ -258,9 +258,10 @@ final class WayConnection {
     return generation;
   }
 
-  /** The resend time for {@link #data()}, as the exponent that {@link QueuePair#restart} takes. */
-  int timeout() {
-    return timeout;
+  /** Connects {@link #data()} to the host's queue pair, which answers so many reads at once. */
+  void connectData(int pairNumber, int hostSequence, int sequence, int reads) throws IOException {
+    int timeout = tuning.prepare(data());
+    data().restart(id, Access.NONE, pairNumber, hostSequence, sequence, timeout, reads);
   }
 
   /**
@@ -268,7 +269,7 @@ final class WayConnection {
    * far earlier.
    */
   long stillSecondsMax() {
-    return 30 + TimeUnit.NANOSECONDS.toSeconds(32 * (4_096L << timeout));
+    return 30 + TimeUnit.NANOSECONDS.toSeconds(32 * tuning.resendNanos());
   }
 
   /** The most one-sided operations that may be posted at once. */

@@ -3,6 +3,8 @@ package org.remora.verbs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,6 +37,15 @@ class ReadinessTest {
     String what = Readiness.unsuitable(card).map(Readiness.Problem::what).orElse("");
     assertThat(what).contains(named);
     assertThat(what.isEmpty()).isEqualTo(named.isEmpty());
+  }
+
+  @Test
+  void theAddressOfAnInfiniBandCardIsThatOfItsInterface(@TempDir Path card) throws IOException {
+    assertThat(Readiness.addressOverInfiniBand(card)).isEmpty();
+    InetAddress address = InetAddress.getByName("127.0.0.1");
+    String name = NetworkInterface.getByInetAddress(address).getName();
+    Files.createDirectories(card.resolve("device/net").resolve(name));
+    assertThat(Readiness.addressOverInfiniBand(card)).contains(address);
   }
 
   @Test

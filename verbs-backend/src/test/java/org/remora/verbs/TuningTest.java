@@ -9,7 +9,8 @@ class TuningTest {
   @Test
   void theResendTimeIsRoundedUpToAStepOfTheCard() {
     assertThat(Tuning.DEFAULT.resendNanos()).isEqualTo(1_073_741_824);
-    assertThat(Tuning.DEFAULT.withResendNanos(1_000_000_000)).isEqualTo(Tuning.DEFAULT);
+    assertThat(Tuning.DEFAULT.withResendNanos(1_000_000_000).resendNanos())
+        .isEqualTo(1_073_741_824);
     assertThat(Tuning.DEFAULT.withResendNanos(8_000).resendNanos()).isEqualTo(8_192);
     assertThat(Tuning.DEFAULT.withResendNanos(8_192).resendNanos()).isEqualTo(8_192);
     assertThat(Tuning.DEFAULT.withResendNanos(8_193).resendNanos()).isEqualTo(16_384);
@@ -35,6 +36,9 @@ class TuningTest {
           .isThrownBy(() -> Tuning.DEFAULT.withResendNanos(nanos))
           .withMessageContaining("between 8 microseconds and 60 seconds");
     }
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Tuning.DEFAULT.withServiceLevel(16))
+        .withMessage("the service level must be between 0 and 15, not 16");
     for (int value : new int[] {-1, 256}) {
       assertThatIllegalArgumentException()
           .isThrownBy(() -> Tuning.DEFAULT.withTrafficClass(value))

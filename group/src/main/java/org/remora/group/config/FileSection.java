@@ -120,11 +120,13 @@ public enum FileSection {
       spin-micros | 50; 15 on at most four processors | microseconds | How long an event loop polls \
       after its last work, before it sleeps. Above the period of the heartbeats, each loop keeps a \
       processor busy.
-      resend-micros | 1000000 | microseconds | The card's wait for an acknowledgement, rounded up \
-      to 4.096 µs times a power of two. After seven such waits the connection breaks. Lower it if \
-      your network loses packets, but not on Soft-RoCE, which would then disconnect a paused process.
+      resend-micros | 67000; 1000000 on Soft-RoCE | microseconds | The card's wait for an acknowledgement, rounded up \
+      to 4.096 µs times a power of two. After seven such waits the connection breaks. Do not lower it \
+      if any member has Soft-RoCE, which would then disconnect a paused process.
       traffic-class | the system's | 0 to 255 | The byte by which RoCE switches choose a priority: \
       four times the DSCP, plus the ECN bits.
+      service-level | the subnet manager's | 0 to 15 | InfiniBand's service level for reads and \
+      writes. Choose one [without adaptive routing](../RDMA.md#write-order).
       """),
 
   /** The Byzantine log. */

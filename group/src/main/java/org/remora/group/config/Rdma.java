@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.GroupException;
 import org.remora.memory.Host;
@@ -197,6 +198,20 @@ public final class Rdma {
     }
   }
 
+  /**
+   * The settings of a sparse cluster, from a file that has only the section {@code rdma}.
+   *
+   * @throws GroupException if the file is wrong
+   */
+  public static Tuning tuningOfSparse(Path file) {
+    RdmaSection rdma = RdmaSection.of(YamlMap.read(file, Set.of("rdma")));
+    if (rdma.isFast() || rdma.answersFromRam()) {
+      throw new GroupException(
+          file + ": a sparse cluster answers from its disks; remove 'profile' and 'answer-from'");
+    }
+    return tuning(rdma);
+  }
+
   private static Tuning tuning(RdmaSection rdma) {
     Tuning tuning = rdma.isFast() ? Tuning.DEFAULT.withPollingCallers() : Tuning.DEFAULT;
     if (rdma.spinMicros() >= 0) {
@@ -204,6 +219,9 @@ public final class Rdma {
     }
     if (rdma.resendMicros() >= 0) {
       tuning = tuning.withResendNanos(1_000L * rdma.resendMicros());
+    }
+    if (rdma.serviceLevel() >= 0) {
+      tuning = tuning.withServiceLevel(rdma.serviceLevel());
     }
     return rdma.trafficClass() < 0 ? tuning : tuning.withTrafficClass(rdma.trafficClass());
   }

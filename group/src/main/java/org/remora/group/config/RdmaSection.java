@@ -15,13 +15,14 @@ record RdmaSection(
     String answerFrom,
     int spinMicros,
     int resendMicros,
-    int trafficClass) {
+    int trafficClass,
+    int serviceLevel) {
   private static final int FAST_SPIN_MICROS = 1_000;
 
   /** Reads the section. A file without it has the defaults. */
   static RdmaSection of(YamlMap top) {
     if (!top.has("rdma")) {
-      return new RdmaSection(false, false, "", -1, -1, -1);
+      return new RdmaSection(false, false, "", -1, -1, -1, -1);
     }
     YamlMap rdma = top.map("rdma", FileSection.RDMA);
     boolean isFast = rdma.has("profile") && rdma.value("profile", RdmaSection::isFast);
@@ -34,7 +35,8 @@ record RdmaSection(
             : isFast ? "ram" : "",
         isFast && spinMicros < 0 ? FAST_SPIN_MICROS : spinMicros,
         number(rdma, "resend-micros", 10, 10_000_000),
-        number(rdma, "traffic-class", 0, 255));
+        number(rdma, "traffic-class", 0, 255),
+        number(rdma, "service-level", 0, 15));
   }
 
   private static boolean isFast(String profile) {

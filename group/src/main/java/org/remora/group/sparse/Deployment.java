@@ -140,7 +140,17 @@ public record Deployment(Path plan) {
       }
     }
     Neighbourhoods graph = file == null ? now.graph() : neighbourhoods(file.graph());
-    return now.next(graph, processes, memories, replaced).from(names, now.starts());
+    return now.next(graph, processes, memories, replaced).from(names, now.files().orElseThrow());
+  }
+
+  /** The folder that notes the first starts of nodes on this machine. */
+  Path starts() {
+    return beside(".started");
+  }
+
+  /** The optional file with the section {@code rdma}. */
+  Path rdmaSettings() {
+    return beside(".rdma.yaml");
   }
 
   private Path beside(String ending) {
@@ -366,7 +376,7 @@ public record Deployment(Path plan) {
           rdma
               ? SparseCluster.overRdma(shared, processes, memories, key)
               : SparseCluster.overSockets(shared, processes, memories, key);
-      return cluster.from(graph.labels(), beside(".started").toAbsolutePath());
+      return cluster.from(graph.labels(), new Deployment(plan.toAbsolutePath()));
     } catch (GroupException e) {
       throw new GroupException(addresses() + ": " + e.getMessage());
     }

@@ -71,7 +71,9 @@ final class FirstStart {
   }
 
   private static Optional<Path> file(SparseCluster cluster, int number) {
-    return Optional.ofNullable(cluster.starts())
+    return cluster
+        .files()
+        .map(Deployment::starts)
         .map(
             folder ->
                 folder.resolve("node-" + NodeDirectory.owner(cluster, number).replace(' ', '-')));

@@ -2,10 +2,12 @@ package org.remora.group.sparse;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.remora.group.config.Rdma;
 import org.remora.memory.Host;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
@@ -13,6 +15,7 @@ import org.remora.socket.Durability;
 import org.remora.socket.Endpoint;
 import org.remora.socket.SocketGuest;
 import org.remora.verbs.MemoryHost;
+import org.remora.verbs.Tuning;
 import org.remora.verbs.VerbsNode;
 import org.remora.verbs.channel.ChannelLinks;
 import org.remora.verbs.channel.ChannelOptions;
@@ -41,6 +44,7 @@ final class RdmaBackend implements Backend {
       throws IOException {
     return MemoryHost.of(number, cluster.founders(), resolved(cluster.memories().get(number - 1)))
         .authentication(authentication(cluster, cluster.founders() + number))
+        .tuning(tuning(cluster))
         .growsTo(SparseCluster.NODES_MAX)
         .expectsProcesses(cluster.graph().size(number))
         .definers(cluster.definers(number))
@@ -63,6 +67,7 @@ final class RdmaBackend implements Backend {
         .onlyMemories(cluster.graph().set(number))
         .transport(Transport.tcp())
         .links(LINKS)
+        .tuning(tuning(cluster))
         .start();
   }
 
@@ -77,6 +82,15 @@ final class RdmaBackend implements Backend {
             Commands.CALL_BYTES_MAX,
             answers)
         ::close;
+  }
+
+  private static Tuning tuning(SparseCluster cluster) {
+    return cluster
+        .files()
+        .map(Deployment::rdmaSettings)
+        .filter(Files::exists)
+        .map(Rdma::tuningOfSparse)
+        .orElse(Tuning.DEFAULT);
   }
 
   private static PeerAuthentication authentication(SparseCluster cluster, int member) {

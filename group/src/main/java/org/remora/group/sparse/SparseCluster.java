@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -96,9 +97,9 @@ public final class SparseCluster {
    *
    * @param secret depends on the key and on the first graph
    * @param founders the size of the first plan
-   * @param starts the folder that notes the first starts of nodes on this machine; null for none
+   * @param files those from which it was read; null for none
    */
-  private record Origin(Value secret, int founders, @Nullable Path starts) {}
+  private record Origin(Value secret, int founders, @Nullable Deployment files) {}
 
   /**
    * The place of a plan among all.
@@ -322,14 +323,14 @@ public final class SparseCluster {
         known);
   }
 
-  /** This cluster with the names of its plan's file, and a folder for first starts. */
-  SparseCluster from(List<String> labels, @Nullable Path starts) {
+  /** This cluster with the names of its plan's file, and the files from which it was read. */
+  SparseCluster from(List<String> labels, @Nullable Deployment files) {
     return new SparseCluster(
         graph,
         processes,
         memories,
         rdma,
-        new Origin(origin.secret, origin.founders, starts),
+        new Origin(origin.secret, origin.founders, files),
         history,
         labels);
   }
@@ -338,8 +339,8 @@ public final class SparseCluster {
     return names;
   }
 
-  @Nullable Path starts() {
-    return origin.starts;
+  Optional<Deployment> files() {
+    return Optional.ofNullable(origin.files);
   }
 
   int founders() {

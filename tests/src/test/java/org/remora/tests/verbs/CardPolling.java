@@ -54,7 +54,7 @@ class CardPolling {
   private static final Region WORDS =
       Region.ofWords(1_000, "words", 1, Permission.open(3), LegalChange.NEVER);
   private static final Tuning TUNING =
-      Tuning.DEFAULT.withResendNanos(4_096 << 12).withTrafficClass(106);
+      Tuning.DEFAULT.withResendNanos(4_096 << 12).withTrafficClass(106).withServiceLevel(5);
 
   private final List<VerbsNode> nodes = new ArrayList<>();
   private MemoryHost host;
@@ -257,6 +257,7 @@ class CardPolling {
     }
     // Both ends of one link, and of each process's control and data connections.
     assertThat(PlayedCard.pairsWith(12, 106)).isEqualTo(2 * (1 + 2 + 2));
+    assertThat(PlayedCard.pairsAtLevel(5)).as("the data connections").isEqualTo(2 * 2);
   }
 
   /**

@@ -6,12 +6,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import org.remora.tests.support.Seeds;
 import org.remora.verbs.nic.Nic;
 
 /**
- * An RDMA card emulated in software ({@code src/test/native/provider.c}). It replaces the system's
- * verbs libraries in a separate JVM. It shows behaviour that real cards may have and Soft-RoCE does
- * not.
+ * An RDMA card emulated in software ({@code provider.c} and {@code network.c} in {@code
+ * src/test/native}). It replaces the system's verbs libraries in a separate JVM, and in the
+ * processes that this JVM starts, which can connect to each other. It shows behaviour that real
+ * cards may have and Soft-RoCE does not.
  */
 final class PlayedCard {
   private static final Path SOURCES = Path.of("src", "test", "native");
@@ -50,7 +53,7 @@ final class PlayedCard {
                 "-Wl,-soname,libibverbs.so.1",
                 "-o",
                 directory.resolve("libibverbs.so.1").toString(),
-                SOURCES.resolve("provider.c").toString(),
+                SOURCES.resolve("network.c").toString(),
                 "-lpthread")
             .redirectErrorStream(true)
             .start();
@@ -94,6 +97,11 @@ final class PlayedCard {
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-cp",
                 System.getProperty("java.class.path")));
+    command.add("-Dremora.test.seed=" + Seeds.SEED);
+    for (String name : List.of("build.root", "remora.campaign.rounds")) {
+      Optional.ofNullable(System.getProperty(name))
+          .ifPresent(value -> command.add("-D" + name + "=" + value));
+    }
     if (provider.contains("loopback=1")) {
       command.add("-Dremora.rdma.address=127.0.0.1");
     }
@@ -101,6 +109,9 @@ final class PlayedCard {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put("LD_LIBRARY_PATH", directory.toString());
     builder.environment().put("REMORA_PROVIDER", provider);
+    builder
+        .environment()
+        .put("REMORA_NETWORK", Files.createTempFile(directory, "network", "").toString());
     return builder.start();
   }
 
@@ -121,6 +132,9 @@ final class PlayedCard {
   /** The number of connected queue pairs with this timeout exponent and traffic class. */
   static native int pairsWith(int timeout, int trafficClass);
 
+  /** The number of connected queue pairs with this service level. */
+  static native int pairsAtLevel(int serviceLevel);
+
   /** The number of queue pairs that exist, in any state. */
   static native int pairs();
 
@@ -137,6 +151,18 @@ final class PlayedCard {
    * While {@code holds}, writes stay in the network, with all that follows on their queue pairs.
    */
   static native void holdWrites(boolean holds);
+
+  /** Pulls or plugs in the cable of the machine whose address ends with this number. */
+  static native void plug(int machine, boolean isIn);
+
+  /** Sets the time of a round trip, for all processes. */
+  static native void delay(long nanos);
+
+  /** Keeps changing the last byte of each write of this machine; 0 for none. */
+  static native void garble(int machine);
+
+  /** The number of messages and notices that have reached a processor. */
+  static native long deliveries();
 
   /** How often work requests were handed to the card, one or many at a time. */
   static native long doorbells();

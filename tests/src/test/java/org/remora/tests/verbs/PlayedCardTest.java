@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -94,6 +95,20 @@ class PlayedCardTest {
     PlayedCard.Ran ran = tests("keys=1", GroupCosts.class);
     assertThat(ran.code()).as(ran.said()).isZero();
     ran.said().lines().filter(line -> line.contains(" log: ")).forEach(System.out::println);
+  }
+
+  @Test
+  void callsTakeTheirRoundTrips() throws Exception {
+    PlayedCard.Ran ran = tests("keys=1", RoundTrips.class);
+    assertThat(ran.code()).as(ran.said()).isZero();
+    ran.said().lines().filter(line -> line.endsWith("round trips")).forEach(System.out::println);
+  }
+
+  @Test
+  @Timeout(900)
+  void separateProcessesSurviveDrawnFaults() throws Exception {
+    PlayedCard.Ran ran = tests(E810 + " lingers=1", CardCampaign.class);
+    assertThat(ran.code()).as(ran.said()).isZero();
   }
 
   @Test

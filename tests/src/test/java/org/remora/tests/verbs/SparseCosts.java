@@ -1,8 +1,10 @@
 package org.remora.tests.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.tests.support.Await.await;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,11 +25,17 @@ class SparseCosts {
     PlayedCard.attach();
     Path first = folder.resolve("first.json");
     int needed = plan(first, 4);
+    Path settings = folder.resolve("first.rdma.yaml");
     try (SparseNodes nodes = new SparseNodes(first, NODES)) {
+      Files.writeString(settings, "rdma: {profile: fast}");
+      assertThatThrownBy(() -> nodes.start(1)).hasMessageContaining("answers from its disks");
+      Files.writeString(settings, "rdma: {traffic-class: 106, service-level: 3}");
       nodes.start(IntStream.rangeClosed(1, NODES).toArray());
       nodes.awaitConnections();
       nodes.decide(NODES, 1, 5, 10);
       assertThat(PlayedCard.pairs()).isEqualTo(NODES * needed);
+      assertThat(PlayedCard.pairsWith(14, 106)).as("resend after 67 ms").isEqualTo(NODES * needed);
+      assertThat(PlayedCard.pairsAtLevel(3)).isEqualTo(NODES * needed / 2);
 
       Path second = folder.resolve("second.json");
       int fewer = plan(second, 2);

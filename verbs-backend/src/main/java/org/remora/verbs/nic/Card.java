@@ -19,6 +19,12 @@ public record Card(long pointer) {
     return query()[12] != 0;
   }
 
+  /** Whether it is Soft-RoCE, which has no vendor. */
+  public boolean isSoftware() throws IOException {
+    long vendor = query()[0];
+    return vendor == 0 || vendor == 0xFFFFFF;
+  }
+
   private long[] query() throws IOException {
     Nic.open();
     long[] properties = new long[16];

@@ -51,8 +51,11 @@ final class Natives {
       int ownSequence,
       int depth,
       int peerDepth,
-      int timeout)
+      int timeout,
+      int serviceLevel)
       throws IOException;
+
+  static native boolean placesInOrder(long qp) throws IOException;
 
   static native void setQpAccess(long qp, int access) throws IOException;
 

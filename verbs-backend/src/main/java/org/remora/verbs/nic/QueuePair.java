@@ -11,6 +11,9 @@ public final class QueuePair extends Handle {
 
   private final Nic nic;
 
+  /** Negative for that of the path. */
+  private int serviceLevel = -1;
+
   /** The connection id that owns this queue pair; 0 if none does. */
   private final long owner;
 
@@ -116,7 +119,21 @@ public final class QueuePair extends Handle {
         ownSequence,
         DEPTH,
         Math.min(DEPTH, peerReads),
-        timeout);
+        timeout,
+        serviceLevel);
+  }
+
+  /** Sets InfiniBand's service level, 0 to 15, for the next {@link #restart}. */
+  public void useServiceLevel(int level) {
+    serviceLevel = level;
+  }
+
+  /**
+   * Whether the driver confirms that the bytes of a write through this connected queue pair land in
+   * order. Many drivers cannot tell, so false proves nothing.
+   */
+  public boolean placesInOrder() throws IOException {
+    return Natives.placesInOrder(pointer());
   }
 
   /**

@@ -139,7 +139,14 @@ public final class Reads {
       answer();
       return;
     }
-    timer = clock.after(Math.max(1, config.patienceNanos() / 2), this::order);
+    long began = clock.now();
+    timer =
+        clock.after(
+            Math.max(1, config.patienceNanos() / 2),
+            () -> {
+              judgeLook(began);
+              order();
+            });
     if (status.epoch() == 0) {
       order();
       return;
@@ -150,9 +157,9 @@ public final class Reads {
     if (readIndex == null) {
       readIndex = new ReadIndex(context, history);
     }
-    long began = clock.now();
     readIndex.begin(
         index -> {
+          judgeLook(began);
           if (index == ReadIndex.NOTHING) {
             order();
           } else {
@@ -164,6 +171,18 @@ public final class Reads {
     // A look may answer its round first, so requests could pile up while the log stands.
     if (placing < 2 && detour.take()) {
       order();
+    }
+  }
+
+  /**
+   * Sends the next rounds through the log if a look was slow. Over RDMA, a liar can keep its
+   * registers torn, and each read of them is then repeated many times. The leader reads only its
+   * own register, and a passive replica also reads the marks.
+   */
+  private void judgeLook(long began) {
+    long allowed = limit.getAsLong() * (status.isActive() ? 1 : 2);
+    if (!status.leads() && clock.now() - began > allowed && rules.ordersLateReads()) {
+      detour.tried(false);
     }
   }
 
