@@ -35,6 +35,9 @@ final class LimitVoter {
   /** The ring's part of the smallest heap. A leader with its memory needs up to four times that. */
   private static final int RING_DIVISOR = 16;
 
+  private static final String CURE_OF_STORE =
+      ". The key-value store has 'remora client list' and 'remora client delete --prefix'";
+
   private static final double WARNS_FROM = 0.8;
   private static final double WARNS_UNTIL = 0.7;
 
@@ -168,10 +171,11 @@ final class LimitVoter {
       if (bytes.equals(OptionalLong.of(most))) {
         LOG.warn(
             "replica {}: the state is nearly full, with {} of {}. Delete data, or raise the"
-                + " members' heaps or 'state-limit'",
+                + " members' heaps or 'state-limit'{}",
             self,
             mib(limit.size()),
-            mib(most));
+            mib(most),
+            member.keeper == null ? CURE_OF_STORE : "");
       } else {
         LOG.warn(
             "replica {}: the state may outgrow the heap. It has {}, and a heap of {} is safe for"

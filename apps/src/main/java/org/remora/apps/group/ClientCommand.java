@@ -46,6 +46,7 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     synopsisSubcommandLabel = "ACTION",
     subcommands = {
+      ListAction.class,
       BackupAction.class,
       RestoreAction.class,
       MachineAction.class,
@@ -136,7 +137,7 @@ public final class ClientCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "an action is missing: put, get, cas, delete, members, resize, backup, restore,"
+        "an action is missing: put, get, list, cas, delete, members, resize, backup, restore,"
             + " machine, lead, upgrade, reset-time, accept-loss, status, clients, add-client, remove-client, rekey-client,"
             + " replace-replica, add-learner, remove-learner, allow, deny, servers, hand-over or"
             + " token; see --help");
@@ -163,17 +164,17 @@ public final class ClientCommand implements Runnable {
     int act(AdminClient client) throws AdminException, InterruptedException;
   }
 
-  private interface KeyAction {
+  interface KeyAction {
     int act(KeyValueClient client) throws StoreClient.NoAnswerException, InterruptedException;
   }
 
   /** Runs an action of the key-value store, on either log. */
-  private int askForKey(KeyAction action) {
+  int askForKey(KeyAction action) {
     Group file = group();
     String service = file.service().orElse("store");
     if (!service.equals("store")) {
       throw new BadInputException(
-          "put, get, cas and delete need the key-value store, but "
+          "put, get, list, cas and delete need the key-value store, but "
               + group
               + " has 'service: "
               + service
@@ -288,7 +289,11 @@ public final class ClientCommand implements Runnable {
     return spec.commandLine().getOut();
   }
 
-  private void print(JsonText.Fields fields) {
+  boolean printsJson() {
+    return json;
+  }
+
+  void print(JsonText.Fields fields) {
     out().println(JsonText.object(fields));
   }
 
@@ -348,10 +353,24 @@ public final class ClientCommand implements Runnable {
 
   @Command(
       name = "delete",
-      description = "Deletes a key.",
+      description = "Deletes a key, or all keys with a prefix.",
       footer = {"", "Examples:", "  remora client --group demo/group.yaml delete colour"})
-  int delete(@Parameters(paramLabel = "KEY") String key) {
-    return askForKey(client -> changed(client.set(key, null)));
+  int delete(
+      @Parameters(paramLabel = "KEY") String key,
+      @Option(
+              names = "--prefix",
+              description =
+                  "Deletes all keys that begin with KEY, page by page. If it fails, run it again.")
+          boolean isPrefix) {
+    if (isPrefix && key.isEmpty()) {
+      throw new BadInputException("the prefix is empty, which would delete all keys");
+    }
+    return askForKey(
+        client -> isPrefix ? deleted(client.deletePrefix(key)) : changed(client.set(key, null)));
+  }
+
+  private int deleted(long keys) {
+    return print(object -> object.writeNumberField("deleted", keys), "keys deleted: " + keys);
   }
 
   @Command(

@@ -5,18 +5,26 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.admin.Access;
 import org.remora.admin.AdminClient;
 import org.remora.apps.Ran;
 import org.remora.group.Group;
 import org.remora.group.Member;
+import org.remora.store.KeyValueClient;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreServer;
+import org.remora.store.byzantine.ByzantineStoreClient;
+import org.remora.store.byzantine.ByzantineStoreServer;
 import org.remora.tests.support.Integration;
 
 /** A full store, as clients and operators see it. */
@@ -59,6 +67,62 @@ class FullStoreTest {
       assertThat(store.get("k10")).contains(value);
       store.set("k10", null);
       assertThat(store.setIf("more", null, value).done()).isTrue();
+    }
+  }
+
+  @Integration
+  @ParameterizedTest
+  @ValueSource(strings = {"--members 1", "--byzantine"})
+  void theCommandsThatARefusalNamesMakeRoom(String options, @TempDir Path folder) throws Exception {
+    assertThat(Ran.remora("init " + options, folder.toString()).code()).isZero();
+    Path file = folder.resolve("group.yaml");
+    Group group = Group.read(file);
+    String client = "client --patience 60 --group " + file;
+    String value = "x".repeat(10_000);
+    Deque<AutoCloseable> running = new ArrayDeque<>();
+    try {
+      for (int number = 1; number <= group.replicas().size(); number++) {
+        Member member =
+            group.member(number).heapBytes(54 << 20).start(StoreService.machineOf(group));
+        running.push(member);
+        running.push(
+            group.toleratesLies() ? ByzantineStoreServer.start(member) : StoreServer.start(member));
+      }
+      KeyValueClient store;
+      Duration patience = Duration.ofSeconds(60);
+      if (group.toleratesLies()) {
+        ByzantineStoreClient signed = ByzantineStoreClient.of(group, 1, patience);
+        running.push(signed);
+        store = signed;
+      } else {
+        store = new StoreClient(group.clients(), 0, patience, ClientCommand.security(group));
+      }
+      store.set("kept", "");
+      AtomicInteger stored = new AtomicInteger();
+      assertThatThrownBy(
+              () -> {
+                for (; stored.get() < 900; stored.incrementAndGet()) {
+                  store.set("ä/" + (100 + stored.get()), value);
+                }
+              })
+          .isInstanceOf(StoreClient.FullException.class)
+          .hasMessageContainingAll("remora client list", "remora client delete --prefix");
+
+      assertThat(Ran.remora(client + " list").out().lines()).hasSize(stored.get() + 1);
+      Ran some = Ran.remora(client + " list ä/ --after ä/100 --limit 2");
+      assertThat(some.out().lines()).containsExactly("ä/101", "ä/102");
+      assertThat(some.err()).contains("More keys follow");
+      assertThat(Ran.remora(client + " list ä/ --after b").code()).isEqualTo(2);
+      assertThat(Ran.remora(client + " delete --prefix", "").code()).isEqualTo(2);
+      assertThat(Ran.remora(client + " delete --prefix ä/ --json").out().strip())
+          .isEqualTo("{\"deleted\":" + stored + "}");
+      assertThat(Ran.remora(client + " list --json").out().strip())
+          .isEqualTo("{\"keys\":[\"kept\"],\"more\":false}");
+      assertThat(store.set("more", value).done()).isTrue();
+    } finally {
+      for (AutoCloseable each : running) {
+        each.close();
+      }
     }
   }
 }

@@ -25,12 +25,15 @@ final class KeyRoutes {
   static final int FULL = 507;
   static final String RESTORING = "the store is being restored from a backup";
 
-  private static final long ROOM_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
+  static final long ROOM_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
   /** The number of bits for a session number of the log. The series is in the bits above. */
   private static final int SERIES_SHIFT = 40;
 
-  private static final List<String> CONDITIONAL_HEADERS =
+  static final List<String> SESSION_HEADERS =
+      List.of("Remora-Session", "Remora-Sequence", "Remora-Answered-Below");
+
+  static final List<String> CONDITIONAL_HEADERS =
       List.of("If-Match", "If-None-Match", "If-Unmodified-Since");
 
   /** The values that {@code absent} may have. */
@@ -50,6 +53,7 @@ final class KeyRoutes {
   List<Route> all() {
     return List.of(
         Route.of("POST", "/sessions", request -> openSession()),
+        PrefixRoute.of(log, restored),
         Route.of("GET PUT DELETE", "/keys/*", this::key)
             .parameters("expected", "absent")
             .body("a value", this::valueBytesMax));
@@ -155,9 +159,7 @@ final class KeyRoutes {
 
   private CompletableFuture<Value> append(Request request, Value command) {
     // A client that sends any of these headers relies on a repeated write taking effect once.
-    if (request.header("Remora-Session").isEmpty()
-        && request.header("Remora-Sequence").isEmpty()
-        && request.header("Remora-Answered-Below").isEmpty()) {
+    if (SESSION_HEADERS.stream().allMatch(header -> request.header(header).isEmpty())) {
       return log.append(command, ROOM_NANOS_MAX);
     }
     long session = number(request, "Remora-Session");

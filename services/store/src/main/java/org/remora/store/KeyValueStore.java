@@ -18,7 +18,8 @@ import org.remora.memory.ValueWriter;
 /**
  * The state machine of the replicated key-value store: a sorted map from strings to bytes. A
  * command returns whether it took effect, and the previous value of the key. A query for a key
- * returns its value, and a query without a key ({@link Value#BOTTOM}) returns a {@link Summary}.
+ * returns its value, a {@link KeyListing} returns a {@link KeyPage}, and a query without a key
+ * ({@link Value#BOTTOM}) returns a {@link Summary}.
  *
  * <p>A store that has never been changed can be restored from a backup, piece by piece ({@link
  * RestoreCommand}). Like all commands, the pieces go through the log. All replicas therefore agree
@@ -39,6 +40,11 @@ public final class KeyValueStore implements CheckedMachine, StateLimit.Machine {
 
   /** The first byte of the result of a command that the limit has refused. */
   private static final int FULL = 2;
+
+  /** Follows a refusal. It is no part of the result, which all releases must give alike. */
+  private static final String CURE =
+      ". 'remora client list PREFIX' shows the keys, and 'remora client delete --prefix PREFIX'"
+          + " deletes them";
 
   /** A part of a captured state ends once it has this many bytes. */
   private static final int PART_BYTES = 1 << 20;
@@ -93,7 +99,7 @@ public final class KeyValueStore implements CheckedMachine, StateLimit.Machine {
     public static Optional<String> refusal(Value encoded) {
       ValueReader reader = new ValueReader(encoded);
       return reader.takeByte() == FULL
-          ? Optional.of(reader.takeValue().asText())
+          ? Optional.of(reader.takeValue().asText() + CURE)
           : Optional.empty();
     }
 
@@ -316,6 +322,19 @@ public final class KeyValueStore implements CheckedMachine, StateLimit.Machine {
 
   @Override
   public Value query(Value question) {
+    if (question.isBottom() || !KeyListing.isOne(question)) {
+      return queryInLog(question);
+    }
+    refuseWhileRestoring();
+    return KeyListing.decode(question).pageOf(values).encode();
+  }
+
+  /**
+   * Refuses a {@link KeyListing} as a key that is not UTF-8. The outcome is part of the replicated
+   * state, so it must be the one that replicas and learners of release 0.4 have.
+   */
+  @Override
+  public Value queryInLog(Value question) {
     if (question.isBottom()) {
       return summary().encode();
     }

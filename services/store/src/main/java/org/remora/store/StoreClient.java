@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -150,6 +151,41 @@ public final class StoreClient implements KeyValueClient {
     return change(
         "/keys/" + escape(key) + (expected == null ? "?absent" : "?expected=" + escape(expected)),
         value);
+  }
+
+  @Override
+  public KeyPage list(String prefix, @Nullable String after, int limit)
+      throws NoAnswerException, InterruptedException {
+    KeyListing checked = new KeyListing(prefix, after, limit, 0);
+    String path =
+        "/keys?prefix="
+            + escape(prefix)
+            + (after == null ? "" : "&after=" + escape(after))
+            + "&limit="
+            + checked.limit();
+    Answer answer =
+        call(() -> admin.send("GET", path, NO_BODY, Map.of(), code -> code == 200 || code == 404));
+    if (answer.code() == 404) {
+      throw new NoAnswerException(
+          "replica "
+              + answer.replica()
+              + " cannot list keys: it runs a release before 0.5, or another service. Ask another"
+              + " replica first, or upgrade it");
+    }
+    try {
+      return KeyPage.parse(answer.text());
+    } catch (IOException e) {
+      throw new NoAnswerException(
+          "the answer of replica " + answer.replica() + " is no page of keys: " + e.getMessage());
+    }
+  }
+
+  /** {@inheritDoc} Each further thread opens a session of its own. */
+  @Override
+  public long deletePrefix(String prefix) throws NoAnswerException, InterruptedException {
+    Iterator<StoreClient> first = List.of(this).iterator();
+    return new PrefixDeletion(() -> first.hasNext() ? first.next() : new StoreClient(admin))
+        .run(this, prefix);
   }
 
   private synchronized Changed change(String path, @Nullable String value)

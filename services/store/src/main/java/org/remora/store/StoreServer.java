@@ -24,7 +24,12 @@ import org.remora.memory.Value;
  * DELETE /keys/KEY                       200
  * PUT or DELETE /keys/KEY?expected=V     200 if the key's value is V, else 409 and the value
  * PUT or DELETE /keys/KEY?absent         200 if the key is absent, else 409 and its value
+ * GET    /keys?prefix=P&amp;after=K&amp;limit=N    200 and {"keys":[…],"more":false}
+ * DELETE /keys?prefix=P&amp;after=K&amp;limit=N    200 and {"deleted":2,"more":false}
  * </pre>
+ *
+ * <p>The last two take one {@link KeyPage}, and need only {@code prefix}. This deletion is not
+ * atomic, and takes no session.
  *
  * <p>A write that would exceed the {@link org.remora.group.StateLimit} gets 507, and changes
  * nothing.

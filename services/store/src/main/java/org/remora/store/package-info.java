@@ -4,10 +4,12 @@
  *
  * <ol>
  *   <li>The state machine: {@link org.remora.store.KeyValueStore}, with its commands {@link
- *       org.remora.store.StoreCommand} and {@link org.remora.store.RestoreCommand}. These three
- *       suffice to embed the store. Replace them for a service of your own.
- *   <li>The HTTP server of a replica: {@link org.remora.store.StoreServer} and {@code KeyRoutes}.
- *       They add the routes for keys to the {@link org.remora.admin.AdminServer}.
+ *       org.remora.store.StoreCommand} and {@link org.remora.store.RestoreCommand}, and the query
+ *       {@link org.remora.store.KeyListing} for a {@link org.remora.store.KeyPage}. These suffice
+ *       to embed the store. Replace them for a service of your own.
+ *   <li>The HTTP server of a replica: {@link org.remora.store.StoreServer}, {@code KeyRoutes} and
+ *       {@code PrefixRoute}. They add the routes for keys to the {@link
+ *       org.remora.admin.AdminServer}.
  *   <li>The client: {@link org.remora.store.StoreClient}, on top of {@link
  *       org.remora.admin.AdminClient}.
  * </ol>

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,6 +30,7 @@ import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaMetrics;
 import org.remora.crash.log.ReplicatedLog;
+import org.remora.memory.Value;
 import org.remora.socket.LocalMachine;
 import org.remora.store.backup.Restoration;
 
@@ -83,6 +85,78 @@ class StoreServerTest {
     assertThat(client(1).setIf("new", null, "y").done()).isTrue();
     assertThat(client(1).set("new", null).done()).isTrue();
     assertThat(client(0).get("new")).isEmpty();
+  }
+
+  @Test
+  void aPrefixIsListedAndDeletedInPagesOverHttp() throws Exception {
+    for (String key : List.of("", "a", "a ä/1", "a ä/\"2", "a ä/3", "b")) {
+      client(0).set(key, "v");
+    }
+    String path = "/keys?prefix=a+%C3%A4/";
+
+    assertThat(send("GET", 1, path + "&limit=2", "").body())
+        .isEqualToIgnoringNewLines("{\"keys\":[\"a ä/\\\"2\",\"a ä/1\"],\"more\":true}");
+    assertThat(client(2).list("a ä/", "a ä/1", 2)).isEqualTo(new KeyPage(List.of("a ä/3"), false));
+    assertThat(send("DELETE", 1, path + "&limit=2", "").body())
+        .isEqualToIgnoringNewLines("{\"deleted\":2,\"more\":true}");
+    assertThat(send("DELETE", 2, path, "").body())
+        .isEqualToIgnoringNewLines("{\"deleted\":1,\"more\":false}");
+    assertThat(client(0).list("", null, 9).keys()).containsExactly("", "a", "b");
+    assertThat(send("GET", 0, "/keys/", "").body()).isEqualTo("v");
+  }
+
+  @Test
+  void aPrefixOfSeveralPagesIsDeleted() throws Exception {
+    for (String prefix : List.of("http/", "java/")) {
+      List<CompletableFuture<Value>> puts = new ArrayList<>();
+      for (int key = 0; key < 1100; key++) {
+        Value put = StoreCommand.set(prefix + key, Value.EMPTY).encode();
+        puts.add(replicas.get(0).append(put, TimeUnit.MINUTES.toNanos(1)));
+      }
+      puts.forEach(CompletableFuture::join);
+    }
+    assertThat(send("DELETE", 1, "/keys?prefix=http/", "").body()).contains(":1000,", "true");
+    assertThat(client(2).deletePrefix("java/")).isEqualTo(1100);
+
+    assertThat(client(0).list("", null, 1000).keys()).hasSize(100).allMatch(k -> k.contains("tp/"));
+  }
+
+  @Test
+  void aRequestWithAPrefixThatIsNotUnderstoodDeletesNothing() throws Exception {
+    client(0).set("a", "v");
+    for (String query :
+        List.of(
+            "",
+            "?prefix=%FF",
+            "?prefix=a&prefix=b",
+            "?prefix=a&limit=0",
+            "?prefix=a&limit=1001",
+            "?prefix=a&limit=x",
+            "?prefix=a&after=b",
+            "?prefix=a&expected=v")) {
+      assertThat(send("GET", 0, "/keys" + query, "").statusCode()).as(query).isEqualTo(400);
+      assertThat(send("DELETE", 0, "/keys" + query, "").statusCode()).as(query).isEqualTo(400);
+    }
+    assertThat(send("DELETE", 0, "/keys?prefix=", "").body()).contains("would delete all keys");
+    assertThat(send("DELETE", 0, "/keys?prefix=a", "v").body()).contains("takes no body");
+    for (String header : List.of("Remora-Session", "If-Match")) {
+      HttpRequest delete = request(0, "/keys?prefix=a").header(header, "1").DELETE().build();
+      assertThat(HTTP.send(delete, BodyHandlers.ofString()).body()).contains(header);
+    }
+    assertThatThrownBy(() -> client(0).deletePrefix("")).hasMessageContaining("is empty");
+
+    assertThat(client(0).get("a")).contains("v");
+  }
+
+  @Test
+  void aFailedDeletionOfAKeyEndsThatOfThePrefix() throws Exception {
+    // The route for single keys refuses this one.
+    Value put = StoreCommand.set("a".repeat(KeyRoutes.KEY_BYTES_MAX + 1), Value.EMPTY).encode();
+    replicas.get(0).append(put).join();
+
+    assertThatThrownBy(() -> client(0).deletePrefix("a"))
+        .isInstanceOf(StoreClient.NoAnswerException.class)
+        .hasMessageContaining("a key may have at most");
   }
 
   @Test

@@ -66,14 +66,12 @@ public final class SignedRoutes {
 
   /** Refuses the unsigned requests of a client that expects the crash log. */
   public static final Route KEYS =
-      Route.of(
-          "GET PUT DELETE",
-          "/keys/*",
-          request -> {
-            // Not 404, which a client of the other store would take for a missing key.
-            throw new HttpException(
-                501, "a Byzantine group takes only signed requests: use 'remora client'");
-          });
+      Route.of("GET PUT DELETE", "/keys/*", SignedRoutes::refuseUnsigned);
+
+  /** The same for the requests with a prefix. */
+  public static final Route PREFIXES =
+      Route.of("GET DELETE", "/keys", SignedRoutes::refuseUnsigned)
+          .parameters("prefix", "after", "limit");
 
   static final String SUCCESSIONS = "/successions/";
 
@@ -113,6 +111,12 @@ public final class SignedRoutes {
     first = number + 1 - groups.size();
   }
 
+  /** Not 404, which a client of the other store would take for a missing key. */
+  private static CompletableFuture<Response> refuseUnsigned(Request request) {
+    throw new HttpException(
+        501, "a Byzantine group takes only signed requests: use 'remora client'");
+  }
+
   /** The routes of a running replica. */
   public static List<Route> of(Member member, Access access) {
     SignedRequests signed = member.log().feature(SignedRequests.class).orElseThrow();
@@ -138,7 +142,7 @@ public final class SignedRoutes {
   public static HttpPort between(Group group, int replica, List<InetSocketAddress> addresses)
       throws IOException {
     Access access = Access.ofReplica(group, replica);
-    List<Route> routes = new ArrayList<>(List.of(KEYS));
+    List<Route> routes = new ArrayList<>(List.of(KEYS, PREFIXES));
     routes.addAll(of(group, access, request -> completedFuture(NO_ANSWER_YET)));
     return HttpPort.start("replica " + replica, addresses, access, routes);
   }

@@ -18,9 +18,13 @@ import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.FinalState;
 import org.remora.group.Group;
+import org.remora.memory.MalformedValueException;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
+import org.remora.memory.platform.Platform;
+import org.remora.store.KeyListing;
+import org.remora.store.KeyPage;
 import org.remora.store.KeyValueClient;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreClient;
@@ -37,7 +41,10 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
   /** The pieces of a backup in flight. Each can fill an entry. */
   private static final int RESTORE_WINDOW = 8;
 
+  private static final Duration LIST_PAUSE = Duration.ofMillis(50);
+
   private final SignedClient client;
+  private final Duration patience;
 
   /**
    * Creates a client of these replicas. It does not follow the replacement of one; see {@link #of}.
@@ -54,11 +61,12 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
       List<InetSocketAddress> replicas,
       Duration patience,
       StoreSecurity security) {
-    this(new SignedClient(log, number, signer, replicas, patience, security.access()));
+    this(new SignedClient(log, number, signer, replicas, patience, security.access()), patience);
   }
 
-  private ByzantineStoreClient(SignedClient client) {
+  private ByzantineStoreClient(SignedClient client, Duration patience) {
     this.client = client;
+    this.patience = patience;
   }
 
   /**
@@ -70,7 +78,7 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
    *     cannot be read
    */
   public static ByzantineStoreClient of(Group group, int number, Duration patience) {
-    return new ByzantineStoreClient(SignedClient.of(group, number, patience));
+    return new ByzantineStoreClient(SignedClient.of(group, number, patience), patience);
   }
 
   /**
@@ -205,6 +213,37 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
   public StoreClient.Changed setIf(String key, @Nullable String expected, @Nullable String value)
       throws StoreClient.NoAnswerException, InterruptedException {
     return change(StoreCommand.setIf(key, valueOf(expected), valueOf(value)));
+  }
+
+  /**
+   * {@inheritDoc}
+   *
+   * <p>The log cannot order a listing, so f + 1 replicas must have the same page when they answer.
+   * If writes prevent that, this client asks for ever shorter pages until its time-out.
+   */
+  @Override
+  public KeyPage list(String prefix, @Nullable String after, int limit)
+      throws StoreClient.NoAnswerException, InterruptedException {
+    Platform platform = Platform.current();
+    long start = platform.nanoTime();
+    for (int keys = limit; ; keys = Math.max(1, keys / 2)) {
+      try {
+        return KeyPage.decode(
+            client.read(new KeyListing(prefix, after, keys, client.commandBytes()).encode()));
+      } catch (AdminException e) {
+        // That is the outcome of KeyValueStore.queryInLog, after the answers have differed.
+        if (!String.valueOf(e.getMessage()).contains(MalformedValueException.class.getName())) {
+          throw noAnswer(e);
+        }
+      }
+      if (platform.nanoTime() - start >= patience.toNanos()) {
+        throw new StoreClient.NoAnswerException(
+            "too few replicas gave the same page of keys within "
+                + patience.toSeconds()
+                + " s: they run a release before 0.5, or these keys come and go all the time");
+      }
+      platform.sleep(LIST_PAUSE.toNanos());
+    }
   }
 
   private static Value valueOf(@Nullable String text) {

@@ -80,7 +80,10 @@ public final class ByzantineStoreServer implements AutoCloseable {
             "the replica",
             List.of(listen),
             security.access(),
-            List.of(requests(replica, security, requestBytesMax), SignedRoutes.KEYS)));
+            List.of(
+                requests(replica, security, requestBytesMax),
+                SignedRoutes.KEYS,
+                SignedRoutes.PREFIXES)));
   }
 
   private ByzantineStoreServer(HttpPort port) {
@@ -107,6 +110,7 @@ public final class ByzantineStoreServer implements AutoCloseable {
     return admin
         .route(SignedRoutes.withoutToken(summary, access))
         .route(SignedRoutes.KEYS)
+        .route(SignedRoutes.PREFIXES)
         .status(Value.BOTTOM, store -> KeyValueStore.Summary.decode(store).statusFields())
         .stateWaitsFor(
             store ->

@@ -1,0 +1,94 @@
+package org.remora.store;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * One page of the keys that have a prefix. It shows the store at one moment; the next page shows a
+ * later one.
+ *
+ * @param keys in the order of {@link String#compareTo}; at least one if there are more
+ * @param more whether further keys follow the last one of this page
+ */
+public record KeyPage(List<String> keys, boolean more) {
+  /** The most keys of a page. Long keys end it sooner. */
+  public static final int KEYS_MAX = 1000;
+
+  private static final JsonFactory JSON = new JsonFactory();
+
+  /** Copies the list. */
+  public KeyPage {
+    keys = List.copyOf(keys);
+  }
+
+  Value encode() {
+    ValueWriter writer = new ValueWriter().putByte(more ? 1 : 0);
+    keys.forEach(key -> writer.putValue(Value.of(key)));
+    return writer.toValue();
+  }
+
+  /**
+   * Decodes the store's answer to a {@link KeyListing}.
+   *
+   * @throws MalformedValueException if the bytes are no page
+   */
+  public static KeyPage decode(Value answer) {
+    ValueReader reader = new ValueReader(answer);
+    boolean more = reader.takeByte() == 1;
+    List<String> keys = new ArrayList<>();
+    while (!reader.isAtEnd()) {
+      keys.add(StoreCommand.text(reader.takeValue()));
+    }
+    return new KeyPage(keys, more);
+  }
+
+  String json() {
+    StringWriter text = new StringWriter();
+    try (JsonGenerator json = JSON.createGenerator(text)) {
+      json.writeStartObject();
+      json.writeFieldName("keys");
+      json.writeArray(keys.toArray(String[]::new), 0, keys.size());
+      json.writeBooleanField("more", more);
+      json.writeEndObject();
+    } catch (IOException e) {
+      throw new UncheckedIOException("internal error: writing JSON to a string failed", e);
+    }
+    return text + "\n";
+  }
+
+  /** Reads the result of {@link #json}. It skips the fields that a later release may add. */
+  static KeyPage parse(String text) throws IOException {
+    List<String> keys = null;
+    Boolean more = null;
+    try (JsonParser json = JSON.createParser(text)) {
+      json.nextToken();
+      for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
+        if (json.nextToken() == JsonToken.START_ARRAY && name.equals("keys")) {
+          keys = new ArrayList<>();
+          while (json.nextToken() == JsonToken.VALUE_STRING) {
+            keys.add(json.getText());
+          }
+        } else if (name.equals("more")) {
+          more = json.getBooleanValue();
+        } else {
+          json.skipChildren();
+        }
+      }
+    }
+    if (keys == null || more == null) {
+      throw new IOException("it lacks 'keys' or 'more'");
+    }
+    return new KeyPage(keys, more);
+  }
+}
