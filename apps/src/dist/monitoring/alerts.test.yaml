@@ -28,6 +28,34 @@ tests:
               summary: "Group bad has no member that serves. Run remora client status."
   - interval: 1m
     input_series:
+      - { series: 'remora_healthy{group="bad",instance="a"}', values: '1+0x9 stale' }
+      - { series: 'up{group="never",instance="d",job="remora"}', values: '0+0x40' }
+      - { series: 'remora_healthy{group="good",instance="b"}', values: '1+0x40' }
+      - { series: 'remora_healthy{group="good",instance="c"}', values: '1+0x9 stale' }
+      - { series: 'up{group="good",instance="c",job="remora"}', values: '1+0x9 0+0x30' }
+      - { series: 'up{instance="a",job="remora"}', values: '1+0x9 0+0x30' }
+    alert_rule_test:
+      - alertname: RemoraGroupSilent
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: critical, group: bad }
+            exp_annotations:
+              summary: "No member of group bad reports its health. Check the processes, and the scrape."
+          - exp_labels: { severity: critical, group: never }
+            exp_annotations:
+              summary: "No member of group never reports its health. Check the processes, and the scrape."
+  - interval: 1m
+    input_series:
+      - { series: 'up{instance="a",job="other"}', values: '0+0x40' }
+    alert_rule_test:
+      - alertname: RemoraGroupSilent
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: "No member of any group reports its health. Check the processes, and the scrape."
+  - interval: 1m
+    input_series:
       - { series: 'remora_health{group="bad",instance="a",state="UP"}', values: '0+0x40' }
       - { series: 'remora_health{group="bad",instance="a",state="BEHIND"}', values: '1+0x40' }
       - { series: 'remora_health{group="good",instance="b",state="UP"}', values: '1+0x28 0+0x12' }
@@ -184,7 +212,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, group: bad }
             exp_annotations:
-              summary: "Group bad uses more than 80 % of the limit on its state. Delete data, or raise the limit."
+              summary: "Group bad uses more than 80 % of the limit on its state. Raise the limit, or delete data: the store has remora client list and delete --prefix."
   - interval: 1m
     input_series:
       - { series: 'remora_log_liars{group="bad",instance="a"}', values: '1+0x40' }

@@ -14,6 +14,18 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Group {{ $labels.group }} has no member that serves. Run remora client status."
+      # Dead members report nothing. So a group counts if it has reported within a day, or if its targets have its label.
+      - alert: RemoraGroupSilent
+        expr: >-
+          (
+            (group by (group) (last_over_time(remora_healthy[1d])) or group by (group) (up{job=~"remora.*", group!=""}))
+            unless group by (group) (remora_healthy)
+          )
+          or on () absent(remora_healthy)
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "No member of {{ with $labels.group }}group {{ . }}{{ else }}any group{{ end }} reports its health. Check the processes, and the scrape."
       - alert: RemoraMemberNotUp
         expr: remora_health{state="UP"} == 0
         for: 5m
@@ -85,7 +97,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Group {{ $labels.group }} uses more than 80 % of the limit on its state. Delete data, or raise the limit."
+          summary: "Group {{ $labels.group }} uses more than 80 % of the limit on its state. Raise the limit, or delete data: the store has remora client list and delete --prefix."
       - alert: RemoraLiarReported
         expr: remora_log_liars > 0
         for: 1m
