@@ -165,7 +165,10 @@ final class LocalGroup implements AutoCloseable {
     } catch (OverlappingFileLockException inThisJvm) {
       locked = false;
     } catch (IOException e) {
-      throw new BadInputException("cannot write to " + directory + ": " + OutputFile.reason(e));
+      throw new BadInputException(
+          (lock == null ? "cannot write to " + directory : "cannot lock " + directory.resolve(LOCK))
+              + ": "
+              + OutputFile.reason(e));
     }
     if (!locked) {
       throw new BadInputException(

@@ -205,7 +205,7 @@ public final class SparseNode implements AutoCloseable {
   private void openParts() throws IOException {
     LockFile lock = LockFile.claim(directory.lock());
     try {
-      if (lock == null || !LockFile.tryLock(lock.open())) {
+      if (lock == null || !lock.tryLock()) {
         throw new IOException(
             "the process of node " + number + " runs already, with " + directory.decisions());
       }

@@ -216,7 +216,7 @@ public final class FileArchive implements Archive {
   static LockFile lock(Path directory) throws IOException {
     LockFile lock = LockFile.claim(directory.toRealPath().resolve(ArchiveFiles.LOCK));
     try {
-      if (lock == null || !LockFile.tryLock(lock.open())) {
+      if (lock == null || !lock.tryLock()) {
         throw new IOException(directory + " is in use by another process");
       }
       return lock;

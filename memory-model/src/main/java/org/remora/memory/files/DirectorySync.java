@@ -14,10 +14,12 @@ import org.jspecify.annotations.Nullable;
  * directory, so this class does nothing there.
  */
 public final class DirectorySync implements Closeable {
+  private final Path directory;
   private final @Nullable FileChannel channel;
 
   /** Opens a directory ahead of a change, so that a lack of permission shows before the change. */
   public DirectorySync(Path directory) throws IOException {
+    this.directory = directory;
     boolean isReal = directory.getFileSystem().equals(FileSystems.getDefault());
     channel =
         isReal && OperatingSystem.isWindows()
@@ -34,8 +36,15 @@ public final class DirectorySync implements Closeable {
 
   /** Returns when all changes of names so far are on the disk. */
   public void force() throws IOException {
-    if (channel != null) {
-      channel.force(true);
+    try {
+      if (channel != null) {
+        channel.force(true);
+      }
+    } catch (IOException e) {
+      throw IoErrors.naming(
+          "cannot force the directory " + directory + " to the disk",
+          e,
+          "Its file system must work, and support fsync of directories");
     }
   }
 

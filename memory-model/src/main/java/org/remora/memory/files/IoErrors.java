@@ -24,6 +24,16 @@ public final class IoErrors {
   }
 
   /**
+   * Adds the operation and a cure to an error that has only the system's words, such as "Invalid
+   * argument". A subclass stays as it is: it names its file, or callers tell it by its class.
+   */
+  static IOException naming(String operation, IOException e, String cure) {
+    return e.getClass() == IOException.class
+        ? new IOException(operation + ": " + e.getMessage() + ". " + cure, e)
+        : e;
+  }
+
+  /**
    * The reason alone, for a message that names the file itself.
    *
    * @param ifMissing the words for a path that does not exist

@@ -13,7 +13,7 @@ import org.remora.memory.platform.Platform;
 
 /**
  * An empty file that serves as an exclusive lock, against other processes and within this JVM. To
- * take the lock, {@link #claim} the file, {@link #open} it, and {@link #tryLock} the channel.
+ * take the lock, {@link #claim} the file, and call {@link #tryLock()}.
  *
  * <p>A file lock of the operating system belongs to the whole process. It keeps other processes
  * out, but not other threads of this JVM. It is also released as soon as the process closes any
@@ -66,7 +66,7 @@ public final class LockFile implements Closeable {
       if (channel != null) {
         channel.close();
       }
-      isLocked = tryLock(open());
+      isLocked = tryLock(open(), file);
       return isLocked;
     } finally {
       stamp = isLocked ? stamp : null;
@@ -80,13 +80,24 @@ public final class LockFile implements Closeable {
     }
   }
 
+  /** Opens the file, and locks it; false if any process holds the lock. Called at most once. */
+  public boolean tryLock() throws IOException {
+    return tryLock(open(), file);
+  }
+
   /** Locks the file of a channel until that is closed; false if any process holds the lock. */
-  public static boolean tryLock(FileChannel channel) throws IOException {
+  public static boolean tryLock(FileChannel channel, Path file) throws IOException {
     try {
       return channel.tryLock() != null;
     } catch (OverlappingFileLockException heldByThisJvm) {
       return false;
+    } catch (IOException e) {
+      throw cannotLock(file, e);
     }
+  }
+
+  private static IOException cannotLock(Path file, IOException e) {
+    return IoErrors.naming("cannot lock " + file, e, "Its file system must support locks");
   }
 
   /**
@@ -104,6 +115,8 @@ public final class LockFile implements Closeable {
       return channel.tryLock(0, Long.MAX_VALUE, true) == null;
     } catch (NoSuchFileException neverLocked) {
       return false;
+    } catch (IOException e) {
+      throw cannotLock(file, e);
     }
   }
 

@@ -80,7 +80,7 @@ public final class JournalLock {
 
   /** Locks a channel until it is closed. */
   static void lock(FileChannel channel, Path file) throws IOException {
-    if (!LockFile.tryLock(channel)) {
+    if (!LockFile.tryLock(channel, file)) {
       throw inUse(file);
     }
   }

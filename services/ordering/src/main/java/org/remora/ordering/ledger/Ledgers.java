@@ -142,7 +142,7 @@ public final class Ledgers implements Closeable {
       DurableFiles.createPrivateDirectories(directory);
       real = directory.toRealPath();
       lock = LockFile.claim(real.resolve(LOCK_FILE));
-      if (lock == null || !LockFile.tryLock(lock.open())) {
+      if (lock == null || !lock.tryLock()) {
         throw new IOException("another orderer is using it");
       }
       IdentityFile.claim(real, log);
