@@ -15,6 +15,7 @@ import org.remora.group.DecisionTable.Read;
 import org.remora.group.decisions.CallQueue;
 import org.remora.group.decisions.ExitBarrier;
 import org.remora.log.Origin;
+import org.remora.log.internal.MemberName;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -174,9 +175,9 @@ public final class Decisions implements AutoCloseable {
       if (!missing.isEmpty()) {
         LoggerFactory.getLogger(Member.class)
             .warn(
-                "replica {} leaves although the members {} are not done. They get decisions only"
+                "{} leaves although the members {} are not done. They get decisions only"
                     + " while enough members run",
-                member.number(),
+                MemberName.of(member.log()),
                 missing.stream().boxed().toList());
       }
       return missing.isEmpty();

@@ -70,7 +70,7 @@ public final class LearnerStarter {
     LoggerFactory.getLogger(Member.class)
         .info("learner {} runs Remora {}", client, Release.CURRENT.version());
     SocketGuest guest = Starts.guest(group, byzantine.ofLearner(client), callerRuns);
-    Resources held = new Resources(group.replicas().size() + client);
+    Resources held = new Resources(group.replicas().size() + client, "learner " + client);
     held.add(guest);
     held.watch(() -> guest.failure().map(Throwable::toString));
     try {

@@ -10,6 +10,7 @@ import org.remora.group.config.LimitSetting;
 import org.remora.group.database.DatabaseMachine;
 import org.remora.group.service.VoteSender;
 import org.remora.log.Origin;
+import org.remora.log.internal.MemberName;
 import org.remora.memory.ProcessSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -106,8 +107,7 @@ final class LimitVoter {
   }
 
   private static void warnOfSetting(MemberParts member, String why) {
-    LOG.warn(
-        "replica {} ignores 'state-limit': {}, or remove that line", member.log.process(), why);
+    LOG.warn("{} ignores 'state-limit': {}, or remove that line", MemberName.of(member.log), why);
   }
 
   private void check() {
@@ -156,12 +156,12 @@ final class LimitVoter {
   }
 
   private void report() {
-    int self = member.log.process();
+    String self = MemberName.of(member.log);
     OptionalLong bytes = limit.bytes();
     if (!bytes.equals(logged)) {
       logged = bytes;
       LOG.info(
-          "replica {}: the limit of the state is {}",
+          "{}: the limit of the state is {}",
           self,
           bytes.isPresent() ? mib(bytes.getAsLong()) : "off");
     }
@@ -170,7 +170,7 @@ final class LimitVoter {
     if (isLarge && !hasWarned) {
       if (bytes.equals(OptionalLong.of(most))) {
         LOG.warn(
-            "replica {}: the state is nearly full, with {} of {}. Delete data, or raise the"
+            "{}: the state is nearly full, with {} of {}. Delete data, or raise the"
                 + " members' heaps or 'state-limit'{}",
             self,
             mib(limit.size()),
@@ -178,7 +178,7 @@ final class LimitVoter {
             member.keeper == null ? CURE_OF_STORE : "");
       } else {
         LOG.warn(
-            "replica {}: the state may outgrow the heap. It has {}, and a heap of {} is safe for"
+            "{}: the state may outgrow the heap. It has {}, and a heap of {} is safe for"
                 + " {}. Raise the heap, or set a 'state-limit' that fits",
             self,
             mib(limit.size()),
@@ -191,7 +191,7 @@ final class LimitVoter {
     if (limit.takeRefused() && now - refusedAt >= REFUSAL_NANOS) {
       refusedAt = now;
       LOG.warn(
-          "replica {}: the state is full, with {}, and changes that would enlarge it were refused",
+          "{}: the state is full, with {}, and changes that would enlarge it were refused",
           self,
           mib(limit.size()));
     }

@@ -23,6 +23,7 @@ import org.remora.group.service.ServiceDriver;
 import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
+import org.remora.log.internal.MemberName;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Worker;
@@ -173,12 +174,7 @@ final class MemberParts implements Lifetime {
       resources.platform.sleep(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
     } while (resources.platform.nanoTime() - start < nanos);
     throw new TimeoutException(
-        "replica "
-            + log.process()
-            + " is not ready after "
-            + timeout.toMillis()
-            + " ms: "
-            + waitsFor);
+        MemberName.of(log) + " is not ready after " + timeout.toMillis() + " ms: " + waitsFor);
   }
 
   @Override

@@ -330,7 +330,11 @@ public final class MemberStarter {
   }
 
   private MemberParts startParts(StateMachine machine, AutoCloseable shared) throws IOException {
-    LOG.info("replica {} runs Remora {}", self, Release.CURRENT.version());
+    LOG.info(
+        "replica {} runs Remora {}. Messages about its connections call it process {}",
+        self,
+        Release.CURRENT.version(),
+        self);
     ServiceBackup restored = readBackup(machine);
     ServiceCore.of(machine).ifPresent(ServiceCore::join);
     ByzantineGroup byzantine = group.byzantine();

@@ -49,6 +49,9 @@ public final class ByzantineLearner implements Log, Backups {
   /** The check of {@link #summary} waits for so many timeouts, which covers a change of leader. */
   private static final int TIMEOUTS_OF_A_CHECK = 4;
 
+  /** On a slow machine or link it waits longer, but at most for so many. */
+  private static final int TIMEOUTS_OF_A_CHECK_MAX = 128;
+
   private final ByzantineLog log;
   private final int number;
   private final ProcessContext process;
@@ -295,7 +298,7 @@ public final class ByzantineLearner implements Log, Backups {
 
   private void check(CompletableFuture<LogStatus> status) {
     CompletableFuture<Value> passed = new CompletableFuture<>();
-    limit(status, passed, TIMEOUTS_OF_A_CHECK);
+    limit(status, passed, 1);
     var unused =
         passed.whenComplete(
             (nothing, thrown) -> {
@@ -308,19 +311,28 @@ public final class ByzantineLearner implements Log, Backups {
 
   /** Waits for one timeout after another, so that a pause of this JVM uses up only one of them. */
   private void limit(
-      CompletableFuture<LogStatus> status, CompletableFuture<Value> passed, long timeouts) {
+      CompletableFuture<LogStatus> status, CompletableFuture<Value> passed, long timeout) {
     process
         .clock()
         .after(
             log.patienceNanos(),
             () -> {
-              if (!status.isDone() && timeouts > 1) {
-                limit(status, passed, timeouts - 1);
+              if (!status.isDone() && timeout < timeoutsOfACheck()) {
+                limit(status, passed, timeout + 1);
               } else if (!status.isDone()) {
                 learner().submissions.abandon(passed);
                 status.complete(learner().status(false));
               }
             });
+  }
+
+  /**
+   * A check may wait for the barrier under way, and then for its own. With a fixed time, a learner
+   * whose requests all take longer would fail every check, although it works.
+   */
+  private long timeoutsOfACheck() {
+    long needed = 3 * learner().submissions.barrierNanos() / log.patienceNanos();
+    return Math.max(TIMEOUTS_OF_A_CHECK, Math.min(needed, TIMEOUTS_OF_A_CHECK_MAX));
   }
 
   private LogStatus ended(Throwable why) {

@@ -30,15 +30,22 @@ public final class Resources {
   public volatile @Nullable MachineChanges machines;
 
   private final int member;
+  private final String name;
   private final Deque<AutoCloseable> parts = new ConcurrentLinkedDeque<>();
   private final List<Supplier<Optional<String>>> failures = new CopyOnWriteArrayList<>();
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
   private volatile @Nullable Thread closer;
 
-  /** No parts yet, for the member with this number. */
+  /** No parts yet, for the replica with this number. */
   public Resources(int member) {
+    this(member, "replica " + member);
+  }
+
+  /** No parts yet, for the member with this number, and this name in messages. */
+  public Resources(int member, String name) {
     this.member = member;
+    this.name = name;
   }
 
   /** Adds a part, which is closed before all earlier ones; at once if the member has closed. */
@@ -128,7 +135,7 @@ public final class Resources {
       } catch (Exception | VirtualMachineError | LinkageError e) {
         // The other parts still hold ports and locks, so go on.
         watch(() -> Optional.of("it did not stop cleanly: " + e));
-        LoggerFactory.getLogger(Member.class).error("replica {} did not stop cleanly", member, e);
+        LoggerFactory.getLogger(Member.class).error("{} did not stop cleanly", name, e);
       }
     }
   }

@@ -13,6 +13,7 @@ import org.remora.group.Service;
 import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
 import org.remora.log.Origin;
+import org.remora.log.internal.MemberName;
 import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
@@ -210,7 +211,7 @@ public final class ServiceDriver implements AutoCloseable {
 
   private void fail(String why) {
     failure = why;
-    LOG.error("replica {} stops: {}", log.process(), why);
+    LOG.error("{} stops: {}", MemberName.of(log), why);
     stop(why);
     var unused = log.close();
   }
@@ -541,7 +542,7 @@ public final class ServiceDriver implements AutoCloseable {
     core.memberTrouble =
         ofTime.isEmpty() || ofTask.isEmpty() ? ofTime + ofTask : ofTime + "; " + ofTask;
     if (!ofTime.isEmpty() && status.leadMillis() <= AgreedTime.LEAD_MILLIS_MAX) {
-      LOG.warn("replica {}: {}", log.process(), ofTime);
+      LOG.warn("{}: {}", MemberName.of(log), ofTime);
     }
     status =
         new Supervision.Service(
@@ -554,9 +555,9 @@ public final class ServiceDriver implements AutoCloseable {
     if (!now.equals(logged) && (isDone || isGraceOver())) {
       logged = now;
       if (isDone) {
-        LOG.info("replica {}: {}", log.process(), now);
+        LOG.info("{}: {}", MemberName.of(log), now);
       } else {
-        LOG.warn("replica {}: {}", log.process(), now);
+        LOG.warn("{}: {}", MemberName.of(log), now);
       }
     }
   }

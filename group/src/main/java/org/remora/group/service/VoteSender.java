@@ -5,6 +5,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Member;
 import org.remora.log.Log;
+import org.remora.log.internal.MemberName;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.slf4j.LoggerFactory;
@@ -48,7 +49,7 @@ public final class VoteSender {
     isBusy = false;
     if (thrown != null) {
       LoggerFactory.getLogger(Member.class)
-          .debug("replica {} will repeat a vote", log.process(), thrown);
+          .debug("{} will repeat a vote", MemberName.of(log), thrown);
     }
     ended.accept(thrown);
   }

@@ -27,6 +27,7 @@ import org.remora.group.config.NoteSignatures;
 import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
 import org.remora.log.Origin;
+import org.remora.log.internal.MemberName;
 import org.remora.memory.Value;
 
 /**
@@ -288,7 +289,7 @@ public final class AdminServer implements AutoCloseable {
      * @throws IllegalArgumentException if there is no address, or an open path has no route
      */
     public AdminServer start() throws IOException {
-      String name = "replica " + log.process();
+      String name = MemberName.of(log);
       if (addresses.isEmpty()) {
         throw new IllegalArgumentException(
             name + " has no admin port: give it 'admin: PORT' in the group");

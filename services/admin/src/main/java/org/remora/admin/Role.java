@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,7 @@ import org.slf4j.LoggerFactory;
  * defaults are a memory's. Used on the host's thread.
  */
 abstract class Role {
+  private static final String NOT_STARTED = "its service has not started";
 
   final String name;
 
@@ -45,6 +47,9 @@ abstract class Role {
 
   /** Null unless the group can have a successor, and this member can ask for it. */
   @Nullable Follower follower;
+
+  /** The reason why the service is not open yet. For any thread. */
+  volatile String waitsFor = NOT_STARTED;
 
   private final @Nullable Group first;
   private @Nullable InetSocketAddress metrics;
@@ -261,7 +266,13 @@ abstract class Role {
 
   /** A learner. It asks for a successor only while it serves no clients. */
   static final class OfLearner extends Role {
+    private static final long FIRST_REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final Platform platform = Platform.current();
     private final LearnerStarter starter;
+    private long reportsAt;
+    private boolean hasReported;
     private boolean hasAsked;
     private boolean isOpen;
     private CompletableFuture<LogStatus> check = new CompletableFuture<>();
@@ -304,14 +315,35 @@ abstract class Role {
     @Override
     BooleanSupplier mayOpen(Member member) {
       check = member.log().summary(); // A learner serves only once it has applied this check.
+      reportsAt = platform.nanoTime() + FIRST_REPORT_NANOS;
+      hasReported = false;
       return () -> {
         isOpen = false;
         if (check.isDone()) {
           isOpen = check.join().health().serves();
+          report(check.join());
           check = isOpen ? check : member.log().summary();
         }
         return isOpen;
       };
+    }
+
+    /** A learner that waits has no port to ask, so it says the reason by itself. */
+    private void report(LogStatus status) {
+      if (isOpen) {
+        waitsFor = NOT_STARTED;
+        if (hasReported) {
+          say("has caught up, and opens its ports");
+        }
+        return;
+      }
+      waitsFor =
+          "it is " + status.health() + " at entry " + status.applied() + ": " + status.detail();
+      if (platform.nanoTime() - reportsAt >= 0) {
+        reportsAt = platform.nanoTime() + REPORT_NANOS;
+        hasReported = true;
+        say("has not opened its ports, because " + waitsFor);
+      }
     }
 
     /** Nobody knows the key of this port, so it serves only its open routes. */

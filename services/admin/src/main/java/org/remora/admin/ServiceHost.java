@@ -197,7 +197,7 @@ public final class ServiceHost implements AutoCloseable {
     }
     long start = platform.nanoTime();
     while (!ended.isDone()) {
-      String waitsFor = role.name + " is not ready: its service has not started";
+      String waitsFor = role.name + " is not ready: " + role.waitsFor;
       Member member = member().orElse(null);
       try {
         if (member != null && isServing()) {

@@ -460,7 +460,8 @@ public final class Learner {
       faults.add(0, "it fetches the state or the entries after " + reports.index());
     } else {
       health = Health.NO_LEADER;
-      faults.add(0, "the replicas decide nothing in time");
+      faults.add(
+          0, "the replicas decide nothing in time, or the learner's machine or link is slow");
     }
     return new LogStatus(self, false, 0, 0, reports.index(), health, String.join("; ", faults));
   }

@@ -59,6 +59,7 @@ public final class Submissions {
 
   private final Set<CompletableFuture<Value>> nextReads = new LinkedHashSet<>();
   private boolean hasBarrier;
+  private long barrierNanos;
   private long last;
 
   /** Asks for a new session; null if the application has numbered the only one. */
@@ -175,6 +176,11 @@ public final class Submissions {
     nextReads.remove(passed);
   }
 
+  /** The time that the last barrier has taken, also if nobody waited for it; 0 before the first. */
+  public long barrierNanos() {
+    return barrierNanos;
+  }
+
   private void beginBarrier() {
     if (hasBarrier || nextReads.isEmpty()) {
       return;
@@ -183,12 +189,14 @@ public final class Submissions {
     reading.addAll(nextReads);
     nextReads.clear();
     CompletableFuture<Value> placed = new CompletableFuture<>();
+    long begun = clock.now();
     var unused =
         placed.whenComplete(
             (ignored, alsoIgnored) -> {
               List<CompletableFuture<Value>> served = List.copyOf(reading);
               reading.clear();
               hasBarrier = false;
+              barrierNanos = clock.now() - begun;
               served.forEach(read -> read.complete(Value.EMPTY));
               beginBarrier();
             });
