@@ -48,13 +48,17 @@ final class Arrival {
       names = "--wait",
       paramLabel = "SECONDS",
       description =
-          "Exits with 1 if the machine is not ready by then. By default there is no limit.")
+          "Exits with 1 if the machine is not ready by then. By default there is no limit. With 0,"
+              + " the run that changes the group exits with 0.")
   private long seconds = Long.MAX_VALUE;
 
   @Mixin Revocation certificates;
 
   /** Whether the machine had its address before this command. */
   boolean wasThere;
+
+  /** Whether this command has changed the group. */
+  boolean hasChanged;
 
   /** Whether an orderer keeps its identity in Fabric, as after {@code move} on either log. */
   boolean keepsSigner;
@@ -134,7 +138,8 @@ final class Arrival {
             + machine
             + lack.map(why -> " " + why + ". Run the same command again to go on.")
                 .orElse(" is ready."));
-    return lack.isEmpty() ? ExitCode.HOLDS : ExitCode.FAILS;
+    // A script that repeats the command must still learn whether the machine is ready.
+    return lack.isEmpty() || (seconds == 0 && hasChanged) ? ExitCode.HOLDS : ExitCode.FAILS;
   }
 
   private Optional<String> watch(ClientCommand parent, Group group, Seat seat, boolean admits)

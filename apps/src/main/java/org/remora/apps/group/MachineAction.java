@@ -92,9 +92,12 @@ final class MachineAction implements Runnable {
     return parent.answered(
         () -> {
           MachineClient client = client(group, arrival.certificates);
+          List<Seat> before = MachineFiles.seats(client.refresh());
           String machine =
               isMemory ? Seat.nameOfMemory(client.addMemory(location)) : "" + client.add(location);
-          return arrival.await(parent, client.group(), machine, Arrival.Kind.ADDED);
+          Group next = client.group();
+          arrival.hasChanged = !before.contains(Succession.seat(next, machine));
+          return arrival.await(parent, next, machine, Arrival.Kind.ADDED);
         });
   }
 
@@ -168,6 +171,7 @@ final class MachineAction implements Runnable {
           }
           Group next = client.group();
           arrival.wasThere = before.contains(Succession.seat(next, machine));
+          arrival.hasChanged = !arrival.wasThere;
           // A successor has new stores, so a machine that moves starts empty too.
           return arrival.await(
               parent, next, machine, moves && !next.toleratesLies() ? kind : Arrival.Kind.REPLACED);

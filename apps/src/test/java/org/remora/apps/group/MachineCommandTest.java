@@ -90,7 +90,10 @@ class MachineCommandTest {
       succeed("lead 2");
       refused("machine replace 7 " + net + 4, 1, "no machine 7");
       refused("machine replace 2 " + net + 3, 1, "machine 3 has that address");
-      assertThat(client("machine replace 2 " + net + "4 --wait 0 --json").out())
+      Ran changing = client("machine replace 2 " + net + "4 --wait 0 --json");
+      assertThat(changing.code()).isZero();
+      assertThat(client("machine replace 2 " + net + "4 --wait 0").code()).isOne();
+      assertThat(changing.out())
           .hasLineCount(1)
           .contains("[\"group.yaml\",\"group.machines\",\"group.key\"]", "\"ready\":false");
       start(2);

@@ -116,7 +116,7 @@ final class Shop implements AutoCloseable {
     Ran first = client(line + " --wait 0");
     Matcher steps = STEPS.matcher(first.out());
     assertThat(steps.find()).as(first.err()).isTrue();
-    assertThat(first.code()).isEqualTo(1);
+    assertThat(first.code()).isEqualTo(first.out().contains("group is unchanged") ? 1 : 0);
     String old = hosts.get(number(steps));
     if (old != null && number(steps) > 0) {
       Await.await("the stop of " + old).until(() -> !cluster.runs(old));
