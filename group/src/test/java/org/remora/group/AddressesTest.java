@@ -43,7 +43,9 @@ class AddressesTest {
     GroupBuilder group = site.group(0).member(site.address(9, 7200), site.address(2, 7100));
     site.cluster.machine(2).run(() -> group.build(site.path(2, "").getFileSystem()).startMemory(1));
     assertThatThrownBy(() -> site.start(group, 1))
-        .hasMessageContainingAll("192.0.2.9", "NAT", "bind: 0.0.0.0");
+        .message()
+        .containsSubsequence(
+            "192.0.2.9", "number", "group.machines", "Only if NAT", "bind: 0.0.0.0");
     try (Member member = site.start(group.set("replicas.1.bind", site.address(1, 7201)), 1)) {
       assertThat(((SocketProcess) member.node()).endpoint()).isEqualTo(site.address(1, 7201));
       assertThat(Site.add(member, 1)).isEqualTo(1);

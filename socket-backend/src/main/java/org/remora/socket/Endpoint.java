@@ -108,7 +108,10 @@ public record Endpoint(@Nullable String host, int port, @Nullable Path path) {
       channel.close();
       String advice =
           String.valueOf(e.getMessage()).contains("assign requested address")
-              ? ". This machine does not have that address. If NAT forwards it here, set 'bind: 0.0.0.0' in the group file"
+              ? ". This machine does not have that address. Check the member's number. A new or"
+                  + " moved machine needs all files that 'remora client machine' has named, such as"
+                  + " group.machines. Only if NAT forwards that address here, set 'bind: 0.0.0.0'"
+                  + " in the group file"
               : "";
       throw new IOException("cannot listen on " + this + ": " + e + advice, e);
     }

@@ -404,15 +404,17 @@ public final class HttpPort implements AutoCloseable {
 
   /** Logs an event at most once a minute for each cause, because any client can repeat it. */
   void warn(String event, Channel with, @Nullable Throwable why) {
-    String cause =
-        why == null
-            ? ""
-            : why instanceof ClosedChannelException
-                ? ": the client closed the connection, maybe because it refuses the certificate"
-                : ": " + AdminClient.reason(why);
+    String cause = why == null ? "" : ": " + cause(why);
     if (throttle.isDue(event + cause)) {
       LOG.warn("{} {} (client at {}){}", name, event, with.remoteAddress(), cause);
     }
+  }
+
+  static String cause(Throwable why) {
+    return why instanceof ClosedChannelException
+        ? "the client closed the connection, as it does at its timeout or its end."
+            + " Its own output has the reason"
+        : AdminClient.reason(why);
   }
 
   /** Begins TLS if the first byte asks for it. Other connections reach only the open routes. */

@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -327,6 +329,15 @@ class HttpPortTest {
     for (RawClient client : silent) {
       client.awaitEnd();
     }
+  }
+
+  @Test
+  void onlyAnAlertOfTheClientIsBlamedOnACertificate() {
+    assertThat(HttpPort.cause(new ClosedChannelException()))
+        .contains("the client closed the connection", "timeout")
+        .doesNotContain("certificate");
+    assertThat(HttpPort.cause(new SSLHandshakeException("Received fatal alert: bad_certificate")))
+        .contains("certificate");
   }
 
   @Test
