@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -28,6 +29,7 @@ import org.remora.group.config.NoteSignatures;
 import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
 import org.remora.log.Origin;
+import org.remora.log.internal.MemberName;
 import org.remora.memory.Value;
 import org.remora.socket.ClientIdentity;
 
@@ -111,7 +113,9 @@ public final class AdminServer implements AutoCloseable {
         });
     if (member.log().toleratesLies()) {
       builder.isSigned = (hash, by) -> NoteSignatures.acceptsRestore(member.group(), hash, by);
-      SignedRoutes.of(member, builder.access).forEach(builder::route);
+      SignedRoutes.of(
+              member, builder.access, (bytes, isCommand) -> builder.keys.apply(bytes, isCommand))
+          .forEach(builder::route);
     } else {
       MachineRoutes.of(member).forEach(builder::route);
       member.machines().watch(group -> builder.machines = Ports.header(group));
@@ -143,6 +147,7 @@ public final class AdminServer implements AutoCloseable {
   public static final class Builder {
     private final Log log;
     private Access access;
+    private BiFunction<Value, Boolean, String> keys = (bytes, isCommand) -> "";
     private volatile String machines = "";
     final List<InetSocketAddress> addresses = new ArrayList<>();
     final MetricsPage page;
@@ -273,6 +278,17 @@ public final class AdminServer implements AutoCloseable {
       return this;
     }
 
+    /**
+     * Lets clients with a {@linkplain ClientIdentity#prefix prefix} send signed requests.
+     *
+     * @param keyOf gets any bytes, and whether they are a command or a question. It returns the
+     *     common beginning of all keys that these could read or change
+     */
+    public Builder keys(BiFunction<Value, Boolean, String> keyOf) {
+      keys = Objects.requireNonNull(keyOf);
+      return this;
+    }
+
     /** Adds a route. It replaces any earlier one with the same path, also a built-in one. */
     public Builder route(Route route) {
       routes.add(route);
@@ -295,7 +311,7 @@ public final class AdminServer implements AutoCloseable {
      * @throws IllegalArgumentException if there is no address, or an open path has no route
      */
     public AdminServer start() throws IOException {
-      String name = "replica " + log.process();
+      String name = MemberName.of(log);
       if (addresses.isEmpty()) {
         throw new IllegalArgumentException(
             name + " has no admin port: give it 'admin: PORT' in the group");

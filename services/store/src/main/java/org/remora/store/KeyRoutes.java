@@ -17,6 +17,7 @@ import org.remora.crash.log.SessionEndedException;
 import org.remora.log.Log;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
+import org.remora.socket.ClientIdentity.Role;
 
 /** The routes that {@link StoreServer} adds to the admin port. No handler blocks. */
 final class KeyRoutes {
@@ -25,12 +26,15 @@ final class KeyRoutes {
   static final int FULL = 507;
   static final String RESTORING = "the store is being restored from a backup";
 
-  private static final long ROOM_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
+  static final long ROOM_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
   /** The number of bits for a session number of the log. The series is in the bits above. */
   private static final int SERIES_SHIFT = 40;
 
-  private static final List<String> CONDITIONAL_HEADERS =
+  static final List<String> SESSION_HEADERS =
+      List.of("Remora-Session", "Remora-Sequence", "Remora-Answered-Below");
+
+  static final List<String> CONDITIONAL_HEADERS =
       List.of("If-Match", "If-None-Match", "If-Unmodified-Since");
 
   /** The values that {@code absent} may have. */
@@ -49,8 +53,10 @@ final class KeyRoutes {
 
   List<Route> all() {
     return List.of(
-        Route.of("POST", "/sessions", request -> openSession()),
+        Route.of("POST", "/sessions", request -> openSession()).needs(Role.WRITER),
+        PrefixRoute.of(log, restored),
         Route.of("GET PUT DELETE", "/keys/*", this::key)
+            .needs(Role.READER)
             .parameters("expected", "absent")
             .body("a value", this::valueBytesMax));
   }
@@ -68,10 +74,11 @@ final class KeyRoutes {
   }
 
   private CompletableFuture<Response> key(Request request) {
+    String key = request.rest();
+    request.demand(roleFor(request), key);
     if (!restored.isDone()) {
       throw new HttpException(503, RESTORING);
     }
-    String key = request.rest();
     if (key.getBytes(StandardCharsets.UTF_8).length > KEY_BYTES_MAX) {
       throw new HttpException(413, "a key may have at most " + KEY_BYTES_MAX + " bytes");
     }
@@ -96,6 +103,10 @@ final class KeyRoutes {
               }
               throw new CompletionException(why);
             });
+  }
+
+  static Role roleFor(Request request) {
+    return request.method().equals("GET") ? Role.READER : Role.WRITER;
   }
 
   private static Response found(Value answer) {
@@ -155,9 +166,7 @@ final class KeyRoutes {
 
   private CompletableFuture<Value> append(Request request, Value command) {
     // A client that sends any of these headers relies on a repeated write taking effect once.
-    if (request.header("Remora-Session").isEmpty()
-        && request.header("Remora-Sequence").isEmpty()
-        && request.header("Remora-Answered-Below").isEmpty()) {
+    if (SESSION_HEADERS.stream().allMatch(header -> request.header(header).isEmpty())) {
       return log.append(command, ROOM_NANOS_MAX);
     }
     long session = number(request, "Remora-Session");

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Access;
 import org.remora.admin.HttpException;
@@ -69,15 +70,14 @@ public final class SignedRoutes {
 
   /** Refuses the unsigned requests of a client that expects the crash log. */
   public static final Route KEYS =
-      Route.of(
-              "GET PUT DELETE",
-              "/keys/*",
-              request -> {
-                // Not 404, which a client of the other store would take for a missing key.
-                throw new HttpException(
-                    501, "a Byzantine group takes only signed requests: use 'remora client'");
-              })
+      Route.of("GET PUT DELETE", "/keys/*", SignedRoutes::refuseUnsigned)
           .needs(ClientIdentity.Role.MONITOR);
+
+  /** The same for the requests with a prefix. */
+  public static final Route PREFIXES =
+      Route.of("GET DELETE", "/keys", SignedRoutes::refuseUnsigned)
+          .needs(ClientIdentity.Role.MONITOR)
+          .parameters("prefix", "after", "limit");
 
   static final String SUCCESSIONS = "/successions/";
 
@@ -117,13 +117,20 @@ public final class SignedRoutes {
     first = number + 1 - groups.size();
   }
 
-  /** The routes of a running replica. */
-  public static List<Route> of(Member member, Access access) {
-    return of(member, access, Keys.NONE);
+  /** Not 404, which a client of the other store would take for a missing key. */
+  private static CompletableFuture<Response> refuseUnsigned(Request request) {
+    throw new HttpException(
+        501, "a Byzantine group takes only signed requests: use 'remora client'");
   }
 
-  /** The same for a service whose clients may have prefixes. */
-  public static List<Route> of(Member member, Access access, Keys keys) {
+  /** The routes of a running replica. */
+  public static List<Route> of(Member member, Access access) {
+    return of(member, access, (bytes, isCommand) -> "");
+  }
+
+  /** The same with the function of {@link org.remora.admin.AdminServer.Builder#keys}. */
+  public static List<Route> of(
+      Member member, Access access, BiFunction<Value, Boolean, String> keys) {
     SignedRequests signed = member.log().feature(SignedRequests.class).orElseThrow();
     GroupFile group = GroupFile.of(member.group());
     return of(
@@ -137,23 +144,15 @@ public final class SignedRoutes {
         });
   }
 
-  /** Finds the key of a command or a question of the store. */
-  public interface Keys {
-    /** For a service without keys, which no client with a prefix may use. */
-    Keys NONE = (bytes, isCommand) -> "";
-
-    /** The key, or the common beginning of all keys that it touches. Any input is safe. */
-    String of(Value bytes, boolean isCommand);
-  }
-
-  private static void check(Request request, SignedRights rights, Keys keys, int replica) {
+  private static void check(
+      Request request, SignedRights rights, BiFunction<Value, Boolean, String> keys, int replica) {
     request.demand(rights.role());
     ClientIdentity client = request.client().orElseThrow();
     if (rights.role() == ClientIdentity.Role.ADMINISTRATOR) {
       Audit.action("replica " + replica, client, rights.order());
     } else if (!client.prefix().isEmpty()) {
-      rights.commands().forEach(each -> request.demand(rights.role(), keys.of(each, true)));
-      rights.questions().forEach(each -> request.demand(rights.role(), keys.of(each, false)));
+      rights.commands().forEach(each -> request.demand(rights.role(), keys.apply(each, true)));
+      rights.questions().forEach(each -> request.demand(rights.role(), keys.apply(each, false)));
     }
   }
 
@@ -180,7 +179,7 @@ public final class SignedRoutes {
   public static HttpPort between(Group group, int replica, List<InetSocketAddress> addresses)
       throws IOException {
     Access access = Access.ofReplica(group, replica);
-    List<Route> routes = new ArrayList<>(List.of(KEYS));
+    List<Route> routes = new ArrayList<>(List.of(KEYS, PREFIXES));
     routes.addAll(of(group, access, request -> completedFuture(NO_ANSWER_YET)));
     return HttpPort.start("replica " + replica, addresses, access, routes);
   }

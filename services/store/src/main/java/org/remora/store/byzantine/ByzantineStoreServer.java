@@ -17,6 +17,7 @@ import org.remora.group.Member;
 import org.remora.log.Log;
 import org.remora.log.SignedRequests;
 import org.remora.memory.Value;
+import org.remora.socket.ClientIdentity;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreSecurity;
 
@@ -80,7 +81,10 @@ public final class ByzantineStoreServer implements AutoCloseable {
             "the replica",
             List.of(listen),
             security.access(),
-            List.of(requests(replica, security, requestBytesMax), SignedRoutes.KEYS)));
+            List.of(
+                requests(replica, security, requestBytesMax),
+                SignedRoutes.KEYS,
+                SignedRoutes.PREFIXES)));
   }
 
   private ByzantineStoreServer(HttpPort port) {
@@ -103,10 +107,13 @@ public final class ByzantineStoreServer implements AutoCloseable {
       throw new IllegalArgumentException("this log takes no signed requests");
     }
     Route summary =
-        Route.of("GET", SUMMARY_PATH, request -> SignedRoutes.answer(log.readStale(Value.BOTTOM)));
+        Route.of("GET", SUMMARY_PATH, request -> SignedRoutes.answer(log.readStale(Value.BOTTOM)))
+            .needs(ClientIdentity.Role.MONITOR);
     return admin
         .route(SignedRoutes.withoutToken(summary, access))
+        .keys(KeyValueStore::keyOf)
         .route(SignedRoutes.KEYS)
+        .route(SignedRoutes.PREFIXES)
         .status(Value.BOTTOM, store -> KeyValueStore.Summary.decode(store).statusFields())
         .stateWaitsFor(
             store ->
