@@ -9,6 +9,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,6 +29,7 @@ import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.http.BoundedBody;
+import org.remora.admin.http.FailureText;
 import org.remora.admin.signed.Follower;
 import org.remora.admin.signed.SignedRoutes;
 import org.remora.admin.signed.ThreadClock;
@@ -404,6 +406,10 @@ public final class SignedClient implements AutoCloseable {
     if (answer.statusCode() == SignedRoutes.GONE) {
       follow();
       throw new UncheckedIOException(new IOException("it reports that a replica was replaced"));
+    }
+    if (answer.statusCode() == 403) {
+      String text = FailureText.line(new String(answer.body(), StandardCharsets.UTF_8));
+      throw new UncheckedIOException(new IOException("it refuses: " + text));
     }
     if (answer.statusCode() != 200) {
       throw new UncheckedIOException(

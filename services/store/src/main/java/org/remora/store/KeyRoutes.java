@@ -53,7 +53,7 @@ final class KeyRoutes {
 
   List<Route> all() {
     return List.of(
-        Route.of("POST", "/sessions", request -> openSession()).needs(Role.WRITER),
+        Route.of("POST", "/sessions", this::openSession).needs(Role.WRITER),
         PrefixRoute.of(log, restored),
         Route.of("GET PUT DELETE", "/keys/*", this::key)
             .needs(Role.READER)
@@ -66,7 +66,18 @@ final class KeyRoutes {
         .orElseThrow(() -> new HttpException(501, "this log cannot open sessions"));
   }
 
-  private CompletableFuture<Response> openSession() {
+  /**
+   * Safety: such a client must not name the session of another one. It would get the kept results,
+   * which have the values of other keys. So it may use only sessions whose numbers are random.
+   */
+  private static boolean hasPrefix(Request request) {
+    return request.client().filter(client -> !client.prefix().isEmpty()).isPresent();
+  }
+
+  private CompletableFuture<Response> openSession(Request request) {
+    if (hasPrefix(request)) {
+      return sessions().openOrderedSession().thenApply(key -> Response.text(200, key.toString()));
+    }
     return sessions()
         .openSession()
         .thenCompose(session -> series().thenApply(known -> known << SERIES_SHIFT | session.id()))
@@ -172,6 +183,22 @@ final class KeyRoutes {
     long session = number(request, "Remora-Session");
     long sequence = number(request, "Remora-Sequence");
     long answeredBelow = number(request, "Remora-Answered-Below");
+    if (hasPrefix(request)) {
+      if (sequence < 1 || sequence > Long.MAX_VALUE / 2 || answeredBelow != sequence) {
+        throw new HttpException(
+            400,
+            "a client with a prefix has one write of a session under way at a time, numbered from 1");
+      }
+      return sessions()
+          .appendInOrder(session, sequence, List.of(command))
+          // This replica may be behind. After a read it has every session that the client can know.
+          .exceptionallyCompose(
+              unknown ->
+                  log.read(Value.BOTTOM)
+                      .thenCompose(
+                          any -> sessions().appendInOrder(session, sequence, List.of(command))))
+          .thenCompose(results -> results.get(0));
+    }
     return series()
         .thenCompose(
             known -> {
