@@ -237,6 +237,17 @@ tests:
               summary: "A certificate of a expires within 14 days."
   - interval: 1m
     input_series:
+      - { series: 'remora_tls_certificate_expiry_seconds{group="bad",instance="a",name="process-1"}', values: '86400+0x40' }
+      - { series: 'remora_tls_certificate_expiry_seconds{group="good",instance="b",name="process-1"}', values: '8640000+0x40' }
+    alert_rule_test:
+      - alertname: RemoraCertificateExpires
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, group: bad, instance: a, name: process-1 }
+            exp_annotations:
+              summary: "The certificate process-1 of a expires within 14 days. Renew it with remora certificates."
+  - interval: 1m
+    input_series:
       - { series: 'remora_metrics_missing{group="bad",instance="a",part="disk"}', values: '1+0x40' }
       - { series: 'remora_metrics_missing{group="good",instance="b",part="disk"}', values: '0+0x29 1 0+0x10' }
     alert_rule_test:

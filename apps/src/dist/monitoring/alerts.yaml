@@ -104,6 +104,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} reports a Byzantine replica. Confirm that with remora client status, and replace the liar."
+      - alert: RemoraCertificateExpires
+        expr: remora_tls_certificate_expiry_seconds - time() < 14 * 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate {{ $labels.name }} of {{ $labels.instance }} expires within 14 days. Renew it with remora certificates."
       - alert: RemoraOrdererCertificateExpires
         expr: remora_certificate_expiry_seconds - time() < 14 * 86400
         for: 5m

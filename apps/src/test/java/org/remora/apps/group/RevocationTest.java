@@ -83,7 +83,7 @@ class RevocationTest {
       group.stop(2);
       group.start(2);
       succeeds(admin + " put later the-revocation");
-      awaitCutOff(group, 2);
+      assertThat(group.members.get(2).log().summary().get().health().serves()).isFalse();
       group.stop(2);
       assertThat(hasStored(group.folder(2), "the-revocation")).isFalse();
       assertThat(hasStored(group.folder(1), "the-revocation")).isTrue();

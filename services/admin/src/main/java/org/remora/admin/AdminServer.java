@@ -24,7 +24,6 @@ import org.remora.admin.signed.SignedRoutes;
 import org.remora.crash.log.CapturedState;
 import org.remora.group.Member;
 import org.remora.group.StateLimit;
-import org.remora.group.config.GroupFile;
 import org.remora.group.config.NoteSignatures;
 import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
@@ -32,6 +31,7 @@ import org.remora.log.Origin;
 import org.remora.log.internal.MemberName;
 import org.remora.memory.Value;
 import org.remora.socket.ClientIdentity;
+import org.remora.socket.TlsSecurity;
 
 /**
  * The admin port of one member, for any service on either log. Thread-safe.
@@ -100,7 +100,6 @@ public final class AdminServer implements AutoCloseable {
     Supervision supervision = Supervision.of(member);
     builder.status.supervision = supervision;
     builder.route(RevocationRoute.of(supervision));
-    builder.status.credentials = GroupFile.of(member.group()).credentials();
     if (supervision.service().isPresent()) {
       new ServiceRoutes(member, supervision).all().forEach(builder::route);
     }
@@ -169,6 +168,7 @@ public final class AdminServer implements AutoCloseable {
       this.log = log;
       status = new MemberStatus(log);
       page = new MetricsPage("process", log.process());
+      status.certificates = page::validities;
       this.access = access;
       // Without its group, a replica cannot check the administrator's signature.
       isSigned = (hash, signature) -> log.origin().equals(Origin.TRUSTED);
@@ -208,6 +208,16 @@ public final class AdminServer implements AutoCloseable {
                 .description("The size beyond which the state refuses to grow; NaN without a limit")
                 .register(registry);
           });
+    }
+
+    /**
+     * Lets health and metrics warn of the end of a certificate, as they do for the group's.
+     *
+     * @param security one that has read files
+     */
+    public Builder certificate(String name, TlsSecurity security) {
+      page.addCertificate(name, security);
+      return this;
     }
 
     /** Adds meters to {@code /metrics}. */

@@ -9,12 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.DetailedStatus;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.group.StateLimit;
-import org.remora.group.config.Credentials;
 import org.remora.group.spi.Supervision;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
@@ -39,9 +37,7 @@ final class MemberStatus {
   /** Null for a log without a member. */
   @Nullable Supervision supervision;
 
-  /** Null for a log without a member. */
-  @Nullable Credentials credentials;
-
+  Supplier<Map<String, TlsSecurity.Validity>> certificates = Map::of;
   Supplier<Optional<String>> waitsFor = Optional::empty;
   @Nullable Value question;
   @Nullable StateLimit stateLimit;
@@ -78,8 +74,7 @@ final class MemberStatus {
     Optional<String> ofState =
         answer == null || stateWaitsFor == null ? Optional.empty() : stateWaitsFor.apply(answer);
     Optional<TlsSecurity.Validity> ending =
-        Stream.ofNullable(credentials)
-            .flatMap(all -> all.validities().values().stream())
+        certificates.get().values().stream()
             .filter(validity -> !validity.warning().isEmpty())
             .min(Comparator.comparing(TlsSecurity.Validity::until));
     // The log goes on over its open connections, but a new one is refused.

@@ -34,6 +34,7 @@ import org.remora.memory.Value;
 import org.remora.memory.metrics.DiskMetrics;
 import org.remora.memory.release.Release;
 import org.remora.socket.ClientIdentity;
+import org.remora.socket.TlsSecurity;
 
 /**
  * The route {@code /metrics} of a replica, learner or memory. The page leaves out a {@link Part}
@@ -53,6 +54,7 @@ public final class MetricsPage {
   private final int number;
   private final Map<String, DiskMetrics> disks = new TreeMap<>();
   private final Map<String, Path> paths = new TreeMap<>();
+  private final Map<String, TlsSecurity> certificates = new TreeMap<>();
   private final List<MeterBinder> meters = new ArrayList<>();
   private @Nullable Supplier<CompletableFuture<String>> service;
   private Supplier<Map<String, Long>> cardErrors = Map::of;
@@ -93,6 +95,19 @@ public final class MetricsPage {
   /** Adds the journal of a memory. */
   public void add(Host memory) {
     memory.diskMetrics().ifPresent(disk -> addDisk("journal", disk));
+  }
+
+  /** Adds a certificate that is not in the group file. */
+  public void addCertificate(String name, TlsSecurity security) {
+    certificates.put(name, security);
+  }
+
+  /** By name, the state of all certificates. */
+  public Map<String, TlsSecurity.Validity> validities() {
+    Map<String, TlsSecurity.Validity> all =
+        new TreeMap<>(credentials == null ? Map.of() : credentials.validities());
+    certificates.forEach((name, security) -> all.put(name, security.validity()));
+    return all;
   }
 
   /** Adds meters of Micrometer. */
@@ -213,12 +228,13 @@ public final class MetricsPage {
               Map.of(STORE, store),
               DiskMetrics::neededBytes);
     }
-    if (credentials != null && !credentials.validities().isEmpty()) {
+    Map<String, TlsSecurity.Validity> validities = validities();
+    if (!validities.isEmpty()) {
       all.gauges(
-          "group_certificate_expiry_seconds",
-          "When a certificate for the group's connections expires, in seconds since 1970",
+          "tls_certificate_expiry_seconds",
+          "When a TLS certificate of this member expires, in seconds since 1970",
           "name",
-          credentials.validities(),
+          validities,
           validity -> validity.until().getEpochSecond());
     }
     Map<String, Long> ofCard = new TreeMap<>(cardErrors.get());
