@@ -201,7 +201,7 @@ class GuestsTest extends SocketScene {
       super(process.network().sockets, unconnected(process));
       channel.keyFor(sockets.selector).interestOps(0); // It would be reported as connectable.
       InetAddress from = InetAddress.getByAddress(new byte[] {127, 0, 0, (byte) host});
-      guest = guests.admit(this, new InetSocketAddress(from, 1));
+      guest = guests.admit(this, ClientIdentity.shared(""), new InetSocketAddress(from, 1));
     }
 
     private static SecuredSocket unconnected(SocketProcess process) throws IOException {
@@ -237,7 +237,7 @@ class GuestsTest extends SocketScene {
             process,
             process::execute,
             REQUEST_BYTES_MAX,
-            request -> {
+            (client, request) -> {
               served.incrementAndGet();
               if (request.length() == 0) {
                 return CompletableFuture.completedFuture(share);
@@ -270,7 +270,8 @@ class GuestsTest extends SocketScene {
   void anUnansweredCallDoesNotKeepItsClosedConnection() throws Exception {
     SocketProcess process = process();
     CompletableFuture<Value> unanswered = new CompletableFuture<>();
-    Guests guests = new Guests(process, process::execute, REQUEST_BYTES_MAX, request -> unanswered);
+    Guests guests =
+        new Guests(process, process::execute, REQUEST_BYTES_MAX, (client, request) -> unanswered);
     FutureTask<WeakReference<Unread>> calling =
         new FutureTask<>(
             () -> {
@@ -300,7 +301,7 @@ class GuestsTest extends SocketScene {
             process,
             process::execute,
             REQUEST_BYTES_MAX,
-            request -> {
+            (client, request) -> {
               served.incrementAndGet();
               return CompletableFuture.completedFuture(answer);
             });

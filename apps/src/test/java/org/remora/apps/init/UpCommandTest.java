@@ -11,6 +11,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -18,7 +22,9 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -29,6 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.admin.AdminClient;
 import org.remora.apps.Main;
 import org.remora.apps.Ran;
 import org.remora.apps.group.LearnerFile;
@@ -178,6 +185,7 @@ class UpCommandTest {
           .until(this::log, log -> log.contains("process:1 expires") || Instant.now().isAfter(end));
     }
     awaitLog("so new connections are refused");
+    assertThat(ready()).startsWith("WAITING").contains("process:1 expired at");
     assertThat(client("get colour --patience 3").err())
         .contains("the certificate of remora:process:1 expired at");
 
@@ -186,6 +194,37 @@ class UpCommandTest {
 
     assertThat(remora("certificates").code()).isZero();
     assertThat(client("get colour --patience 60").out()).isEqualTo("red\n");
+    await("a healthy member").until(this::ready, "UP"::equals);
+  }
+
+  @Test
+  void healthAndMetricsWarnBeforeACertificateEnds() throws Exception {
+    remora("init --tls --members 1");
+    Instant begin = Instant.now().minus(Duration.ofDays(99)).truncatedTo(ChronoUnit.SECONDS);
+    replace("memory-1", begin, Duration.ofDays(100));
+    start();
+    await("the warning").until(this::ready, "DEGRADED"::equals);
+    assertThat(client("status").out()).contains("remora:memory:1 expires at");
+    Group group = Group.read(directory.resolve("group.yaml"));
+    String metrics =
+        AdminClient.of(group, group.admins(), 1, Duration.ofMinutes(1))
+            .send("GET", "/metrics", new byte[0], Map.of(), code -> code == 200)
+            .text();
+    assertThat(metrics)
+        .containsPattern(
+            "remora_tls_certificate_expiry_seconds\\{[^}]*memory-1[^}]*} "
+                + begin.plus(Duration.ofDays(100)).getEpochSecond());
+  }
+
+  /** The answer of the open route for probes. */
+  private String ready() throws IOException, InterruptedException {
+    int port = Group.read(directory.resolve("group.yaml")).admins().get(0).getPort();
+    return HttpClient.newHttpClient()
+        .send(
+            HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/ready")).build(),
+            HttpResponse.BodyHandlers.ofString())
+        .body()
+        .strip();
   }
 
   private Ran remora(String line) {
@@ -230,7 +269,7 @@ class UpCommandTest {
   }
 
   private X509CertificateHolder expired(String name, SubjectPublicKeyInfo key) throws IOException {
-    return authority().issue(name, key, List.of(), yesterday, Duration.ofHours(1));
+    return authority().issue(new Holder(name, List.of()), key, yesterday, Duration.ofHours(1));
   }
 
   private Authority authority() throws IOException {
@@ -242,7 +281,7 @@ class UpCommandTest {
     Path file = directory.resolve("certificates/" + name + ".crt");
     SubjectPublicKeyInfo key = Authority.certificates(file).get(0).getSubjectPublicKeyInfo();
     Files.writeString(
-        file, Authority.text(authority().issue(name, key, List.of(), from, lifetime)));
+        file, Authority.text(authority().issue(new Holder(name, List.of()), key, from, lifetime)));
   }
 
   /** Connects as a client that does not check its own certificate, such as curl. */

@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -86,7 +85,8 @@ class CredentialWatchTest {
     // A watch refuses to start with an expired certificate, so this client is built without one.
     put("expired.crt", "tls.crt");
     CredentialFiles files = pem(PASSWORD);
-    SSLContext expired = files.parse(files.read(), null).context("", Set.of(), false, why -> {});
+    SSLContext expired =
+        files.parse(files.read(), null).context("", Certificates.NONE, false, why -> {});
     assertThatThrownBy(() -> shakeHands(expired, server.context("")))
         .isInstanceOf(SSLException.class);
     server.check(certificate("process-1.crt").getNotAfter().toInstant().minusSeconds(60));
@@ -240,7 +240,8 @@ class CredentialWatchTest {
     SSLContext own = watch().context(PROCESS);
     put(certificate, "tls.crt");
     CredentialFiles files = pem(PASSWORD);
-    SSLContext unchecked = files.parse(files.read(), null).context("", Set.of(), false, why -> {});
+    SSLContext unchecked =
+        files.parse(files.read(), null).context("", Certificates.NONE, false, why -> {});
     assertThatThrownBy(() -> shakeHands(unchecked, own)).hasMessageContaining(message);
     assertThatThrownBy(() -> shakeHands(own, unchecked)).hasMessageContaining(message);
     assertThat(log).singleElement().asString().contains("WARN", "refuses a connection", message);
