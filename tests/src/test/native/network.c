@@ -43,7 +43,7 @@ static void demand(bool holds, const char *what) {
 
 static bool is_unplugged(uint16_t machines) {
   uint32_t here = machines >> 8, there = machines & 255;
-  return here != there && (switches->unplugged & (1U << here | 1U << there)) != 0;
+  return here != there && (switches->unplugged & (1U << here % 32 | 1U << there % 32)) != 0;
 }
 
 /* ---- Sockets; all are guarded by the lock ---- */

@@ -30,6 +30,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.MachineList;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Ownership;
+import org.remora.group.config.Revocations;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Trust;
 import org.remora.group.database.DatabaseMachine;
@@ -341,7 +342,7 @@ public final class MemberStarter {
     ServiceCore.of(machine).ifPresent(ServiceCore::join);
     ByzantineGroup byzantine = group.byzantine();
     group.lossAtRestart(self).ifPresent(loss -> LOG.warn("replica {}: {}", self, loss));
-    RevocationExchange.fileOf(group, self).ifPresent(group.credentials().revocations()::load);
+    Revocations.besideStore(group, self).ifPresent(group.credentials().revocations()::load);
     Resources held = new Resources(self);
     held.add(shared);
     DatabaseMachine stored = machine.feature(DatabaseMachine.class).orElse(null);
@@ -515,7 +516,7 @@ public final class MemberStarter {
                 group,
                 member.node,
                 Reception.callBytesMax(group),
-                new GuestRights(group, self, answers));
+                new GuestRights(group, self, member.machine, answers));
     member.revocations = new RevocationExchange(group, member.node, member.resources::offload);
     if (port != null) {
       member.resources.add(port);

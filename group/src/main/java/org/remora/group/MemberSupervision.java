@@ -6,7 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.config.GroupFile;
 import org.remora.group.config.Revocations;
+import org.remora.group.config.SignedRights;
 import org.remora.group.service.ServiceDriver;
 import org.remora.group.spi.Supervision;
 import org.remora.memory.ProcessSet;
@@ -51,6 +53,11 @@ final class MemberSupervision extends Supervision {
   @Override
   public CompletableFuture<@Nullable Void> revoke(Revocations.Entry entry) {
     return Objects.requireNonNull(parts.revocations).revoke(entry);
+  }
+
+  @Override
+  public SignedRights signedRights() {
+    return new SignedRights(GroupFile.of(parts.group), parts.node.self(), parts.machine);
   }
 
   @Override

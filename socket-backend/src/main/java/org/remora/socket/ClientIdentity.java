@@ -104,7 +104,7 @@ public record ClientIdentity(String name, Role role, String prefix, String id) {
         return Optional.of(shared(id));
       }
       String[] parts = uris.get(0).substring(URI.length() + 1).split(":", 3);
-      if (uris.size() > 1 || parts.length < 2) {
+      if (uris.size() > 1 || parts.length < 2 || parts[1].equals(SHARED)) {
         return Optional.empty();
       }
       String prefix = parts.length > 2 ? URLDecoder.decode(parts[2], UTF_8) : "";

@@ -180,9 +180,7 @@ final class LinkReceiver extends Connection {
   private boolean open(Handshake.Hello hello) {
     if (guests != null && hello.service() == Handshake.CALLS) {
       ClientIdentity client =
-          pipe instanceof TlsPipe tls
-              ? tls.peerCertificate().flatMap(ClientIdentity::of).orElse(null)
-              : PreSharedKeys.identity(hello.first());
+          pipe instanceof TlsPipe tls ? tls.guest() : PreSharedKeys.identity(hello.first());
       if (client == null) {
         return false;
       }

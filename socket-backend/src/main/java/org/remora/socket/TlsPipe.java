@@ -12,6 +12,7 @@ import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
+import org.remora.socket.tls.Certificates;
 
 /**
  * A {@link Pipe} that is encrypted with TLS. Both {@link #read} and {@link #write} advance the TLS
@@ -89,7 +90,17 @@ final class TlsPipe extends Pipe {
     }
   }
 
-  Optional<X509Certificate> peerCertificate() {
+  /** The other end as a guest; null if its name is malformed. Only a client can administer. */
+  @Nullable ClientIdentity guest() {
+    ClientIdentity client = peerCertificate().flatMap(ClientIdentity::of).orElse(null);
+    return client == null
+            || !client.name().equals(ClientIdentity.SHARED)
+            || Certificates.isClient(peerName())
+        ? client
+        : new ClientIdentity(ClientIdentity.SHARED, ClientIdentity.Role.WRITER, "", client.id());
+  }
+
+  private Optional<X509Certificate> peerCertificate() {
     return Optional.ofNullable(TlsSecurity.peerCertificate(engine));
   }
 

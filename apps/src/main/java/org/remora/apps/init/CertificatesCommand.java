@@ -153,7 +153,8 @@ public final class CertificatesCommand implements Callable<Integer> {
     List<Holder> all = new ArrayList<>(members);
     all.addAll(Holder.clients(group));
     Holder ofMembers = NewGroup.MEMBERS_CLIENT;
-    if (!all.contains(ofMembers) && names.contains(ofMembers.name())) {
+    if (all.stream().noneMatch(each -> each.name().equals(ofMembers.name()))
+        && names.contains(ofMembers.name())) {
       all.add(ofMembers);
     }
     List<String> known = all.stream().map(Holder::name).toList();
@@ -217,6 +218,8 @@ public final class CertificatesCommand implements Callable<Integer> {
     List<String> toCopy = new ArrayList<>(List.of(holder.certificateFile()));
     Path old = directory.resolve(holder.certificateFile());
     SubjectPublicKeyInfo key = null;
+    // A killed run has left a key without its certificate, which nobody can have used.
+    boolean wasInterrupted = Files.exists(directory.resolve(holder.certificateFile() + DRAFT));
     if (Files.exists(old)) {
       X509CertificateHolder previous = Authority.certificates(old).get(0);
       // Otherwise a file that was copied to the wrong name would certify another's key as this one.
@@ -234,7 +237,7 @@ public final class CertificatesCommand implements Callable<Integer> {
           Authority.isSigned(previous, authority.certificate())
               ? previous.getSubjectPublicKeyInfo()
               : null;
-    } else if (Files.exists(directory.resolve(holder.keyFile()))) {
+    } else if (Files.exists(directory.resolve(holder.keyFile())) && !wasInterrupted) {
       throw new BadInputException(
           old + " is missing, but its key exists; restore the certificate, or delete the key");
     }

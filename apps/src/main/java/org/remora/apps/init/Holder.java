@@ -16,7 +16,6 @@ import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.jspecify.annotations.Nullable;
-import org.remora.apps.common.BadInputException;
 import org.remora.apps.group.Revocation;
 import org.remora.group.Group;
 import org.remora.group.config.ClientToken;
@@ -44,7 +43,10 @@ record Holder(String name, List<String> hosts, @Nullable ClientIdentity client) 
     return of(new ClientIdentity(name, role, "", ""));
   }
 
-  /** The clients whose certificates are in a group's directory, unless they are revoked. */
+  /**
+   * The clients whose certificates are in a group's directory under their names, unless they are
+   * revoked.
+   */
   static List<Holder> clients(Group group) throws IOException {
     Path folder = group.file().resolveSibling(Credentials.CLIENTS);
     if (!Files.isDirectory(folder)) {
@@ -54,9 +56,9 @@ record Holder(String name, List<String> hosts, @Nullable ClientIdentity client) 
     try (Stream<Path> files = Files.list(folder)) {
       for (Path file : files.filter(each -> each.toString().endsWith(".crt")).sorted().toList()) {
         Holder holder = ClientIdentity.of(Revocation.read(file)).map(Holder::of).orElse(null);
-        if (holder == null || !file.endsWith(holder.certificateFile())) {
-          throw new BadInputException(file + " is not the certificate of a client with that name");
-        } else if (!Revocation.isRevoked(group, file)) {
+        if (holder != null
+            && file.endsWith(holder.certificateFile())
+            && !Revocation.isRevoked(group, file)) {
           all.add(holder);
         }
       }

@@ -22,6 +22,7 @@ import org.remora.group.config.Credentials;
 import org.remora.group.config.InputFile;
 import org.remora.group.config.Successions;
 import org.remora.memory.Value;
+import org.remora.socket.ClientIdentity;
 import org.remora.socket.Endpoint;
 import org.snakeyaml.engine.v2.api.Dump;
 import org.snakeyaml.engine.v2.api.DumpSettings;
@@ -172,10 +173,9 @@ final class Predecessor {
     List<Machine> machines = new ArrayList<>();
     int members = next.memoryHosts().size();
     // The machines of an earlier group have the shared certificate, and would keep using it.
-    Holder caller =
-        written.contains(NewGroup.MEMBERS_CLIENT.keyFile())
-            ? NewGroup.MEMBERS_CLIENT
-            : new Holder("client", List.of());
+    boolean hasRoles = written.contains(NewGroup.MEMBERS_CLIENT.keyFile());
+    Holder caller = hasRoles ? NewGroup.MEMBERS_CLIENT : new Holder("client", List.of());
+    String status = "client --group " + NewGroup.FILE + " status";
     for (Machine machine : next.machines(caller).subList(0, members + 1)) {
       List<String> files = new ArrayList<>(written);
       files.removeIf(name -> !name.startsWith(FOLDER) && !machine.files().contains(name));
@@ -189,7 +189,17 @@ final class Predecessor {
                   files,
                   machine.command().replace(" --join " + NewOrderers.BLOCK, ""))
               : new Machine(
-                  "clients and learners", files, "client --group " + NewGroup.FILE + " status"));
+                  hasRoles ? "the administrator" : "clients and learners", files, status));
+    }
+    for (String file : written) {
+      String name = file.replaceFirst("^" + Credentials.CLIENTS + "/(.*)[.]crt$", "$1");
+      if (!name.equals(file) && !name.equals(Credentials.OF_MEMBERS)) {
+        List<String> own = Holder.of(name, ClientIdentity.Role.MONITOR).needs(true);
+        own.add(NewGroup.MEMBERS);
+        List<String> files = new ArrayList<>(written);
+        files.removeIf(each -> !each.startsWith(FOLDER) && !own.contains(each));
+        machines.add(new Machine("the client " + name, files, status));
+      }
     }
     return machines;
   }
@@ -215,10 +225,6 @@ final class Predecessor {
       out.println("  " + CommandLineText.line(List.of("up", home)));
     }
     machines.forEach(machine -> machine.print(out));
-    if (!machines.isEmpty() && Files.isDirectory(directory.resolve(Credentials.CLIENTS))) {
-      out.println(
-          "\nA client with a certificate of its own gets the new one from 'clients' instead.");
-    }
     if (next.isOrdering()) {
       out.println("\nThe channels need no update. " + NewOrderers.gateway(next.hosts().size()));
     }

@@ -102,20 +102,23 @@ public final class RevokeCommand implements Callable<Integer> {
     Group group = read.toleratesLies() ? Succession.newest(read) : read;
     List<Revocations.Entry> entries = new ArrayList<>();
     holders.forEach((id, name) -> entries.add(NoteSignatures.revocation(group, id, name)));
-    // First here, so that no new machine gets a list without them.
-    entries.forEach(credentials.revocations()::add);
-    Path file = credentials.revocationFile().orElseThrow();
-    try {
-      credentials.revocations().save(file);
-    } catch (IOException e) {
-      throw OutputFile.notWritable("the revocations", file, OutputFile.reason(e));
-    }
+    entries.forEach(credentials.revocations()::add); // So that no revoked token is sent.
     AdminClient client = AdminClient.of(group, group.admins(), 1, Duration.ofSeconds(patience));
     SortedMap<Integer, String> untold = new TreeMap<>();
     for (Revocations.Entry entry : entries) {
       untold.putAll(client.revoke(entry.toString()));
     }
     boolean holds = 2 * untold.size() < group.replicas().size() - group.removed().size();
+    Path file = credentials.revocationFile().orElseThrow();
+    try {
+      // Safety: not before. Other commands overwrite the files of a credential in this list, and a
+      // second attempt would then revoke its successor.
+      if (holds) {
+        credentials.revocations().save(file);
+      }
+    } catch (IOException e) {
+      throw OutputFile.notWritable("the revocations", file, OutputFile.reason(e));
+    }
     report(group, entries, untold, holds, file);
     return holds ? ExitCode.HOLDS : ExitCode.FAILS;
   }
@@ -125,7 +128,8 @@ public final class RevokeCommand implements Callable<Integer> {
     Credentials credentials = GroupFile.of(group).credentials();
     boolean tls = credentials.certificateFile("ca").isPresent();
     if (name.equals(ClientIdentity.SHARED) && !tls) {
-      return Map.of(credentials.sharedTokenId().orElseThrow(() -> noFile(NewGroup.KEY)), name);
+      var unused = group.key(); // Without it, this machine would have no token left.
+      return Map.of(credentials.token().flatMap(ClientToken::claim).orElseThrow().id(), name);
     }
     List<Path> files;
     if (name.matches(".*[.](crt|token)")) {
@@ -184,7 +188,7 @@ public final class RevokeCommand implements Callable<Integer> {
     if (group.toleratesLies() && holderOf(file).matches("(process|memory)-[0-9]+")) {
       throw new BadInputException(
           "a Byzantine machine also has a signing key. 'remora client machine replace' and"
-              + " 'machine remove' revoke all its keys");
+              + " 'machine remove' revoke its keys as a member");
     }
     List<Path> inUse = new ArrayList<>();
     credentials.certificateFile(ClientIdentity.SHARED).ifPresent(inUse::add);

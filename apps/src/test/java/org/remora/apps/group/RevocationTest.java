@@ -70,6 +70,12 @@ class RevocationTest {
       succeeds("revoke " + group.home + " client");
       assertThat(isRefused(old, 1)).isTrue();
       succeeds(admin + " put colour red");
+
+      Files.writeString(old.resolveSibling("client.token"), succeeds(admin + " token").out());
+      assertThat(Caller.of(old, 1).ask("GET /backup")).startsWith("200");
+      succeeds("revoke " + group.home + " client");
+      assertThat(isRefused(old, 1)).isTrue();
+      succeeds(admin + " put colour blue");
     }
   }
 
@@ -148,6 +154,12 @@ class RevocationTest {
     succeeds("issue " + home + " gone --role reader");
     Ran untold = Ran.remora("revoke " + home + " gone --patience 1");
     assertThat(untold.code()).as("no replica runs").isOne();
+    assertThat(home.resolve("group.revoked")).doesNotExist();
+    Revocations list = new Revocations();
+    String id = TlsSecurity.keyHash(Revocation.read(home.resolve("clients/gone.crt")));
+    list.add(new Revocations.Entry(id, "gone", "-"));
+    list.save(home.resolve("group.revoked"));
+    succeeds("certificates " + home + " members");
     List<Path> files;
     try (Stream<Path> all = Files.walk(home)) {
       files = all.filter(file -> file.toString().matches(".*(?<!/ca|/gone)[.]crt")).toList();

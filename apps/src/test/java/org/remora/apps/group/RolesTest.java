@@ -187,6 +187,26 @@ class RolesTest {
     }
   }
 
+  @Test
+  void onlyAnAdministratorRestoresAByzantineStore() throws Exception {
+    Path backup = top.resolve("backup");
+    try (SecuredGroup source = new SecuredGroup(top.resolve("source"), "--members 1", null)) {
+      succeeds("client --group " + source.home.resolve("group.yaml") + " put colour red");
+      succeeds("client --group " + source.home.resolve("group.yaml") + " backup " + backup);
+    }
+    try (SecuredGroup group = new SecuredGroup(top, "--byzantine --members 4 --clients 2", null)) {
+      String writer = "client --group " + group.issue("w", "--role writer") + " --client 2";
+      refused(writer + " restore " + backup, "lacks the role administrator");
+      succeeds(
+          "client --patience 60 --group "
+              + group.home.resolve("group.yaml")
+              + " restore "
+              + backup);
+      assertThat(succeeds(writer + " --patience 60 get colour").lines()).containsExactly("red");
+      succeeds("client --patience 60 --group " + group.issue("m", "--role monitor") + " status");
+    }
+  }
+
   /** A client of the Byzantine log believes no single refusal, so it asks until its time-out. */
   private static void refused(String line, String why) {
     await(why)

@@ -12,6 +12,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -154,7 +155,7 @@ class InitCommandTest {
   @Test
   void overRdmaClientsGetTlsAndOnlyMembersTheKey() throws Exception {
     assertThat(init(HOSTS + " " + RDMA + " --tls").out())
-        .contains("memory-2.key group.key\n", "--number 2 --with-memory", "client.key\n");
+        .contains("members.key group.key\n", "--number 2 --with-memory", "client.key\n");
     Path file = directory.resolve("group.yaml");
     assertThat(Group.read(file).key()).isPresent();
     assertThat(GroupFile.read(file, Transport.TCP).tls("memory-2")).isPresent();
@@ -253,20 +254,22 @@ class InitCommandTest {
     for (String name : secrets.keySet()) {
       assertThat(mode(name)).as(name).isEqualTo("rw-------");
     }
-    for (Object each : (List<?>) report.get("machines")) {
+    List<Object> machines = new ArrayList<>((List<?>) report.get("machines"));
+    machines.addAll((List<?>) report.get("clientMachines"));
+    for (Object each : machines) {
       Map<?, ?> machine = (Map<?, ?>) each;
       Path there = parent.resolve(machine.get("name").toString());
       for (Object file : (List<?>) machine.get("files")) {
         String name = file.toString();
         Files.createDirectories(there.resolve(name).getParent());
         Files.copy(directory.resolve(name), there.resolve(name));
-        if (name.matches(".*\\.(key|pem)") && !name.equals("certificates/client.key")) {
+        if (name.matches(".*\\.(key|pem)") && !name.equals("clients/members.key")) {
           assertThat(secrets.remove(name)).as(name + " is on one machine only").isNotNull();
         }
       }
       loadCredentials(GroupFile.read(there.resolve("group.yaml")), machine.get("command") + " ");
     }
-    assertThat(secrets).containsOnlyKeys("authority/ca.key", "certificates/client.key");
+    assertThat(secrets).containsOnlyKeys("authority/ca.key", "clients/members.key");
   }
 
   @ParameterizedTest
@@ -328,7 +331,7 @@ class InitCommandTest {
         group.byzantine().ofReplica(Integer.parseInt(number));
       } else if (command.contains("--learner app")) {
         group.byzantine().ofLearner(LearnerFile.read(Path.of("" + group), "app").client());
-      } else if (group.toleratesLies()) {
+      } else if (group.toleratesLies() && !Path.of("" + group).getParent().endsWith("Prometheus")) {
         group.byzantine().ofClient(command.contains("--client") ? Integer.parseInt(number) : 1);
       }
     }

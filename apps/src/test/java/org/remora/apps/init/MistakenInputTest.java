@@ -86,7 +86,7 @@ class MistakenInputTest {
             "--group=" + file,
             option + "=" + directory.resolve(source)),
         source);
-    assertThat(directory.toFile().list()).containsOnly("group.yaml", "group.key");
+    assertThat(directory.toFile().list()).containsOnly("group.yaml", "group.key", "clients");
   }
 
   @Test

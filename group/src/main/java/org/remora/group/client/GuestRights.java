@@ -3,6 +3,8 @@ package org.remora.group.client;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.StateMachine;
 import org.remora.group.config.Audit;
 import org.remora.group.config.Credentials;
 import org.remora.group.config.GroupFile;
@@ -16,6 +18,7 @@ public final class GuestRights
     implements BiFunction<ClientIdentity, Value, CompletableFuture<Value>> {
   private final GroupFile group;
   private final int replica;
+  private final @Nullable SignedRights signed;
   private final Function<Value, CompletableFuture<Value>> answers;
 
   /** That of the token which all clients may share; empty under TLS. */
@@ -23,7 +26,11 @@ public final class GuestRights
 
   /** Guards the answers of a replica. */
   public GuestRights(
-      GroupFile group, int replica, Function<Value, CompletableFuture<Value>> answers) {
+      GroupFile group,
+      int replica,
+      StateMachine machine,
+      Function<Value, CompletableFuture<Value>> answers) {
+    signed = group.toleratesLies() ? new SignedRights(group, replica, machine) : null;
     this.group = group;
     this.replica = replica;
     this.answers = answers;
@@ -40,7 +47,7 @@ public final class GuestRights
     if (refusal.isEmpty()) {
       return answers.apply(call);
     }
-    Audit.refused("replica " + replica, refusal);
+    Audit.refused("replica " + replica, client, refusal);
     return Calls.isCall(call)
         ? CompletableFuture.completedFuture(Calls.answer(Calls.DENIED, Value.of(refusal)))
         : Reception.noAnswer();
@@ -55,14 +62,10 @@ public final class GuestRights
 
   private Role needs(ClientIdentity client, Value call) {
     int kind = Calls.isCall(call) ? call.byteAt(Calls.MARK.length()) : Calls.SIGNED;
-    if (kind != Calls.SIGNED || !group.toleratesLies()) {
+    if (kind != Calls.SIGNED || signed == null) {
       return kind == Calls.OPEN || kind == Calls.APPEND ? Role.WRITER : Role.READER;
     }
     int from = Calls.isCall(call) ? Calls.HEADER_BYTES : 0;
-    SignedRights rights = SignedRights.of(group, call.slice(from, call.length() - from));
-    if (rights.role() == Role.ADMINISTRATOR && client.role() == Role.ADMINISTRATOR) {
-      Audit.action("replica " + replica, client, rights.order());
-    }
-    return rights.role();
+    return signed.of(client, call.slice(from, call.length() - from)).role();
   }
 }

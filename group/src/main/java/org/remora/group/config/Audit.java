@@ -1,5 +1,7 @@
 package org.remora.group.config;
 
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.remote.LogThrottle;
 import org.remora.socket.ClientIdentity;
 import org.slf4j.Logger;
@@ -9,7 +11,8 @@ import org.slf4j.LoggerFactory;
 public final class Audit {
   private static final Logger LOG = LoggerFactory.getLogger("org.remora.audit");
   private static final int CHARS_MAX = 300;
-  private static final LogThrottle THROTTLE = new LogThrottle();
+  private static final LogThrottle PIECES = new LogThrottle();
+  private static final LogThrottle REFUSALS = new LogThrottle();
 
   private Audit() {}
 
@@ -18,9 +21,16 @@ public final class Audit {
     LOG.info("{}: {} asks for {}", member, author, printable(request));
   }
 
-  /** A member has refused a request. A client can repeat it, so each reason is throttled. */
-  public static void refused(String member, String why) {
-    if (THROTTLE.isDue(member + why)) {
+  /** As {@link #action}, for one of many requests of the same action. Once a minute is enough. */
+  public static void piece(String member, ClientIdentity author, String action) {
+    if (PIECES.isDue(List.of(member, author, action))) {
+      action(member, author, action);
+    }
+  }
+
+  /** A member has refused a request. A client can repeat that, so each is logged once a minute. */
+  public static void refused(String member, @Nullable ClientIdentity client, String why) {
+    if (REFUSALS.isDue(member + client)) {
       LOG.warn("{} refuses a request: {}", member, printable(why));
     }
   }

@@ -89,9 +89,16 @@ public final class Credentials {
 
   Optional<SSLContext> tls(String name, String peer, Set<String> revoked) {
     return Optional.ofNullable(tls)
-        .map(
-            part ->
-                certificate(part, name).refusingWhen(revocations).refusing(revoked).context(peer));
+        .map(part -> current(certificate(part, name), revoked).context(peer));
+  }
+
+  /**
+   * A security that refuses revoked and replaced members. Safety: among liars only a replacement
+   * shuts a member out, because that needs most replicas. Otherwise the thief of a former key of
+   * the administrator could revoke them all. The ports check their clients for each request.
+   */
+  TlsSecurity current(TlsSecurity own, Set<String> replaced) {
+    return top.has("byzantine") ? own.refusing(replaced) : own.refusingWhen(revocations);
   }
 
   /** The PEM file with a certificate, such as that of {@code process-1}. It need not exist. */
@@ -126,10 +133,11 @@ public final class Credentials {
       byte[] key = key().orElseThrow();
       ClientIdentity holder =
           new ClientIdentity("group-key", ClientIdentity.Role.ADMINISTRATOR, "", "");
-      return Optional.of(
-          sharedTokenId().filter(revocations).isEmpty()
-              ? ClientToken.shared(key)
-              : ClientToken.issue(key, holder, 0));
+      String token = ClientToken.shared(key);
+      for (long next = 0; revocations.test(ClientToken.claim(token).orElseThrow().id()); next++) {
+        token = ClientToken.issue(key, holder, next << Integer.SIZE);
+      }
+      return Optional.of(token);
     }
     Path shared = top.file().resolveSibling(TOKEN);
     Path file = Files.exists(shared) ? shared : onlyClient(".token").orElse(null);

@@ -10,10 +10,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.remora.group.GroupException;
 import org.remora.memory.files.DurableFiles;
@@ -35,6 +37,9 @@ public final class Revocations implements Predicate<String> {
 
   private static final String FORMAT = "remora-revoked ";
   private static final int BYTES_MAX = 4 << 20;
+  private static final Pattern ID = Pattern.compile("[0-9a-f]{16,64}");
+  private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,63}");
+  private static final Pattern SIGNATURE = Pattern.compile("-|[0-9a-f, ]{1,4000}");
 
   private final Map<String, Entry> entries = new ConcurrentSkipListMap<>();
 
@@ -51,9 +56,9 @@ public final class Revocations implements Predicate<String> {
      * @throws IllegalArgumentException if it is wrong
      */
     public Entry {
-      if (!id.matches("[0-9a-f]{16,64}")
-          || !name.matches("[a-z0-9-]{1,63}")
-          || !signature.matches("-|[0-9a-f, ]{1,4000}")) {
+      if (!ID.matcher(id).matches()
+          || !NAME.matcher(name).matches()
+          || !SIGNATURE.matcher(signature).matches()) {
         throw new IllegalArgumentException("a revocation must have an id, a name and a signature");
       }
     }
@@ -69,6 +74,17 @@ public final class Revocations implements Predicate<String> {
     public String toString() {
       return id + " " + name + " " + signature;
     }
+  }
+
+  /** The copy beside the store of a replica, if that has one. It outlives a change of the log. */
+  public static Optional<Path> besideStore(GroupFile group, int replica) {
+    return Optional.ofNullable(group.storeOf(replica))
+        .map(store -> store.resolveSibling(store.getFileName() + ".revoked"));
+  }
+
+  /** The number of entries. */
+  public int size() {
+    return entries.size();
   }
 
   /** Whether the credential with this id is revoked. */

@@ -98,9 +98,15 @@ public final class Starts {
     }
     boolean ownKeys = given.has("key-file") || given.has("tls-store");
     Security security = ownKeys ? given.security() : file.credentials().ofMemory(number);
-    if (security instanceof TlsSecurity && !Platform.current().isSimulated()) {
+    if (security instanceof TlsSecurity
+        && !file.toleratesLies()
+        && !Platform.current().isSimulated()) {
       // No replica tells a memory that runs alone.
-      file.credentials().revocationFile().ifPresent(file.credentials().revocations()::watch);
+      Revocations revocations = file.credentials().revocations();
+      file.credentials().revocationFile().ifPresent(revocations::watch);
+      if (number <= file.replicas().size() && file.hasMemoryBeside(number)) {
+        Revocations.besideStore(file, number).ifPresent(revocations::watch);
+      }
     }
     Endpoint bound =
         new MemorySettings(own).has("listen")
@@ -123,10 +129,7 @@ public final class Starts {
    * liar in the successor.
    */
   private static Security current(GroupFile file, Security own) {
-    Revocations revocations = file.credentials().revocations();
-    return own instanceof TlsSecurity tls
-        ? tls.refusing(file.revoked()).refusingWhen(revocations)
-        : own;
+    return own instanceof TlsSecurity tls ? file.credentials().current(tls, file.revoked()) : own;
   }
 
   private static Host byzantineMemory(

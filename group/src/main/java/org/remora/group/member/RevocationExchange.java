@@ -53,6 +53,10 @@ public final class RevocationExchange {
   private final Set<Integer> heard = new HashSet<>();
   private boolean ticks;
   private int turn;
+  private Value hash = Value.EMPTY;
+
+  /** The number of entries in that hash. */
+  private int hashed = -1;
 
   /** Starts the exchange. {@code background} writes the files. */
   public RevocationExchange(GroupFile group, Node node, Executor background) {
@@ -64,17 +68,11 @@ public final class RevocationExchange {
     node.execute(
         () -> {
           links.onReceive(this::received);
-          if (!list.entries().isEmpty()) {
+          if (list.size() > 0) {
             saveLater();
             tickLater();
           }
         });
-  }
-
-  /** The copy beside the store of a replica, if that has one. It outlives a change of the log. */
-  public static Optional<Path> fileOf(GroupFile group, int replica) {
-    return Optional.ofNullable(group.storeOf(replica))
-        .map(store -> store.resolveSibling(store.getFileName() + ".revoked"));
   }
 
   /**
@@ -84,7 +82,7 @@ public final class RevocationExchange {
    * @throws GroupException if it lacks the signature, or the list is full
    */
   public CompletableFuture<@Nullable Void> revoke(Revocations.Entry entry) {
-    if (!list.test(entry.id()) && list.entries().size() >= Revocations.ENTRIES_MAX) {
+    if (!list.test(entry.id()) && list.size() >= Revocations.ENTRIES_MAX) {
       throw new GroupException(
           "the group has %s revocations already; change its authority or key instead"
               .formatted(Revocations.ENTRIES_MAX));
@@ -117,22 +115,26 @@ public final class RevocationExchange {
     ticks = false;
     told.clear();
     heard.clear();
-    if (list.entries().isEmpty()) {
+    if (list.size() == 0) {
       return;
     }
-    Value hash = hash();
     for (int other = 1; other <= node.processes(); other++) {
       // Messages to a dead machine would pile up.
       if (other != node.self() && links.unreachableNanos(other) == 0) {
-        links.send(other, hash);
+        links.send(other, hash());
       }
     }
     tickLater();
   }
 
   private Value hash() {
-    String ids = list.entries().stream().map(Revocations.Entry::id).collect(Collectors.joining());
-    return Value.of(Sha256.create().digest(Value.of(ids).toBytes())).slice(0, Long.BYTES);
+    if (hashed != list.size()) {
+      List<Revocations.Entry> all = list.entries();
+      String ids = all.stream().map(Revocations.Entry::id).collect(Collectors.joining());
+      hash = Value.of(Sha256.create().digest(Value.of(ids).toBytes())).slice(0, Long.BYTES);
+      hashed = all.size();
+    }
+    return hash;
   }
 
   private void received(int from, Value message) {
@@ -143,17 +145,22 @@ public final class RevocationExchange {
       }
     } else if (heard.add(from)) {
       try {
-        merge(from, Revocations.parse(message.asText()));
+        merge(from, Revocations.parse(firstLines(message.asText())));
       } catch (IllegalArgumentException e) {
         LOG.debug("replica {} ignores the revocations of replica {}", node.self(), from, e);
       }
     }
   }
 
+  /** Bounds the work for a liar's list. A longer list of a correct replica arrives in turns. */
+  private static String firstLines(String text) {
+    return text.lines().limit(1 + Revocations.ENTRIES_MAX).collect(Collectors.joining("\n"));
+  }
+
   private void merge(int from, List<Revocations.Entry> theirs) {
     List<Revocations.Entry> unknown = new ArrayList<>(theirs);
     unknown.removeIf(entry -> list.test(entry.id()));
-    if (list.entries().size() > theirs.size() - unknown.size()) {
+    if (list.size() > theirs.size() - unknown.size()) {
       tell(from);
     }
     // Entries that cannot be checked here must not keep the others waiting.
@@ -197,7 +204,7 @@ public final class RevocationExchange {
     IOException failure = null;
     boolean isSaved = false;
     List<Optional<Path>> files =
-        List.of(fileOf(group, node.self()), group.credentials().revocationFile());
+        List.of(Revocations.besideStore(group, node.self()), group.credentials().revocationFile());
     for (Path file : files.stream().flatMap(Optional::stream).toList()) {
       try {
         list.save(file);

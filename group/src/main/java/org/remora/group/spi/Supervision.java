@@ -7,6 +7,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Member;
 import org.remora.group.config.Revocations;
+import org.remora.group.config.SignedRights;
 import org.remora.memory.ProcessSet;
 
 /** What the admin port shows of a member and does to it, beyond its log. Thread-safe. */
@@ -60,6 +61,9 @@ public abstract class Supervision {
    * @throws org.remora.group.GroupException if the replica does not accept the entry
    */
   public abstract CompletableFuture<@Nullable Void> revoke(Revocations.Entry entry);
+
+  /** For a replica of the Byzantine log. */
+  public abstract SignedRights signedRights();
 
   /** Empty for a state machine of bytes. */
   public abstract Optional<Service> service();

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -112,9 +111,7 @@ public final class AdminServer implements AutoCloseable {
         });
     if (member.log().toleratesLies()) {
       builder.isSigned = (hash, by) -> NoteSignatures.acceptsRestore(member.group(), hash, by);
-      SignedRoutes.of(
-              member, builder.access, (bytes, isCommand) -> builder.keys.apply(bytes, isCommand))
-          .forEach(builder::route);
+      SignedRoutes.of(member, builder.access).forEach(builder::route);
     } else {
       MachineRoutes.of(member).forEach(builder::route);
       member.machines().watch(group -> builder.machines = Ports.header(group));
@@ -146,7 +143,6 @@ public final class AdminServer implements AutoCloseable {
   public static final class Builder {
     private final Log log;
     private Access access;
-    private BiFunction<Value, Boolean, String> keys = (bytes, isCommand) -> "";
     private volatile String machines = "";
     final List<InetSocketAddress> addresses = new ArrayList<>();
     final MetricsPage page;
@@ -285,17 +281,6 @@ public final class AdminServer implements AutoCloseable {
     /** Lets {@code remora client restore} fill the service. A typed service needs no restorer. */
     public Builder restore(Backup.Restorer ofService) {
       restorer = Objects.requireNonNull(ofService);
-      return this;
-    }
-
-    /**
-     * Lets clients with a {@linkplain ClientIdentity#prefix prefix} send signed requests.
-     *
-     * @param keyOf gets any bytes, and whether they are a command or a question. It returns the
-     *     common beginning of all keys that these could read or change
-     */
-    public Builder keys(BiFunction<Value, Boolean, String> keyOf) {
-      keys = Objects.requireNonNull(keyOf);
       return this;
     }
 

@@ -14,6 +14,7 @@ import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.memory.disk.StateFile;
+import org.remora.socket.ClientIdentity;
 
 /**
  * Backups of any state machine. {@code GET /backup} sends the parts of {@link StateMachine#capture}
@@ -93,7 +94,9 @@ public final class Backup {
 
   static Route route(Function<Request, CompletableFuture<CapturedState>> capture) {
     Backup backup = new Backup(capture);
-    return Route.of("GET", "/backup", backup::make).timeout(CAPTURE_MAX);
+    return Route.of("GET", "/backup", backup::make)
+        .needs(ClientIdentity.Role.ADMINISTRATOR)
+        .timeout(CAPTURE_MAX);
   }
 
   private CompletableFuture<Response> make(Request request) {

@@ -116,6 +116,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** The client that the certificate names; null without one. */
   private @Nullable ClientIdentity certified;
 
+  // Of the previous request. The check of a token costs more than a small request.
+  private String lastToken = "";
+  private @Nullable ClientIdentity lastClient;
+
   private boolean authenticated;
   private boolean keepAlive;
   private boolean isHead;
@@ -321,11 +325,16 @@ final class Connection extends ChannelInboundHandlerAdapter {
     Request request = new Request(head);
     isHead = request.isHead();
     keepAlive = HttpUtil.isKeepAlive(head);
+    String token = head.headers().get(HttpHeaderNames.AUTHORIZATION, "");
     Route route;
     try {
-      route = port.route(request, certified, channel.remoteAddress());
+      ClientIdentity proven =
+          certified != null ? certified : token.equals(lastToken) ? lastClient : null;
+      route = port.route(request, proven, channel.remoteAddress());
     } finally {
       authenticated |= request.client != null;
+      lastToken = token;
+      lastClient = request.client;
     }
     method = request.method();
     methodsOfRoute = route.methods;

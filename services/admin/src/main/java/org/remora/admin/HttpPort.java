@@ -111,8 +111,6 @@ public final class HttpPort implements AutoCloseable {
             SECOND);
   }
 
-  private String lastRestore = "";
-
   final Access access;
   final Limits limits;
 
@@ -365,13 +363,14 @@ public final class HttpPort implements AutoCloseable {
   /**
    * The route of a request whose headers have arrived.
    *
-   * @param certified the client that the connection's certificate names; null for none
+   * @param proven the client that the connection's certificate or an equal token has proven; null
+   *     for none
    * @throws HttpException if there is none, or the client lacks its credentials or role
    */
-  Route route(Request request, @Nullable ClientIdentity certified, Object from) {
+  Route route(Request request, @Nullable ClientIdentity proven, Object from) {
     ClientIdentity client =
-        certified != null
-            ? certified
+        proven != null
+            ? proven
             : access.client(request.header("Authorization").orElse(null)).orElse(null);
     // For each request, because a connection may outlive a revocation.
     boolean isRevoked = client != null && access.revoked.test(client.id());
@@ -385,7 +384,7 @@ public final class HttpPort implements AutoCloseable {
     if (request.client == null && !(route == null ? isForMonitors() : route.open)) {
       if (isRevoked) {
         String why = "the credential of " + client + " is revoked";
-        Audit.refused(name, why);
+        Audit.refused(name, client, why);
         throw new HttpException(403, why);
       }
       throw unauthenticated(from);
@@ -401,14 +400,13 @@ public final class HttpPort implements AutoCloseable {
 
   /** Lets a route answer a complete request. An administrative one is logged before its effect. */
   CompletableFuture<Response> handle(Route route, Request request, Object from) {
-    if (route.role == ClientIdentity.Role.ADMINISTRATOR && !route.open && !access.isForeign) {
-      // A restore has many pieces and polls, which differ only in their queries.
-      String restore = route.path.equals("/restore") ? request.client + request.path() : "";
-      if (restore.isEmpty() || !restore.equals(lastRestore)) {
-        Audit.action(
-            name, Objects.requireNonNull(request.client), request.line() + " from " + from);
+    ClientIdentity client = request.client;
+    if (route.isAudited && client != null) {
+      if (route.path.equals("/restore")) { // Its pieces and polls differ only in their queries.
+        Audit.piece(name, client, "the restore of " + request.path());
+      } else {
+        Audit.action(name, client, request.line() + " from " + from);
       }
-      lastRestore = restore;
     }
     return route.handler.handle(request);
   }

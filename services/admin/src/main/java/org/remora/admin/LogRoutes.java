@@ -32,10 +32,16 @@ final class LogRoutes {
   List<Route> all() {
     return List.of(
         Route.of("POST", "/sessions", request -> openSession()).needs(ClientIdentity.Role.WRITER),
-        Route.of("POST", "/members/*", this::change),
-        Route.of("POST", "/lead", request -> lead()).timeout(Duration.ofSeconds(12)),
-        Route.of("POST", "/log", this::resize).parameters("setting", SETTINGS),
-        Route.of("GET POST", "/accept-loss", this::acceptLoss).parameters("entry"),
+        Route.of("POST", "/members/*", this::change).needs(ClientIdentity.Role.ADMINISTRATOR),
+        Route.of("POST", "/lead", request -> lead())
+            .needs(ClientIdentity.Role.ADMINISTRATOR)
+            .timeout(Duration.ofSeconds(12)),
+        Route.of("POST", "/log", this::resize)
+            .needs(ClientIdentity.Role.ADMINISTRATOR)
+            .parameters("setting", SETTINGS),
+        Route.of("GET POST", "/accept-loss", this::acceptLoss)
+            .needs(ClientIdentity.Role.ADMINISTRATOR)
+            .parameters("entry"),
         Backup.route(this::capture));
   }
 

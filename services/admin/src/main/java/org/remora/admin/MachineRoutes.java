@@ -32,6 +32,7 @@ final class MachineRoutes {
                     CompletableFuture.completedFuture(Response.text(200, member.machines().text())))
             .needs(ClientIdentity.Role.MONITOR),
         Route.of("POST", "/machines/*", request -> change(member, request))
+            .needs(ClientIdentity.Role.ADMINISTRATOR)
             .parameters("host", "card", "port")
             .timeout(Duration.ofSeconds(12)));
   }

@@ -1,10 +1,12 @@
 package org.remora.admin;
 
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -21,6 +23,7 @@ import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.release.Release;
+import org.remora.socket.ClientIdentity;
 import org.remora.socket.TlsSecurity;
 
 /**
@@ -73,23 +76,26 @@ final class MemberStatus {
   private Health health(LogStatus status, @Nullable Value answer) {
     Optional<String> ofState =
         answer == null || stateWaitsFor == null ? Optional.empty() : stateWaitsFor.apply(answer);
-    Optional<TlsSecurity.Validity> ending =
-        certificates.get().values().stream()
-            .filter(validity -> !validity.warning().isEmpty())
-            .min(Comparator.comparing(TlsSecurity.Validity::until));
+    Map<String, TlsSecurity.Validity> all = new TreeMap<>(certificates.get());
+    Optional<String> ending = firstWarning(all.values(), Instant.MAX);
+    all.remove(ClientIdentity.SHARED); // A replica needs that one only to call others.
     // The log goes on over its open connections, but a new one is refused.
     Optional<String> expired =
-        ending
-            .filter(
-                validity ->
-                    validity.until().toEpochMilli() < Platform.current().currentTimeMillis())
-            .map(TlsSecurity.Validity::warning);
+        firstWarning(all.values(), Instant.ofEpochMilli(Platform.current().currentTimeMillis()));
     Health health = Health.of(status, waitsFor.get().or(() -> ofState).or(() -> expired));
     String trouble = supervision == null ? "" : supervision.taskTrouble();
-    trouble = trouble.isEmpty() ? ending.map(TlsSecurity.Validity::warning).orElse("") : trouble;
+    trouble = trouble.isEmpty() ? ending.orElse("") : trouble;
     return trouble.isEmpty() || !health.word().equals(LogStatus.Health.UP.name())
         ? health
         : new Health(LogStatus.Health.DEGRADED.name(), true, trouble);
+  }
+
+  private static Optional<String> firstWarning(
+      Collection<TlsSecurity.Validity> all, Instant endsBefore) {
+    return all.stream()
+        .filter(each -> !each.warning().isEmpty() && each.until().isBefore(endsBefore))
+        .min(Comparator.comparing(TlsSecurity.Validity::until))
+        .map(TlsSecurity.Validity::warning);
   }
 
   private Map<String, Object> fields(@Nullable Value answer) {

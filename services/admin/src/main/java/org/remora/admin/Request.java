@@ -140,7 +140,7 @@ public final class Request {
 
   private HttpException forbidden(String why) {
     String text = (client == null ? "an unknown client" : client) + " " + why;
-    Audit.refused(member, text);
+    Audit.refused(member, client, text);
     return new HttpException(403, text);
   }
 

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.log.Log;
 import org.remora.memory.Value;
 import org.remora.memory.hash.Sha256;
+import org.remora.socket.ClientIdentity;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -83,6 +84,7 @@ final class RestoreRoute implements AutoCloseable {
 
   Route route() {
     return Route.of("PUT POST", "/restore/*", this::handle)
+        .needs(ClientIdentity.Role.ADMINISTRATOR)
         .parameters("offset")
         .body("a piece of a backup", () -> CHUNK_BYTES)
         .timeout(Duration.ofSeconds(30));

@@ -41,6 +41,7 @@ public final class Route {
   // Changed only in a new copy, before it is returned.
   boolean open;
   ClientIdentity.Role role = ClientIdentity.Role.ADMINISTRATOR;
+  boolean isAudited;
   List<String> parameters = List.of();
   String parameterNoun = "parameter";
   IntSupplier bodyBytesMax = () -> BODY_BYTES_MAX;
@@ -81,6 +82,7 @@ public final class Route {
     Route copy = new Route(methods, path, hasRest, handler);
     copy.open = open;
     copy.role = role;
+    copy.isAudited = isAudited;
     copy.parameters = parameters;
     copy.parameterNoun = parameterNoun;
     copy.bodyBytesMax = bodyBytesMax;
@@ -97,12 +99,14 @@ public final class Route {
   }
 
   /**
-   * This route for clients with at least this role; others get 403. A handler can demand more with
-   * {@link Request#demand}. A route that needs an administrator logs each request with its author.
+   * This route for clients with at least this role; others get 403. Only the handler can check a
+   * client's prefix, by {@link Request#demand}. With the role administrator, each request is logged
+   * with its author.
    */
   public Route needs(ClientIdentity.Role least) {
     Route copy = copy();
     copy.role = Objects.requireNonNull(least);
+    copy.isAudited = least == ClientIdentity.Role.ADMINISTRATOR;
     return copy;
   }
 

@@ -13,6 +13,7 @@ import org.remora.group.spi.Supervision;
 import org.remora.log.Origin;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.platform.Platform;
+import org.remora.socket.ClientIdentity;
 
 /** The operator's orders to a typed service. {@link ServiceOrders} sends them to all replicas. */
 final class ServiceRoutes {
@@ -37,8 +38,12 @@ final class ServiceRoutes {
 
   List<Route> all() {
     return List.of(
-        Route.of("POST", "/upgrade-service/*", this::upgrade).timeout(ORDER_MAX),
-        Route.of("POST", "/reset-time/*", this::resetTime).timeout(ORDER_MAX));
+        Route.of("POST", "/upgrade-service/*", this::upgrade)
+            .needs(ClientIdentity.Role.ADMINISTRATOR)
+            .timeout(ORDER_MAX),
+        Route.of("POST", "/reset-time/*", this::resetTime)
+            .needs(ClientIdentity.Role.ADMINISTRATOR)
+            .timeout(ORDER_MAX));
   }
 
   /** Names the replica, or a liar could use the signature that it got at the others. */

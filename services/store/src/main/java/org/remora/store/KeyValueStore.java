@@ -9,6 +9,7 @@ import java.util.Optional;
 import org.pcollections.TreePMap;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.group.StateLimit;
+import org.remora.group.config.SignedRights;
 import org.remora.log.Origin;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -343,21 +344,11 @@ public final class KeyValueStore implements CheckedMachine, StateLimit.Machine {
     return new ValueWriter(ValueWriter.sizeOf(found)).putValue(found).toValue();
   }
 
-  /**
-   * The common beginning of all keys that a command or a query could read or change. It is empty
-   * for a restore, a summary, and malformed bytes.
-   */
-  public static String keyOf(Value bytes, boolean isCommand) {
-    try {
-      if (isCommand) {
-        return StoreCommand.decode(bytes).key();
-      }
-      return bytes.isBottom()
-          ? ""
-          : KeyListing.isOne(bytes) ? KeyListing.decode(bytes).prefix() : StoreCommand.text(bytes);
-    } catch (MalformedValueException | IllegalArgumentException other) {
-      return "";
-    }
+  @Override
+  public <T> Optional<T> feature(Class<T> kind) {
+    return kind == SignedRights.Store.class
+        ? Optional.of(kind.cast(new RequestKeys()))
+        : CheckedMachine.super.feature(kind);
   }
 
   private Value value(String key) {

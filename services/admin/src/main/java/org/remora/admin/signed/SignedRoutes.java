@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Access;
 import org.remora.admin.HttpException;
@@ -26,11 +25,11 @@ import org.remora.admin.Route;
 import org.remora.byzantine.log.FinalState;
 import org.remora.group.Group;
 import org.remora.group.Member;
-import org.remora.group.config.Audit;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.SignedRights;
 import org.remora.group.config.Successions;
+import org.remora.group.spi.Supervision;
 import org.remora.log.SignedRequests;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
@@ -125,35 +124,19 @@ public final class SignedRoutes {
 
   /** The routes of a running replica. */
   public static List<Route> of(Member member, Access access) {
-    return of(member, access, (bytes, isCommand) -> "");
-  }
-
-  /** The same with the function of {@link org.remora.admin.AdminServer.Builder#keys}. */
-  public static List<Route> of(
-      Member member, Access access, BiFunction<Value, Boolean, String> keys) {
     SignedRequests signed = member.log().feature(SignedRequests.class).orElseThrow();
-    GroupFile group = GroupFile.of(member.group());
+    SignedRights rights = Supervision.of(member).signedRights();
     return of(
-        group,
+        member.group(),
         access,
         request -> {
           if (access.token().isEmpty()) {
-            check(request, SignedRights.of(group, request.body()), keys, member.number());
+            SignedRights.Needed needed = rights.of(request.client().orElseThrow(), request.body());
+            request.demand(needed.role());
+            needed.keys().forEach(key -> request.demand(needed.role(), key));
           }
           return answer(signed.answer(request.body()));
         });
-  }
-
-  private static void check(
-      Request request, SignedRights rights, BiFunction<Value, Boolean, String> keys, int replica) {
-    request.demand(rights.role());
-    ClientIdentity client = request.client().orElseThrow();
-    if (rights.role() == ClientIdentity.Role.ADMINISTRATOR) {
-      Audit.action("replica " + replica, client, rights.order());
-    } else if (!client.prefix().isEmpty()) {
-      rights.commands().forEach(each -> request.demand(rights.role(), keys.apply(each, true)));
-      rights.questions().forEach(each -> request.demand(rights.role(), keys.apply(each, false)));
-    }
   }
 
   private static List<Route> of(Group group, Access access, Route.Handler replica) {

@@ -111,7 +111,6 @@ public final class ByzantineStoreServer implements AutoCloseable {
             .needs(ClientIdentity.Role.MONITOR);
     return admin
         .route(SignedRoutes.withoutToken(summary, access))
-        .keys(KeyValueStore::keyOf)
         .route(SignedRoutes.KEYS)
         .route(SignedRoutes.PREFIXES)
         .status(Value.BOTTOM, store -> KeyValueStore.Summary.decode(store).statusFields())
