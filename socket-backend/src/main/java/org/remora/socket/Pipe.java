@@ -39,7 +39,7 @@ public class Pipe {
    */
   public static Pipe underTls(SocketChannel channel, ByteBuffer scratch, SSLEngine engine)
       throws IOException {
-    return new TlsPipe(channel, scratch, engine);
+    return new TlsPipe(channel, scratch, engine, key -> false);
   }
 
   /**
