@@ -108,8 +108,9 @@ public final class SocketProcess implements Node {
     if (listener != null) {
       network.listen(listener, this);
     }
-    long seed = settings.seed == null ? platform.random().nextLong() : settings.seed;
-    coin = new LocalCoin(new SplittableRandom(seed), loop);
+    coin =
+        new LocalCoin(
+            settings.seed == null ? platform.coin() : new SplittableRandom(settings.seed), loop);
     Signer given = settings.signer;
     signer = given == null ? null : new CountingSigner(given, costs, loop);
     memories =

@@ -82,7 +82,7 @@ public final class VerbsMachine implements RunningMachine {
                 settings.used.get(process - 1),
                 channel -> links.channel(self, channel),
                 authentication.apply(process),
-                random.split(),
+                random.split().split(),
                 settings.signers == null ? null : settings.signers.apply(process),
                 Tuning.DEFAULT));
       }

@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Costs;
@@ -23,6 +24,7 @@ import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
+import org.remora.memory.platform.Platform;
 import org.remora.memory.remote.LinkOwner;
 import org.remora.memory.remote.NamedAddress;
 import org.remora.memory.remote.RemoteMemories;
@@ -76,8 +78,10 @@ public final class VerbsNode extends ForwardingProcess implements Node {
     if (card == null) {
       throw new IOException("cannot resolve the address " + listening);
     }
-    SplittableRandom random =
-        settings.seed == null ? new SplittableRandom() : new SplittableRandom(settings.seed);
+    RandomGenerator random =
+        settings.seed == null
+            ? Platform.current().coin()
+            : new SplittableRandom(settings.seed).split();
     // The links need the process's event loop, so they are opened after it.
     AtomicReference<ChannelLinks> opened = new AtomicReference<>();
     VerbsProcess process =

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -19,6 +18,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
@@ -137,7 +137,7 @@ final class VerbsProcess implements ProcessContext {
       ProcessSet used,
       IntFunction<Links> channels,
       PeerAuthentication authentication,
-      SplittableRandom random,
+      RandomGenerator random,
       @Nullable Signer signer,
       Tuning tuning)
       throws IOException {
@@ -167,7 +167,7 @@ final class VerbsProcess implements ProcessContext {
             queue,
             tuning.spinNanos());
     loop = waiter.loop;
-    coin = new LocalCoin(random.split(), loop);
+    coin = new LocalCoin(random, loop);
     this.signer = signer == null ? null : new CountingSigner(signer, costs, loop);
     transport = new VerbsTransport(this, hosts.size());
     memories =

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -17,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +71,15 @@ public class Platform {
   /** Random numbers. Those of the system are fit for keys. */
   public Random random() {
     return RANDOM;
+  }
+
+  /**
+   * The generator for the coin of a process without a seed. Safety: on the system nobody can
+   * predict it, because the coin draws the keys of sessions, and a client must not guess another
+   * one's.
+   */
+  public RandomGenerator coin() {
+    return equals(SYSTEM) ? RANDOM : new SplittableRandom(random().nextLong());
   }
 
   /** The source of sockets and selectors. */
