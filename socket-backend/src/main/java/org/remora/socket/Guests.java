@@ -2,7 +2,6 @@ package org.remora.socket;
 
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.LinkedList;
@@ -16,9 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.memory.platform.PortBudget;
 import org.remora.socket.wire.Wire;
 
 /**
@@ -50,6 +49,7 @@ final class Guests {
   boolean onlyClients;
 
   private final SocketProcess process;
+  private final PortBudget budget;
   private final Function<Value, CompletableFuture<Value>> answers;
 
   /** The event loop that does the work of the calls. It may be another than the process's. */
@@ -73,6 +73,7 @@ final class Guests {
       int requestBytesMax,
       Function<Value, CompletableFuture<Value>> answers) {
     this.process = process;
+    budget = process.network().guestBudget;
     this.worker = worker;
     this.requestBytesMax = requestBytesMax;
     this.answers = answers;
@@ -80,21 +81,20 @@ final class Guests {
 
   /** Adds an authenticated connection. The host with the most connections makes room for it. */
   Guest admit(Connection connection, @Nullable SocketAddress from) {
-    if (connected.size() >= CONNECTIONS_MAX) {
+    if (budget.isFull()) {
       closeGreediest(guest -> 1, "there are too many guests");
     }
     Guest guest =
         new Guest(connection, from instanceof InetSocketAddress at ? at.getAddress() : "");
     connected.add(guest);
+    budget.count(connected.size());
     connection.keepSmallBuffers();
     return guest;
   }
 
   /** Closes the connection that uses most, of the host that uses most; the oldest of equal ones. */
   private void closeGreediest(ToLongFunction<Guest> use, String why) {
-    connected.stream().collect(Collectors.groupingBy(guest -> guest.host)).values().stream()
-        .max(Comparator.comparingLong(ofHost -> ofHost.stream().mapToLong(use).sum()))
-        .flatMap(ofHost -> ofHost.stream().max(Comparator.comparingLong(use)))
+    PortBudget.greediest(connected, guest -> guest.host, use)
         .orElseThrow()
         .connection
         .close(why, null);
@@ -222,6 +222,7 @@ final class Guests {
 
     void closed() {
       connected.remove(this);
+      budget.count(connected.size());
       open.set(null);
       Set<Guest> ofHost = due.get(host);
       if (ofHost != null && ofHost.remove(this) && ofHost.isEmpty()) {

@@ -77,7 +77,7 @@ final class LinkReceiver extends Connection {
     }
   }
 
-  boolean isOpen() {
+  private boolean isOpen() {
     return peer != null || guest != null;
   }
 
@@ -154,6 +154,7 @@ final class LinkReceiver extends Connection {
         return true;
       }
       case PROVEN -> {
+        process.network().proven(this);
         return open(handshake.hello());
       }
       case REFUSED -> {

@@ -7,14 +7,17 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.PortBudget;
 import org.remora.memory.remote.AwakeClock;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.SilenceTimeout;
@@ -29,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class Network implements Waiter {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);
   private static final int ACCEPTS_AT_ONCE_MAX = 64;
-  private static final int ACCEPTED_MAX = 1_024;
+  private static final int UNPROVEN_MAX = 1_024;
 
   /** How long the process accepts no connection after accepting one has failed. */
   private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -68,6 +71,18 @@ final class Network implements Waiter {
   /** Connections from other processes, the oldest first. */
   private final Set<LinkReceiver> accepted = new LinkedHashSet<>();
 
+  /** Those of them that have not authenticated yet, with their hosts. */
+  private final Map<LinkReceiver, Object> unproven = new LinkedHashMap<>();
+
+  private final PortBudget unprovenBudget =
+      new PortBudget(
+          Math.max(
+              PortBudget.SPARE,
+              Math.min(UNPROVEN_MAX, PortBudget.heapPart(8) / PortBudget.LINK_BYTES)));
+
+  /** Guests have a budget of their own, so they never take the place of a member's handshake. */
+  final PortBudget guestBudget = new PortBudget(Guests.CONNECTIONS_MAX);
+
   Network(int self, int looks, BooleanSupplier awaitsAnswer) throws IOException {
     this.self = self;
     this.awaitsAnswer = awaitsAnswer;
@@ -88,6 +103,20 @@ final class Network implements Waiter {
 
   void remove(LinkReceiver receiver) {
     accepted.remove(receiver);
+    proven(receiver);
+  }
+
+  /** A connection has authenticated, or ended. */
+  void proven(LinkReceiver receiver) {
+    unproven.remove(receiver);
+    unprovenBudget.count(unproven.size());
+  }
+
+  /** Closes all sockets. Without effect the second time. */
+  void closeSockets() {
+    sockets.close();
+    unprovenBudget.close();
+    guestBudget.close();
   }
 
   /** Checks all deadlines, now and regularly from now on. Called on the event loop. */
@@ -129,14 +158,18 @@ final class Network implements Waiter {
   }
 
   private void serve(SocketChannel channel, SocketProcess process) throws IOException {
-    if (!makeRoom()) {
-      channel.close();
-      return;
+    if (unprovenBudget.isFull()) {
+      PortBudget.greediest(unproven.entrySet(), Map.Entry::getValue, each -> 1)
+          .ifPresent(oldest -> oldest.getKey().close("too many connections", null));
     }
     channel.configureBlocking(false);
     Endpoint.tune(channel);
-    accepted.add(
-        new LinkReceiver(process, Pipes.accepted(channel, sockets.scratch, process.security())));
+    Object host = channel.getRemoteAddress() instanceof InetSocketAddress at ? at.getAddress() : "";
+    LinkReceiver receiver =
+        new LinkReceiver(process, Pipes.accepted(channel, sockets.scratch, process.security()));
+    accepted.add(receiver);
+    unproven.put(receiver, host);
+    unprovenBudget.count(unproven.size());
   }
 
   private static void closeBroken(SocketChannel channel) {
@@ -145,19 +178,6 @@ final class Network implements Waiter {
     } catch (IOException e) {
       LOG.debug("closing a socket failed", e); // the descriptor is closed all the same
     }
-  }
-
-  private boolean makeRoom() {
-    if (accepted.size() < ACCEPTED_MAX) {
-      return true;
-    }
-    for (LinkReceiver receiver : accepted) {
-      if (!receiver.isOpen()) {
-        receiver.close("too many connections", null);
-        return true;
-      }
-    }
-    return false;
   }
 
   @Override

@@ -379,7 +379,7 @@ public final class SocketProcess implements Node {
           self);
       loop.interrupt();
     }
-    network.sockets.close();
+    network.closeSockets();
     if (closed.getAndSet(true)) {
       return; // a newer run may listen there by now
     }

@@ -27,11 +27,12 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.PortBudget;
 
 /** Puts the commands and queries of typed clients into the crash log. Thread-safe. */
 final class CrashReception {
   /** The memory for unanswered calls. Clients repeat theirs while the log makes no progress. */
-  private static final long BYTES_MAX = 32 << 20;
+  private static final long BYTES_MAX = Math.min(32 << 20, PortBudget.heapPart(8));
 
   /** About the memory of a waiting command or query, besides its bytes. */
   private static final int OVERHEAD_BYTES = 512;

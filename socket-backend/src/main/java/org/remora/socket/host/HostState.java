@@ -14,6 +14,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Run;
 import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.PortBudget;
 import org.remora.memory.platform.Worker;
 import org.remora.memory.remote.AwakeClock;
 import org.remora.memory.remote.LogThrottle;
@@ -50,6 +51,10 @@ public final class HostState {
   final LogThrottle throttle;
 
   private final int connectionsMax;
+
+  /** For the connections that have not authenticated yet. */
+  private final PortBudget unproven =
+      new PortBudget(PortBudget.heapPart(8) / PortBudget.LINK_BYTES);
 
   // For the deadlines of handshakes. Only the thread that accepts connections uses them.
   private final AwakeClock clock = new AwakeClock(Platform.current().nanoTime());
@@ -181,6 +186,7 @@ public final class HostState {
    * executed, and nothing more is written to the journal.
    */
   public void closeAll(long millisMax) {
+    unproven.close();
     for (HostConnection connection : all()) {
       connection.close("the host is shutting down", null);
     }
@@ -195,7 +201,8 @@ public final class HostState {
   private void makeRoom() {
     List<HostConnection> now = all();
     List<HostConnection> pending = now.stream().filter(c -> !c.isProven()).toList();
-    if (now.size() >= connectionsMax && pending.size() >= PENDING_MIN) {
+    unproven.count(pending.size());
+    if ((now.size() >= connectionsMax || unproven.isFull()) && pending.size() >= PENDING_MIN) {
       pending.get(0).close("too many connections", null);
       ended(pending.get(0));
     }
@@ -204,17 +211,18 @@ public final class HostState {
   /** Closes connections that have not authenticated in time; true if others still may. */
   public boolean sweep() {
     long now = clock.advance(Platform.current().nanoTime());
-    boolean open = false;
+    int open = 0;
     for (HostConnection connection : all()) {
       if (!connection.isProven()) {
-        open = true;
+        open++;
         if (now - connection.since > connection.handshakeNanos) {
           handshakes.fit(connection.handshakeNanos, now);
           connection.close("no handshake in time", null);
         }
       }
     }
-    return open;
+    unproven.count(open);
+    return open > 0;
   }
 
   private List<HostConnection> all() {
