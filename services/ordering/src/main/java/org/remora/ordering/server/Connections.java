@@ -15,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.platform.PortBudget;
 import org.remora.memory.remote.LogThrottle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,16 +29,19 @@ import org.slf4j.LoggerFactory;
  * Each kind has its own limit, so neither can displace the other. Above a limit, the host with the
  * most connections of that kind loses its oldest one. So a flood from a few hosts only closes their
  * own connections, and one from many hosts leaves a newcomer the time of a whole limit's arrivals.
+ * If the descriptors of the {@link PortBudget} run out, the kind with more connections loses one.
  */
 final class Connections {
   private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
 
+  final PortBudget budget;
   private final int limit;
   private final LogThrottle throttle = new LogThrottle();
   private final Map<Ends, Connection> all = new HashMap<>();
   private final Pool unauthorised = new Pool("unauthorised");
   private final Pool idle = new Pool("idle");
   private long arrivals;
+  private int sockets;
 
   private record Ends(@Nullable SocketAddress remote, @Nullable SocketAddress local) {}
 
@@ -56,7 +60,8 @@ final class Connections {
   }
 
   /** {@code limit} is the most connections of each kind. */
-  Connections(int limit) {
+  Connections(int limit, PortBudget budget) {
+    this.budget = budget;
     this.limit = limit;
   }
 
@@ -69,9 +74,28 @@ final class Connections {
         Runnable forget =
             add(accepted.remoteAddress(), accepted.localAddress(), () -> abort(accepted));
         listener.fireChannelRead(accepted);
-        var unused = accepted.closeFuture().addListener(closed -> forget.run());
+        pace(listener.channel(), 1);
+        var unused =
+            accepted
+                .closeFuture()
+                .addListener(
+                    closed -> {
+                      forget.run();
+                      pace(listener.channel(), -1);
+                    });
       }
     };
+  }
+
+  /**
+   * Counts sockets, and accepts none while many evicted ones are still open. Other threads close
+   * those, and the acceptor would outrun them.
+   */
+  private synchronized void pace(Channel listener, int more) {
+    sockets += more;
+    if (listener.isOpen()) {
+      listener.config().setAutoRead(sockets - all.size() < PortBudget.SPARE);
+    }
   }
 
   /** Closes below gRPC's handler, which would wait for the client's answer to a ping. */
@@ -95,13 +119,23 @@ final class Connections {
     Connection added = new Connection(new Ends(remote, local), close);
     all.put(added.ends, added);
     unauthorised.add(added);
+    while (all.size() > budget.limit() && unauthorised.size + idle.size > PortBudget.SPARE) {
+      (idle.size > unauthorised.size ? idle : unauthorised).evict();
+    }
+    budget.count(all.size());
     return () -> forget(added);
+  }
+
+  /** Whether the connections with authorised streams have used up the descriptors. */
+  synchronized boolean isFull() {
+    return all.size() - unauthorised.size - idle.size >= budget.limit();
   }
 
   private synchronized void forget(Connection connection) {
     all.remove(connection.ends, connection);
     unauthorised.remove(connection);
     idle.remove(connection);
+    budget.count(all.size());
   }
 
   /**
@@ -147,16 +181,24 @@ final class Connections {
       connection.arrival = arrivals++;
       byHost.computeIfAbsent(connection.host, host -> new LinkedHashSet<>()).add(connection);
       if (++size > limit) {
-        Comparator<Set<Connection>> bySize = Comparator.comparingInt(Set::size);
-        Connection victim =
-            oldest(
-                Collections.max(
-                    byHost.values(), bySize.thenComparingLong(each -> -oldest(each).arrival)));
-        forget(victim);
-        victim.close.run();
-        if (throttle.isDue(kind)) {
-          LOG.warn("there are over {} {} connections; closing one of {}", limit, kind, victim.host);
-        }
+        evict();
+      }
+    }
+
+    void evict() {
+      Comparator<Set<Connection>> bySize = Comparator.comparingInt(Set::size);
+      Connection victim =
+          oldest(
+              Collections.max(
+                  byHost.values(), bySize.thenComparingLong(each -> -oldest(each).arrival)));
+      forget(victim);
+      victim.close.run();
+      if (throttle.isDue(kind)) {
+        LOG.warn(
+            "there are over {} {} connections, the most for this heap and 'ulimit -n'; closing one of {}",
+            size,
+            kind,
+            victim.host);
       }
     }
 

@@ -169,6 +169,7 @@ public final class GrpcPort implements AutoCloseable {
 
   /** Lets every stream notice what sends no event: an expiry, a halt, a removed channel. */
   public void tick() {
+    streams.tick();
     streams.resetEvicted();
     streams.all().forEach(RequestStream::wake);
   }
@@ -187,6 +188,7 @@ public final class GrpcPort implements AutoCloseable {
       server.shutdownNow();
       Thread.currentThread().interrupt();
     }
+    streams.connections.budget.close();
     checks.shutdown();
     reads.shutdown();
     for (EventLoopGroup loops : List.of(acceptor, network)) {

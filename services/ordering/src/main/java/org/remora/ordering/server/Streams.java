@@ -11,10 +11,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.platform.PortBudget;
 
 /**
  * Bounds the number of gRPC streams, and the bytes of the requests and blocks that they hold. A
@@ -24,7 +26,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Above half of their limit, streams with unanswered requests stop reading. Above any limit, a
  * stream is ended. It is one of the host that has more than half, if there is such a host: a lying
  * orderer is authorised, and could otherwise keep all others out. Among the candidates, one that
- * has not yet sent an authorised request goes first.
+ * has not yet sent an authorised request goes first, and then one that is slow with its bytes.
+ *
+ * <p>If authorised streams fill the limit, a few further ones may wait <em>on trial</em>. Once such
+ * a stream is authorised, it replaces one of a host that has at least two more than its own host.
  */
 final class Streams extends ServerStreamTracer.Factory {
   /** The account of the stream whose call is being started. */
@@ -41,6 +46,9 @@ final class Streams extends ServerStreamTracer.Factory {
   /** A stream that holds no more than this is never ended for lack of memory. */
   private static final int SMALL_BYTES = 16 * 1024;
 
+  /** A stream is slow if it holds bytes for so many ticks, and one more for each MiB. */
+  private static final int SLOW_TICKS = 2;
+
   final Connections connections;
 
   private final int streamsMax;
@@ -50,6 +58,11 @@ final class Streams extends ServerStreamTracer.Factory {
   /** The oldest first. */
   private final Set<Account> open = new LinkedHashSet<>();
 
+  /** The open streams beyond the limit, the oldest first. */
+  private final Set<Account> onTrial = new LinkedHashSet<>();
+
+  private long ticks;
+
   /** The evicted streams that gRPC has not released yet. */
   private final Set<Account> ending = new LinkedHashSet<>();
 
@@ -57,10 +70,14 @@ final class Streams extends ServerStreamTracer.Factory {
   private long blockBytes;
 
   Streams(int streamsMax, long bytesMax, long blockBytesMax) {
+    this(streamsMax, bytesMax, blockBytesMax, new PortBudget(Integer.MAX_VALUE));
+  }
+
+  Streams(int streamsMax, long bytesMax, long blockBytesMax, PortBudget descriptors) {
     this.blockBytesMax = blockBytesMax;
     this.streamsMax = streamsMax;
     this.bytesMax = bytesMax;
-    connections = new Connections(streamsMax);
+    connections = new Connections(streamsMax, descriptors);
   }
 
   /**
@@ -92,6 +109,15 @@ final class Streams extends ServerStreamTracer.Factory {
     return open.stream().map(each -> Objects.requireNonNull(each.stream)).toList();
   }
 
+  /** Lets about a second pass. */
+  synchronized void tick() {
+    ticks++;
+  }
+
+  private long streamsOf(String host) {
+    return open.stream().filter(each -> each.host.equals(host) && each.seats() > 0).count();
+  }
+
   /**
    * Resets the evicted streams that are still there. A client that reads nothing keeps the last
    * status from leaving, and gRPC would keep that stream's bytes until then.
@@ -111,6 +137,13 @@ final class Streams extends ServerStreamTracer.Factory {
     private volatile long bytes;
     private long block;
     private String host = "";
+
+    /**
+     * The ticks at which the last request was answered or began to grow, and the block was read.
+     */
+    private long requestTick;
+
+    private long blockTick;
     private volatile boolean authorised;
     private volatile Context.CancellableContext context = Context.ROOT.withCancellation();
     private @Nullable RequestStream stream;
@@ -131,11 +164,33 @@ final class Streams extends ServerStreamTracer.Factory {
           host = client.getHostString();
         }
         open.add(this);
-        if (open.size() > streamsMax) {
-          victim(each -> 1, streamsMax)
-              .evict("this orderer has reached its limit of " + streamsMax + " streams");
+        if (open.size() - onTrial.size() > streamsMax || connections.isFull()) {
+          Account victim = victim(Account::seats, streamsMax);
+          if (!victim.equals(this) || displaced().isEmpty()) {
+            victim.evict(tooMany());
+          } else if (onTrial.add(this) && onTrial.size() > PortBudget.SPARE) {
+            PortBudget.greediest(onTrial, each -> each.host, each -> 1)
+                .orElseThrow()
+                .evict(tooMany());
+          }
         }
       }
+    }
+
+    private long seats() {
+      return onTrial.contains(this) ? 0 : 1;
+    }
+
+    private String tooMany() {
+      return connections.isFull()
+          ? "this orderer has reached its limit of open files"
+          : "this orderer has reached its limit of " + streamsMax + " streams";
+    }
+
+    /** The stream that must give way to this one, which counts for its host. */
+    private Optional<Account> displaced() {
+      return PortBudget.greediest(open, each -> each.host, Account::seats)
+          .filter(other -> streamsOf(other.host) > streamsOf(host));
     }
 
     /** The stream has sent a request whose signature satisfies a policy of a channel. */
@@ -145,6 +200,10 @@ final class Streams extends ServerStreamTracer.Factory {
       }
       synchronized (Streams.this) {
         authorised = true;
+        if (onTrial.remove(this)
+            && (open.size() - onTrial.size() > streamsMax || connections.isFull())) {
+          displaced().orElse(this).evict(tooMany());
+        }
         if (open.contains(this)) {
           releaseConnection = connections.hold(Objects.requireNonNull(stream).call.getAttributes());
         }
@@ -158,6 +217,7 @@ final class Streams extends ServerStreamTracer.Factory {
     @Override
     public void inboundWireSize(long arrived) {
       synchronized (Streams.this) {
+        requestTick = bytes > SMALL_BYTES ? requestTick : ticks;
         add(arrived);
         while (held > bytesMax && bytes > SMALL_BYTES && held > bytes) {
           victim(each -> each.bytes > SMALL_BYTES ? each.bytes : 0, bytesMax)
@@ -177,6 +237,7 @@ final class Streams extends ServerStreamTracer.Factory {
         long counted = size > SMALL_BYTES && open.contains(this) ? size : 0;
         blockBytes += counted - block;
         block = counted;
+        blockTick = ticks;
         while (blockBytes > blockBytesMax && block > 0 && blockBytes > block) {
           victim(each -> each.block, blockBytesMax)
               .evict("this orderer holds too many blocks for slow readers; ask again");
@@ -198,12 +259,21 @@ final class Streams extends ServerStreamTracer.Factory {
       return candidates.stream()
           .filter(each -> !each.authorised)
           .findFirst()
+          .or(() -> candidates.stream().filter(Account::isSlow).findFirst())
           .orElse(candidates.contains(this) ? this : candidates.get(0));
+    }
+
+    private boolean isSlow() {
+      return (block > 0 && ticks - blockTick > SLOW_TICKS + (block >> 20))
+          || (bytes > SMALL_BYTES && ticks - requestTick > SLOW_TICKS + (bytes >> 20));
     }
 
     /** A request of this size is answered. */
     void release(long answered) {
-      add(-answered);
+      synchronized (Streams.this) {
+        requestTick = ticks;
+        add(-answered);
+      }
     }
 
     private void add(long more) {
@@ -230,6 +300,7 @@ final class Streams extends ServerStreamTracer.Factory {
         if (open.remove(this)) {
           releaseConnection.run();
         }
+        onTrial.remove(this);
         ending.remove(this);
       }
     }

@@ -8,12 +8,13 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.remora.memory.platform.PortBudget;
 
 /** The choice of the connection that is closed. */
 class ConnectionsTest {
   private static final InetSocketAddress LOCAL = InetSocketAddress.createUnresolved("orderer", 1);
 
-  private final Connections connections = new Connections(3);
+  private Connections connections = new Connections(3, new PortBudget(100));
   private final List<String> closed = new ArrayList<>();
 
   private Runnable connect(String host, int port) {
@@ -59,6 +60,21 @@ class ConnectionsTest {
       authorise("client", port).run();
     }
     assertThat(closed).containsExactly("client1", "client2");
+  }
+
+  @Test
+  void withoutDescriptorsOnlyAFewNewConnectionsStay() {
+    connections = new Connections(100, new PortBudget(2));
+    for (int port = 1; port <= 2; port++) {
+      assertThat(connections.isFull()).isFalse();
+      connect("peer", port);
+      authorise("peer", port);
+    }
+    assertThat(connections.isFull()).isTrue();
+    for (int port = 0; port <= PortBudget.SPARE; port++) {
+      connect("flood", port);
+    }
+    assertThat(closed).containsExactly("flood0");
   }
 
   @Test

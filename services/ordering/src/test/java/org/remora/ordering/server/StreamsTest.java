@@ -20,6 +20,8 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -154,6 +156,37 @@ class StreamsTest {
     assertThat(new Call("liar", true, 0).end).isEmpty();
     assertThat(new Call("liar", true, 0).end).contains("limit of 3 streams");
     assertThat(newcomer.end + last.end).isEmpty();
+  }
+
+  @Test
+  void aNewHostReplacesAStreamOnceItIsAuthorised() throws Exception {
+    streams = new Streams(4, 10 * MB, 10 * MB);
+    List<Call> peers = new ArrayList<>();
+    for (String host : List.of("a", "a", "b", "c")) {
+      peers.add(new Call(host, true, 0));
+    }
+    Call newcomer = new Call("d", false, 0);
+    assertThat(new Call("b", true, 0).end).contains("limit of 4 streams");
+    assertThat(peers).allMatch(each -> each.end.isEmpty());
+    newcomer.account.authorise();
+    assertThat(peers.get(0).end).contains("limit of 4 streams");
+    assertThat(new Call("e", true, 0).end).contains("limit of 4 streams");
+    assertThat(newcomer.end).isEmpty();
+    assertThat(streams.all()).hasSize(4);
+  }
+
+  @Test
+  void aStalledReaderGivesWayToANewOne() throws Exception {
+    Call stalled = new Call("a", true, 0);
+    Call reading = new Call("b", true, 0);
+    assertThat(stalled.account.holdBlock(4 * MB)).isTrue();
+    for (int second = 0; second < 7; second++) {
+      streams.tick();
+      assertThat(reading.account.holdBlock(4 * MB)).isTrue();
+    }
+    assertThat(new Call("c", true, 0).account.holdBlock(4 * MB)).isTrue();
+    assertThat(stalled.end).contains("too many blocks for slow readers");
+    assertThat(reading.end).isEmpty();
   }
 
   @Test
