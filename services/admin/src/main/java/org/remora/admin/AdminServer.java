@@ -313,6 +313,7 @@ public final class AdminServer implements AutoCloseable {
       EmbeddedService.giveWay(log, addresses);
       HttpPort port = HttpPort.start(name, addresses, access, all);
       port.machines = () -> machines;
+      page.add(port.budget);
       started = new AdminServer(port, restores);
       return started;
     }

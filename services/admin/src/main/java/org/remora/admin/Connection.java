@@ -109,6 +109,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** The bytes of the present request or answer, which count against the port's limit. */
   private long held;
 
+  private boolean isNew = true;
   private boolean shookHands;
   private boolean hasCertificate;
   private boolean authenticated;
@@ -133,8 +134,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
     channel.pipeline().addLast(new HttpResponseEncoder(), decoder, this);
   }
 
-  private void enter(State next, long nanos) {
+  private void setState(State next) {
+    port.working += (next == State.WORKING ? 1 : 0) - (state == State.WORKING ? 1 : 0);
     state = next;
+  }
+
+  private void enter(State next, long nanos) {
+    setState(next);
     since = port.now();
     deadline = since + nanos;
   }
@@ -157,6 +163,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   long held() {
     return held;
+  }
+
+  /** Whether no request has begun yet. */
+  boolean isNew() {
+    return isNew;
   }
 
   /** Whether the client has shown a certificate or the token. */
@@ -200,11 +211,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void forget() {
-    state = State.CLOSING;
+    setState(State.CLOSING);
     exchange = null;
     decoder.pause();
     hold(0);
     port.connections.remove(this);
+    port.budget.count(port.connections.size());
   }
 
   @Override
@@ -253,7 +265,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private void handshakeFailed(Throwable why) {
     if (state != State.CLOSING) {
       port.warn("could not complete a TLS handshake", channel, why);
-      state = State.CLOSING; // the exception that follows has the same cause
+      setState(State.CLOSING); // the exception that follows has the same cause
     }
   }
 
@@ -310,6 +322,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void begin(HttpRequest head) {
+    isNew = false;
     Request request = new Request(head);
     isHead = request.isHead();
     keepAlive = HttpUtil.isKeepAlive(head);
@@ -360,6 +373,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void dispatch(Exchange complete) {
+    if (!port.mayWork(complete.route)) {
+      throw new HttpException(503, "too many requests wait for their answers; try again");
+    }
     complete.dispatchedAt = port.now();
     complete.timeoutNanos =
         complete.route.timeoutNanos > 0

@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +44,7 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.platform.Calls;
 import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.PortBudget;
 import org.remora.memory.remote.LogThrottle;
 import org.remora.memory.remote.SilenceTimeout;
 import org.slf4j.Logger;
@@ -62,8 +64,11 @@ import org.slf4j.LoggerFactory;
  *   <li>A connection is closed if its socket takes nothing of an answer for 20 seconds, or falls
  *       that far behind; or if its client sends no request for 60 seconds. The first two may take
  *       20 more seconds to notice.
- *   <li>There are at most 4,096 connections. A further one replaces the one that has waited longest
- *       for its client, and an unauthenticated one first.
+ *   <li>There is one connection for each 256 KiB of heap, or 512 KiB with TLS, and at most 4,096.
+ *       They take at most half of the open files that Linux allows the process. A further one
+ *       replaces the one that has waited longest for its client, and an unauthenticated one first.
+ *   <li>While seven eighths of that many requests wait for their handlers, further ones get 503,
+ *       except those for health and metrics.
  *   <li>Requests and answers of more than 4 KiB hold an eighth of the heap at most, unless there is
  *       only one. Beyond that, unauthenticated transfers and those a second behind are ended, and
  *       then new ones get 503.
@@ -90,6 +95,18 @@ public final class HttpPort implements AutoCloseable {
   /** Requests and answers up to this size always have room. */
   static final int SMALL_BYTES = 4096;
 
+  /** The heap of a connection with small requests, some of them pipelined. TLS doubles it. */
+  private static final int CONNECTION_BYTES = 32 * 1024;
+
+  /** The routes that are served when clients have taken all other connections. */
+  private static final Set<String> PROBES = Set.of("/ready", "/health", "/healthz", "/metrics");
+
+  /** The reasons of {@link PortBudget#refusals}. */
+  private static final String CONNECTIONS = "connections";
+
+  private static final String BYTES = "bytes";
+  private static final String CREDENTIALS = "credentials";
+
   /** The limits that the class comment names, and the time after which a transfer is slow. */
   record Limits(
       int connections,
@@ -99,17 +116,12 @@ public final class HttpPort implements AutoCloseable {
       long idleNanos,
       long slowNanos) {
     static final Limits DEFAULT =
-        new Limits(
-            4096,
-            Runtime.getRuntime().maxMemory() / 8,
-            10 * SECOND,
-            20 * SECOND,
-            60 * SECOND,
-            SECOND);
+        new Limits(4096, PortBudget.heapPart(8), 10 * SECOND, 20 * SECOND, 60 * SECOND, SECOND);
   }
 
   final Access access;
   final Limits limits;
+  final PortBudget budget;
 
   /** The header that names the machines to authenticated clients; empty for none. */
   volatile Supplier<String> machines = () -> "";
@@ -122,6 +134,9 @@ public final class HttpPort implements AutoCloseable {
 
   /** The sum of {@link Connection#held}. */
   long held;
+
+  /** How many connections wait for their handlers. */
+  int working;
 
   /** The time for the handlers of routes that set none. */
   final SilenceTimeout handlers = new SilenceTimeout(2 * SECOND);
@@ -166,6 +181,9 @@ public final class HttpPort implements AutoCloseable {
     this.refusesInJson = refusesInJson;
     routes.forEach(route -> (route.hasRest ? below : exact).put(route.path, route));
     tls = access.serverContext().orElse(null);
+    long fitting = PortBudget.heapPart(8) / CONNECTION_BYTES / (tls == null ? 1 : 2);
+    budget = new PortBudget(Math.min(limits.connections, fitting));
+    List.of(CONNECTIONS, BYTES, CREDENTIALS).forEach(reason -> budget.refused(reason, 0));
     Calls calls = Platform.current().calls().orElse(null);
     if (calls != null) {
       threads = null;
@@ -268,6 +286,7 @@ public final class HttpPort implements AutoCloseable {
       ended.awaitUninterruptibly(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
     }
     handshakes.shutdownNow();
+    budget.close();
   }
 
   long now() {
@@ -299,18 +318,43 @@ public final class HttpPort implements AutoCloseable {
   }
 
   private void accept(Channel channel) {
-    if (connections.size() >= limits.connections) {
-      warn("has reached its limit of " + limits.connections + " HTTP connections", channel, null);
+    if (budget.isFull()) {
+      budget.refused(CONNECTIONS, 1);
+      if (throttle.isDue(CONNECTIONS)) {
+        LOG.warn(
+            "{} has reached its limit of {} HTTP connections, which follows the heap and 'ulimit"
+                + " -n' (client at {})",
+            name,
+            budget.limit(),
+            channel.remoteAddress());
+      }
       Object host = busiestHost();
       if (!evict(each -> each.host.equals(host)) && !evict(any -> true)) {
         var unused = channel.close();
         return;
       }
     }
+    if (budget.isCrowded()) {
+      channel.config().setOption(ChannelOption.SO_SNDBUF, PortBudget.SEND_BUFFER_BYTES);
+    }
     if (tls != null) {
       channel.pipeline().addLast(new TlsDetector(tls));
     }
     connections.add(new Connection(this, channel));
+    budget.count(connections.size());
+  }
+
+  /**
+   * Whether a handler may get a further request. Connections that wait for a handler are never
+   * replaced, so without this limit a log that does not answer would shut out the probes.
+   */
+  boolean mayWork(Route route) {
+    int limit = budget.limit();
+    if (working < limit - limit / 8 || PROBES.contains(route.pattern())) {
+      return true;
+    }
+    budget.refused(CONNECTIONS, 1);
+    return false;
   }
 
   /**
@@ -331,6 +375,7 @@ public final class HttpPort implements AutoCloseable {
   boolean makeRoomForBytes(Connection needy) {
     while (needy.held() > SMALL_BYTES && held > limits.bytes && held > needy.held()) {
       long slow = now() - limits.slowNanos;
+      budget.refused(BYTES, 1);
       // A client without credentials must not end the transfer of one that has them.
       if (!evict(
           other ->
@@ -344,14 +389,20 @@ public final class HttpPort implements AutoCloseable {
     return true;
   }
 
-  /** Closes the candidate that has waited longest for its client; false if there is none. */
+  /**
+   * Closes the candidate that has waited longest for its client; false if there is none. A few new
+   * connections go last, or each would be replaced by the next before it can show credentials.
+   */
   private boolean evict(Predicate<Connection> candidate) {
     long now = now();
+    Predicate<Connection> isNew = each -> each.isNew() && now - each.since() < limits.slowNanos;
+    boolean fewAreNew = connections.stream().filter(isNew).count() <= connections.size() / 4;
     Optional<Connection> found =
         connections.stream()
             .filter(each -> each.state() != Connection.State.WORKING && candidate.test(each))
             .min(
-                Comparator.comparing(Connection::isAuthenticated)
+                Comparator.comparing((Connection each) -> fewAreNew && isNew.test(each))
+                    .thenComparing(Connection::isAuthenticated)
                     .thenComparingLong(each -> each.since() - now));
     found.ifPresent(Connection::close);
     return found.isPresent();
@@ -385,6 +436,7 @@ public final class HttpPort implements AutoCloseable {
 
   private HttpException unauthenticated(Object from) {
     refused++;
+    budget.refused(CREDENTIALS, 1);
     if (throttle.isDue("refused")) {
       LOG.warn(
           "{} has refused {} requests that lacked {}; the latest request came from {}",
@@ -438,7 +490,16 @@ public final class HttpPort implements AutoCloseable {
         engine.setEnabledProtocols(new String[] {"TLSv1.3"});
         engine.setNeedClientAuth(true);
       }
-      SslHandler handler = new SslHandler(engine, handshakes);
+      // Without the check, the work for replaced connections would pile up before that of new ones.
+      Executor unlessClosed =
+          task ->
+              handshakes.execute(
+                  () -> {
+                    if (own.channel().isOpen()) {
+                      task.run();
+                    }
+                  });
+      SslHandler handler = new SslHandler(engine, unlessClosed);
       handler.setHandshakeTimeoutMillis(0); // the connection has a deadline
       own.pipeline().replace(this, "tls", handler);
     }

@@ -53,6 +53,7 @@ class HttpPortTest {
         List.of(
             Route.of("GET", "/ping", request -> completedFuture(Response.text(200, "pong"))),
             Route.of("GET", "/open", request -> completedFuture(Response.text(200, "hi"))).open(),
+            Route.of("GET", "/ready", request -> completedFuture(Response.text(200, "UP"))).open(),
             Route.of("PUT", "/put/*", this::put).parameters("if").body("a value", () -> 100_000),
             Route.of("GET", "/later", request -> later()).body("a body", () -> LARGE),
             Route.of("GET", "/bug", request -> completedFuture(List.<Response>of().get(0))),
@@ -404,6 +405,34 @@ class HttpPortTest {
     known.awaitEnd();
     answer.complete(Response.text(200, "kept"));
     assertThat(busy.answer()).isEqualTo("200 kept");
+  }
+
+  @Test
+  void requestsThatWaitForTheirHandlersLeaveRoomForProbes() throws Exception {
+    start(TOKEN, 8, 1 << 24);
+    List<CompletableFuture<Response>> answers = new ArrayList<>();
+    List<RawClient> busy = new ArrayList<>();
+    while (busy.size() < 7) {
+      busy.add(send("GET /later" + HEADERS + "\r\n"));
+      answers.add(pending.take());
+    }
+    assertThat(send("GET /later" + HEADERS + "\r\n").answer()).startsWith("503 too many requests");
+    assertThat(send("GET /ready HTTP/1.1\r\n\r\n").answer()).isEqualTo("200 UP");
+    answers.get(0).complete(Response.text(200, "kept"));
+    assertThat(busy.get(0).answer()).isEqualTo("200 kept");
+    assertThat(send(PING).answer()).isEqualTo("200 pong");
+  }
+
+  @Test
+  void aNewConnectionIsNotReplacedByTheNextOne() throws Exception {
+    start(TOKEN, 8, 1 << 24);
+    for (int i = 0; i < 8; i++) {
+      assertThat(send(PING).answer()).isEqualTo("200 pong");
+    }
+    RawClient probe = send("");
+    assertThat(send(PING).answer()).isEqualTo("200 pong");
+    assertThat(probe.send("GET /ready HTTP/1.1\r\n\r\n").answer()).isEqualTo("200 UP");
+    assertThat(port.budget.refusals()).containsEntry("connections", 2L);
   }
 
   @Test

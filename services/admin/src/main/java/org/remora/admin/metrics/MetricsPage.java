@@ -31,6 +31,7 @@ import org.remora.log.LogStatus;
 import org.remora.memory.Host;
 import org.remora.memory.Value;
 import org.remora.memory.metrics.DiskMetrics;
+import org.remora.memory.platform.PortBudget;
 import org.remora.memory.release.Release;
 
 /**
@@ -57,6 +58,7 @@ public final class MetricsPage {
   private @Nullable Supervision supervision;
   private @Nullable String group;
   private @Nullable LogMetrics log;
+  private volatile @Nullable PortBudget port;
   private @Nullable PrometheusMeters registry;
 
   /** A page whose samples have this label, {@code process} or {@code memory}, with this number. */
@@ -88,6 +90,11 @@ public final class MetricsPage {
   /** Adds the journal of a memory. */
   public void add(Host memory) {
     memory.diskMetrics().ifPresent(disk -> addDisk("journal", disk));
+  }
+
+  /** Adds the connections and refusals of the port. It may follow {@link #route}. */
+  public void add(PortBudget ofPort) {
+    port = ofPort;
   }
 
   /** Adds meters of Micrometer. */
@@ -192,6 +199,16 @@ public final class MetricsPage {
                 "files",
                 disks,
                 disk -> disk.forcingNanos() / 1e9);
+    PortBudget http = port;
+    if (http != null) {
+      all.gauge("http_connections", "Open connections of the HTTP port", http.open())
+          .gauge("http_connections_limit", "The most connections of the HTTP port", http.limit())
+          .counters(
+              "http_refusals_total",
+              "Requests refused and connections closed, for lack of connections, bytes or credentials",
+              "reason",
+              http.refusals());
+    }
     DiskMetrics store = disks.get(STORE);
     if (store != null) {
       all.histogram(
