@@ -81,7 +81,8 @@ final class CoordinationOptions {
       paramLabel = "LIST",
       description =
           "The four-letter commands that are answered, separated by commas, or '*'. By default"
-              + " all; with --require-auth or --config, none that shows sessions or paths.")
+              + " all; with --require-auth, --config or the group's hide-sessions, none that shows"
+              + " sessions or paths.")
   private @Nullable String fourLetterCommands;
 
   @Option(

@@ -27,6 +27,10 @@ final class CoordinationRoutes {
       avg_latency                 | Mean time of a request, in milliseconds
       batches_appended            | Batches of requests appended to the log
       bytes_received_count        | Bytes received from clients
+      connection_bytes            | The estimated heap of all client connections, with their watches
+      connection_bytes_limit      | The most heap that client connections may take
+      connection_drop_count       | Connections that were closed to make room for others
+      connection_rejected         | New connections that were refused
       connection_request_count    | Connections that clients have opened
       ephemerals_count            | Ephemeral nodes
       followers                   | The earlier name of learners

@@ -32,6 +32,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
+import org.remora.group.config.GroupFile;
 import org.remora.memory.Names;
 import org.remora.socket.Endpoint;
 import org.remora.store.StoreClient;
@@ -93,7 +94,7 @@ public final class CoordinationService implements HostedService {
         (member, port) -> {
           adminOr(learner.admin()).ifPresent(port::listen);
           return CoordinationServer.listen(
-              member.node(), member.log(), state, learner.clients(), settings);
+              member.node(), member.log(), state, learner.clients(), settingsIn(group));
         };
     return ServiceHost.start(group.learner(learner.client()).callerRuns(), learner.name(), this);
   }
@@ -117,6 +118,10 @@ public final class CoordinationService implements HostedService {
       host.close();
       throw e;
     }
+  }
+
+  private CoordinationSettings settingsIn(Group group) {
+    return GroupFile.of(group).hidesSessions() ? settings.withSessionsHidden(true) : settings;
   }
 
   private Optional<InetSocketAddress> adminOr(@Nullable InetSocketAddress ofFile) {
@@ -190,7 +195,9 @@ public final class CoordinationService implements HostedService {
     // members.
     boolean reconfigurable = withMemory && file.memories().size() == file.replicas().size();
     CoordinationSettings all =
-        (file.toleratesLies() ? settings : settings.withServers(servers(file), reconfigurable))
+        (file.toleratesLies()
+                ? settingsIn(file)
+                : settingsIn(file).withServers(servers(file), reconfigurable))
             .withReportedStores(file.storeOf(self), withMemory ? file.journalOf(self) : null);
     // The replica answers once it has restored its state. Until then clients must not wait here:
     // they should connect to another server.

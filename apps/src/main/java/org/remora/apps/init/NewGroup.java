@@ -289,6 +289,9 @@ record NewGroup(
     if (isStore()) {
       text.append("open-admin: true # 'remora client' also reaches replicas in your own program\n");
     }
+    if (service.equals("coordination")) {
+      text.append("hide-sessions: true # false lets anybody run dump, cons, wchc and wchp\n");
+    }
     if (isOverRdma()) {
       text.append("transport: rdma # each 'listen' is on an RDMA card; clients use TCP\n");
       text.append(

@@ -30,6 +30,9 @@ public enum FileSection {
       The program needs `remora-admin`.
       hold-upgrades | `false` | `true` or `false` | Whether the switch to a new version of your service \
       waits for `remora client upgrade`. Until then the members can go back.
+      hide-sessions | `false` | `true` or `false` | For the coordination service: closes the \
+      [four-letter commands](../coordination/monitor.md#four-letter-commands) that show sessions, \
+      unless `--four-letter-commands` names them. `init` writes `true`.
       key-file | none | path | The shared key: at least 16 random bytes, in hexadecimal. Either \
       this or `tls` is required.
       tls | none | section | Certificates, in place of `key-file`. Only the crash log over RDMA has \

@@ -53,6 +53,7 @@ public final class GroupFile implements Group {
   private final LimitSetting stateLimit;
   private final boolean opensAdmin;
   private final boolean holdsUpgrades;
+  private final boolean hidesSessions;
   private final RdmaSection rdma;
   private final Stores stores;
   private final Bindings bindings;
@@ -120,6 +121,10 @@ public final class GroupFile implements Group {
         top.has("state-limit") ? top.value("state-limit", LimitSetting::parse) : LimitSetting.OFF;
     opensAdmin = is("open-admin", top);
     holdsUpgrades = is("hold-upgrades", top);
+    hidesSessions = is("hide-sessions", top);
+    if (hidesSessions && service != null && !service.equals("coordination")) {
+      throw top.mistake("hide-sessions", "hide-sessions is only for the coordination service");
+    }
     stores =
         new Stores(
             top,
@@ -591,6 +596,11 @@ public final class GroupFile implements Group {
   /** The setting {@code hold-upgrades}. */
   public boolean holdsUpgrades() {
     return holdsUpgrades;
+  }
+
+  /** The setting {@code hide-sessions}. */
+  public boolean hidesSessions() {
+    return hidesSessions;
   }
 
   /** The setting {@code state-limit}; off by default. */

@@ -39,6 +39,7 @@ public final class CoordinationSettings {
   private Set<Identity> superUsers = Set.of();
   private int requestBytesMax = FrameReader.BYTES_MAX;
   private @Nullable Set<String> commands;
+  private boolean hidesSessions;
   private boolean audits;
   private List<InetSocketAddress> servers = List.of();
   private boolean isReconfigurable;
@@ -64,6 +65,7 @@ public final class CoordinationSettings {
     other.superUsers = superUsers;
     other.requestBytesMax = requestBytesMax;
     other.commands = commands;
+    other.hidesSessions = hidesSessions;
     other.audits = audits;
     other.servers = servers;
     other.isReconfigurable = isReconfigurable;
@@ -255,6 +257,15 @@ public final class CoordinationSettings {
   }
 
   /**
+   * These settings with the commands closed that show sessions or paths: {@code cons}, {@code
+   * dump}, {@code wchc}, {@code wchp}, and the list of clients in {@code stat}. {@link
+   * #withCommands} opens those that it names, and that list with {@code cons}.
+   */
+  public CoordinationSettings withSessionsHidden(boolean hidden) {
+    return with(other -> other.hidesSessions = hidden);
+  }
+
+  /**
    * These settings with the audit log on or off. The logger {@code org.remora.coordination.Audit}
    * gets a line at the level INFO for each change that a client of this server requests.
    */
@@ -356,6 +367,7 @@ public final class CoordinationSettings {
         requiredSchemes,
         requestBytesMax,
         commands,
+        hidesSessions,
         audits,
         tls == null ? null : new ServerSettings.Tls(tls.address(), tls::engine),
         servers,

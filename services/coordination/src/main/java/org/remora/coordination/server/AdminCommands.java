@@ -220,7 +220,7 @@ final class AdminCommands {
   private void addConnections(Map<String, Object> fields, boolean detailed) {
     List<Object> plain = new ArrayList<>();
     List<Object> secure = new ArrayList<>();
-    for (Client client : clients.all()) {
+    for (Client client : words.shownClients()) {
       Traffic traffic = client.traffic();
       Map<String, Object> info = counts(traffic, client.outstanding());
       info.put("remote_socket_address", client.connection().toString().substring(1));

@@ -20,6 +20,7 @@ import org.remora.log.Log;
 import org.remora.log.internal.BatchWait;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.platform.PortBudget;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +39,7 @@ final class Batches {
   private static final long RETRY_NANOS = 10_000_000L;
 
   /** While at least this many bytes wait for a batch, clients' writes wait at their connections. */
-  private static final long WAITING_BYTES_MAX = 16L << 20;
+  private static final long WAITING_BYTES_MAX = Math.min(16L << 20, PortBudget.heapPart(32));
 
   /**
    * Added to the size of each waiting command, for the memory that it occupies besides its bytes.

@@ -40,6 +40,9 @@ final class Client {
   /** Limit of reads that wait for earlier writes, since each may have a large answer. */
   private static final int WAITING_READS_MAX = 32;
 
+  /** The heap of the longest identity. */
+  private static final int IDENTITY_BYTES = 2_200;
+
   /** The state of the connection. */
   private enum Phase {
     /** The connect request, which opens or resumes a session, has not arrived yet. */
@@ -127,6 +130,10 @@ final class Client {
         || phase == Phase.ENDING;
   }
 
+  boolean isClosed() {
+    return phase == Phase.CLOSED;
+  }
+
   /** Whether the connection is in read-only mode, in which reads may return old state. */
   boolean isReadOnly() {
     return phase == Phase.READ_ONLY;
@@ -160,6 +167,7 @@ final class Client {
   void proceed() {
     while (!arrived.isEmpty()
         && (phase == Phase.NEW || phase == Phase.OPEN || phase == Phase.READ_ONLY)
+        && !connection.isEvicted()
         && hasRoom(arrived.element())) {
       Value frame = arrived.remove();
       connection.taken(frame.length());
@@ -272,6 +280,7 @@ final class Client {
         read(request);
       } else {
         waitingReads++;
+        connection.account.input(body.length());
         line.add(request);
       }
     }
@@ -423,8 +432,10 @@ final class Client {
       reply(xid, 0, Errors.AUTH_FAILED, Value.EMPTY);
       close();
     } else {
+      connection.account.keep((long) IDENTITY_BYTES * (proven.size() - identities.size()));
       identities = proven;
       reply(xid, 0, Errors.OK, Value.EMPTY);
+      server.trimWatches();
     }
   }
 
@@ -499,7 +510,9 @@ final class Client {
     }
     while (!line.isEmpty() && isOpen() && !Ops.isLogged(line.element().op())) {
       waitingReads--;
-      read(line.remove());
+      ClientRequest next = line.remove();
+      connection.account.input(-next.body().length());
+      read(next);
     }
     proceed();
   }
@@ -510,11 +523,11 @@ final class Client {
       return;
     }
     long zxid = server.state().zxid();
-    RecordWriter reply = RecordWriter.reply(request.xid(), zxid, Errors.OK, 128);
+    Reply reply = new Reply(RecordWriter.reply(request.xid(), zxid, Errors.OK, 128));
     int error;
     try {
       server.reads().perform(this, request, reply);
-      connection.send(reply.toFrame());
+      reply.sendTo(connection);
       traffic.answered(request, zxid);
       return;
     } catch (Refusal refusal) {

@@ -21,6 +21,8 @@ import org.remora.log.Log;
 import org.remora.log.Origin;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.PortBudget;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +59,8 @@ final class Clients implements StateObserver {
   private final ReplicatedState state;
   private final Batches batches;
   private volatile ServerSettings settings;
-  private final Watches watches = new Watches();
+  private final Budget budget;
+  private final Watches watches = new Watches(this::trimWatches);
   private final Trace trace = new Trace();
   private final Reads reads;
   private final Reconfiguration reconfiguration;
@@ -77,6 +80,12 @@ final class Clients implements StateObserver {
       ReplicatedState state,
       Batches batches,
       ServerSettings settings) {
+    budget =
+        new Budget(
+            new PortBudget(Integer.MAX_VALUE),
+            PortBudget.heapPart(4),
+            settings.requestBytesMax(),
+            Platform.current()::nanoTime);
     self = log.origin();
     earlier = new EarlierReleases(process, log, state, batches);
     passwords = new Passwords(state, earlier);
@@ -91,6 +100,22 @@ final class Clients implements StateObserver {
   /** This server as the sender of commands. */
   Origin self() {
     return self;
+  }
+
+  /** The bounds of all connections together. May be used on any thread. */
+  Budget budget() {
+    return budget;
+  }
+
+  /** Closes clients while their watches and logins take too much of the heap. */
+  void trimWatches() {
+    List<Budget.Account> evicted = budget.trimWatches();
+    if (!evicted.isEmpty()) {
+      all.stream()
+          .filter(client -> evicted.contains(client.connection().account))
+          .toList()
+          .forEach(Client::close);
+    }
   }
 
   EarlierReleases earlier() {
@@ -246,6 +271,7 @@ final class Clients implements StateObserver {
   void opened(Client client) {
     trace.session(client.session(), "is connected from " + client.connection());
     bySession.put(client.session(), client);
+    trimWatches(); // each connection leaves less room for them
   }
 
   /** Calls {@link Client#proceed} once further requests may be added to the batches. */
@@ -309,7 +335,9 @@ final class Clients implements StateObserver {
     heardLast.clear();
     for (Client client : all) {
       // Reading from a held client may have paused, so its pings may not have been read.
-      if (client.wasHeard() || held.contains(client)) {
+      if (client.wasHeard()
+          || held.contains(client)
+          || (client.isOpen() && client.connection().account.waits())) {
         heard.add(client.session());
       }
     }

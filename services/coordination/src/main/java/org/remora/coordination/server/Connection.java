@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * A coordination server's socket to one client. The event loop queues output, and writes small
  * amounts to the socket directly. The socket thread ({@link SocketLoop}) writes the remaining
  * output, and does all reading. Both directions are bounded: reading pauses while much input waits
- * to be processed, and a client that does not read its watch events is disconnected.
+ * to be processed, and a client that does not read its watch events is disconnected. The {@link
+ * Budget} bounds all connections together.
  *
  * <p>Not final, so that tests in virtual time can replace the socket.
  */
@@ -44,12 +46,31 @@ class Connection {
    */
   private static final int FRAME_BYTES = 128;
 
+  /** Replaces the limits for reading and for processing while the budget is tight. */
+  static final int TIGHT_BYTES = 1024;
+
+  /** Added to the size of each unsent part, likewise. */
+  private static final int PART_BYTES = 112;
+
   private static final int BUFFERS_AT_ONCE = 64;
+
+  /** The JDK copies all that is offered to a socket, and keeps the buffers for that. */
+  private static final int BYTES_AT_ONCE = 256 * 1024;
+
+  /**
+   * A piece of the output.
+   *
+   * @param ownBytes the heap that only this part holds
+   * @param owner identifies bytes that other connections may share; null for none
+   */
+  record Part(ByteBuffer bytes, int ownBytes, @Nullable Object owner) {}
 
   final SocketChannel channel;
   final SelectionKey key;
   final InetSocketAddress from;
   final FrameReader frames;
+  final Budget.Account account;
+  private final Budget budget;
 
   /** When the connection was accepted or began to close: {@link Platform#nanoTime}. */
   volatile long since = Platform.current().nanoTime();
@@ -67,7 +88,7 @@ class Connection {
   /** The TLS layer; null for a plain connection. */
   private final @Nullable Pipe tls;
 
-  private final Queue<ByteBuffer> out = new ConcurrentLinkedQueue<>();
+  private final Queue<Part> out = new ConcurrentLinkedQueue<>();
   private final AtomicLong outBytes = new AtomicLong();
   private final AtomicLong inBytes = new AtomicLong();
   private final AtomicBoolean flushAsked = new AtomicBoolean();
@@ -75,6 +96,7 @@ class Connection {
   private volatile boolean wantsRoom;
   private volatile boolean readsPaused;
   private volatile boolean greeted;
+  private volatile boolean isEvicted;
 
   /** The state of the client, for use on the event loop only. */
   final Client client;
@@ -97,7 +119,24 @@ class Connection {
     this.key = key;
     frames = new FrameReader(clients.settings().requestBytesMax());
     this.from = from;
+    budget = clients.budget();
+    account =
+        budget
+        .new Account(
+            from.getAddress(), tls == null ? Budget.PLAIN_BYTES : Budget.TLS_BYTES, this::evicted);
     client = new Client(clients, this, from.getAddress());
+  }
+
+  /** Called on any thread. Nothing is sent after a part is lost: an event could be missing. */
+  private void evicted(String why) {
+    isEvicted = true;
+    out.clear();
+    sockets.evict(this, why);
+  }
+
+  /** Whether the budget has ended the connection. Its remaining requests are not processed. */
+  boolean isEvicted() {
+    return isEvicted;
   }
 
   boolean isEncrypted() {
@@ -108,19 +147,34 @@ class Connection {
 
   /** Sends a frame. */
   void send(ByteBuffer frame) {
+    send(List.of(new Part(frame, frame.capacity(), null)), frame.remaining());
+  }
+
+  /** Sends a frame of this length in parts. */
+  void send(List<Part> parts, int length) {
     greeted = true;
-    client.traffic().sent(frame.remaining());
-    outBytes.addAndGet(frame.remaining());
-    out.add(frame);
-    flush();
+    client.traffic().sent(length);
+    long own = 0;
+    for (Part part : parts) {
+      own += PART_BYTES + part.ownBytes;
+      if (part.owner != null) {
+        account.share(part.owner, part.bytes.remaining());
+      }
+    }
+    account.output(own);
+    if (!account.isClosed()) {
+      outBytes.addAndGet(length);
+      out.addAll(parts);
+      flush();
+    }
   }
 
   /** Sends an event. Closes the connection instead if too much output is unsent. */
   void sendEvent(ByteBuffer frame) {
     if (outBytes.get() > EVENT_BYTES_MAX) {
-      LOG.warn("closing the connection {}: the client does not read its watch events", this);
-      out.clear();
-      client.close();
+      account.evict("the client does not read its watch events");
+    } else if (frame.remaining() >= Reply.SHARED_BYTES_MIN) {
+      send(List.of(new Part(frame, 0, frame.array())), frame.remaining());
     } else {
       send(frame);
     }
@@ -144,16 +198,22 @@ class Connection {
    * Client#proceed} is called once there is room.
    */
   boolean isCongested() {
-    if (outBytes.get() < CONGESTED_BYTES) {
+    long limit = congestedBytes();
+    if (outBytes.get() < limit) {
       return false;
     }
     wantsRoom = true;
     // The output may have been sent before the flag was set.
-    return outBytes.get() >= CONGESTED_BYTES;
+    return outBytes.get() >= limit;
+  }
+
+  private long congestedBytes() {
+    return budget.isTight() ? TIGHT_BYTES : CONGESTED_BYTES;
   }
 
   /** Called when the event loop takes a frame. Resumes reading if there is room again. */
   void taken(int bytes) {
+    account.input(-bytes - FRAME_BYTES);
     long left = inBytes.addAndGet(-bytes - FRAME_BYTES);
     if (readsPaused && left < READ_BYTES_MAX / 2) {
       flush();
@@ -186,7 +246,24 @@ class Connection {
 
   /** Reads into the buffer. Returns the number of bytes; −1 at the end of the stream. */
   int read(ByteBuffer target) throws IOException {
-    return tls == null ? channel.read(target) : tls.read(target);
+    if (budget.isTight()) {
+      target.limit(Math.min(target.limit(), Math.max(TIGHT_BYTES, frames.missing())));
+    }
+    int count = tls == null ? channel.read(target) : tls.read(target);
+    // A client that reads nothing must not look fast because it sends.
+    if (count > 0 && out.isEmpty()) {
+      account.moved(count);
+    }
+    return count;
+  }
+
+  /** Whether more input may be read now. */
+  boolean mayRead() {
+    return !account.isClosed() && !account.waits() && !hasInputEnded && !hasMuchInput();
+  }
+
+  private boolean hasMuchInput() {
+    return inBytes.get() > (budget.isTight() ? TIGHT_BYTES : READ_BYTES_MAX);
   }
 
   /** The identity in the client's certificate; null if it has none, and at every later call. */
@@ -216,6 +293,14 @@ class Connection {
   /** Counts a received frame. */
   void count(int bytes) {
     inBytes.addAndGet(bytes + FRAME_BYTES);
+    account.arrived(bytes + FRAME_BYTES);
+  }
+
+  /** Frees the buffers of a closed socket. Waiting commands of the log still refer to it. */
+  void release() {
+    account.close();
+    out.clear();
+    frames.discard();
   }
 
   /** Whether nothing was sent yet. */
@@ -239,20 +324,22 @@ class Connection {
     // the two, and the connection would close without that answer.
     boolean isAllQueued = finishing;
     boolean isAllSent = tls == null ? writePlain() : writeUnder(tls);
-    if (isAllQueued && isAllSent) {
+    if (account.isClosed() || (isAllQueued && isAllSent)) {
       throw new java.nio.channels.ClosedChannelException();
     }
-    if (wantsRoom && outBytes.get() < CONGESTED_BYTES / 2) {
+    if (wantsRoom && outBytes.get() < congestedBytes() / 2) {
       wantsRoom = false;
       sockets.proceed(client);
     }
-    readsPaused = finishing || inBytes.get() > READ_BYTES_MAX;
-    if (readsPaused && !finishing && inBytes.get() < READ_BYTES_MAX / 2) {
+    readsPaused = finishing || hasMuchInput();
+    if (readsPaused && !finishing && !hasMuchInput()) {
       readsPaused = false; // the event loop has made room meanwhile
     }
+    boolean reads = !readsPaused && !hasInputEnded && !account.waits();
+    // The selector cannot see input that waits in the TLS layer, so room to write resumes that.
     int events =
-        (readsPaused || hasInputEnded ? 0 : SelectionKey.OP_READ)
-            | (isAllSent ? 0 : SelectionKey.OP_WRITE);
+        (reads ? SelectionKey.OP_READ : 0)
+            | (isAllSent && !(reads && hasUnread()) ? 0 : SelectionKey.OP_WRITE);
     if (events != key.interestOps()) {
       key.interestOps(events);
     }
@@ -261,16 +348,31 @@ class Connection {
   /** Encrypts and writes the queued output. Returns whether all of it was sent. */
   private boolean writeUnder(Pipe pipe) throws IOException {
     pipe.write(NOTHING.duplicate()); // continues the handshake
-    for (ByteBuffer next = out.peek(); next != null; next = out.peek()) {
-      int before = next.remaining();
-      pipe.write(next);
-      outBytes.addAndGet(next.remaining() - before);
-      if (next.hasRemaining()) {
+    for (Part next = out.peek(); next != null && !account.isClosed(); next = out.peek()) {
+      int before = next.bytes.remaining();
+      pipe.write(next.bytes);
+      wrote(before - next.bytes.remaining());
+      if (next.bytes.hasRemaining()) {
         return false;
       }
-      out.poll();
     }
     return !pipe.hasUnsent();
+  }
+
+  /** Counts written bytes, and removes the parts that are sent. */
+  private void wrote(long bytes) {
+    outBytes.addAndGet(-bytes);
+    long own = 0;
+    for (Part first = out.peek(); first != null && !first.bytes.hasRemaining(); ) {
+      out.poll();
+      own += PART_BYTES + first.ownBytes;
+      if (first.owner != null) {
+        account.unshare(first.owner);
+      }
+      first = out.peek();
+    }
+    account.moved(bytes);
+    account.output(-own);
   }
 
   /**
@@ -285,21 +387,28 @@ class Connection {
     while (true) {
       int count = 0;
       long bytes = 0;
-      for (ByteBuffer next : out) {
-        if (count == BUFFERS_AT_ONCE) {
+      int lastLimit = 0;
+      for (Part part : out) {
+        if (count == BUFFERS_AT_ONCE || bytes == BYTES_AT_ONCE) {
           break;
         }
+        ByteBuffer next = part.bytes;
+        lastLimit = next.limit();
+        next.limit((int) Math.min(lastLimit, next.position() + BYTES_AT_ONCE - bytes));
         bytes += next.remaining();
         buffers[count++] = next;
       }
-      if (count == 0) {
+      // Checked after the loop, which could have skipped parts that an eviction was removing.
+      if (count == 0 || account.isClosed()) {
         break;
       }
-      long written = channel.write(buffers, 0, count);
-      for (int i = 0; i < count && !buffers[i].hasRemaining(); i++) {
-        out.poll();
+      long written;
+      try {
+        written = channel.write(buffers, 0, count);
+      } finally {
+        buffers[count - 1].limit(lastLimit);
       }
-      outBytes.addAndGet(-written);
+      wrote(written);
       if (written < bytes) {
         break;
       }

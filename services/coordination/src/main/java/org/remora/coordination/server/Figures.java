@@ -97,6 +97,10 @@ final class Figures {
     values.put("uptime", uptimeMillis());
     values.put("num_alive_connections", clients.all().size());
     values.put("connection_request_count", clients.counts().connections);
+    Budget budget = clients.budget();
+    values.putAll(budget.port.refusals());
+    values.put("connection_bytes", budget.bytes());
+    values.put("connection_bytes_limit", budget.bytesMax);
     values.put("auth_failed_count", clients.counts().failedLogins);
     values.put("stale_sessions_expired", clients.counts().expiredSessions);
     values.put("outstanding_requests", clients.batches().size());

@@ -183,9 +183,14 @@ final class FourLetterCommands {
         + "\n";
   }
 
+  /** The clients that {@code stat} and {@code cons} list. */
+  Collection<Client> shownClients() {
+    return clients.settings().showsConnections() ? clients.all() : List.of();
+  }
+
   private String connections(boolean detailed) {
     StringBuilder text = new StringBuilder();
-    for (Client client : clients.all()) {
+    for (Client client : shownClients()) {
       Traffic traffic = client.traffic();
       text.append(" " + client.connection() + (client.isOpen() ? "[1]" : "[0]"))
           .append("(queued=" + client.outstanding())

@@ -1,5 +1,6 @@
 package org.remora.coordination.server;
 
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -8,6 +9,7 @@ import org.remora.coordination.state.Session;
 import org.remora.coordination.tree.AccessRules;
 import org.remora.coordination.tree.Multi;
 import org.remora.coordination.tree.Node;
+import org.remora.coordination.tree.NodeMap;
 import org.remora.coordination.tree.Tree;
 import org.remora.coordination.wire.Access;
 import org.remora.coordination.wire.Errors;
@@ -16,6 +18,7 @@ import org.remora.coordination.wire.Ops;
 import org.remora.coordination.wire.RecordWriter;
 import org.remora.coordination.wire.Records;
 import org.remora.coordination.wire.Refusal;
+import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
 /**
@@ -33,6 +36,11 @@ final class Reads {
   private final ReplicatedState state;
   private final Watches watches;
 
+  /** The last long list of children, and its record. */
+  private WeakReference<NodeMap> listed = new WeakReference<>(NodeMap.EMPTY);
+
+  private Value listedNames = new RecordWriter().putInt(0).toValue();
+
   Reads(ReplicatedState state, Watches watches) {
     this.state = state;
     this.watches = watches;
@@ -41,10 +49,11 @@ final class Reads {
   /**
    * Executes a request.
    *
-   * @param reply gets the record of the answer
-   * @throws Refusal if it fails; {@code reply} must be discarded then
+   * @param answer gets the record of the answer
+   * @throws Refusal if it fails; {@code answer} must be discarded then
    */
-  void perform(Client client, ClientRequest request, RecordWriter reply) {
+  void perform(Client client, ClientRequest request, Reply answer) {
+    RecordWriter reply = answer.record;
     ValueReader record = new ValueReader(request.body());
     List<Identity> identities = request.identities();
     switch (request.op()) {
@@ -53,21 +62,21 @@ final class Reads {
         String path = Records.takePath(record);
         boolean watch = Records.takeBoolean(record);
         Node node = readable(path, identities);
-        putData(node, reply);
+        putData(node, answer);
         if (watch) {
-          watches.data.add(client, path, WatchKind.ONCE);
+          watches.add(watches.data, client, path, WatchKind.ONCE);
         }
       }
       case Ops.GET_CHILDREN, Ops.GET_CHILDREN_2 -> {
         String path = Records.takePath(record);
         boolean watch = Records.takeBoolean(record);
         Node node = readable(path, identities);
-        reply.putTexts(node.children().names());
+        putChildren(node, answer);
         if (request.op() == Ops.GET_CHILDREN_2) {
           node.putStat(reply);
         }
         if (watch) {
-          watches.children.add(client, path, WatchKind.ONCE);
+          watches.add(watches.children, client, path, WatchKind.ONCE);
         }
       }
       case Ops.GET_ACL -> {
@@ -82,7 +91,7 @@ final class Reads {
         reply.putInt(node.children().nodes());
       }
       case Ops.GET_EPHEMERALS -> ephemerals(client, Records.takeText(record), reply);
-      case Ops.MULTI_READ -> multi(identities, record, reply);
+      case Ops.MULTI_READ -> multi(identities, record, answer);
       case Ops.CHECK_WATCHES, Ops.REMOVE_WATCHES -> {
         String path = Records.takePath(record);
         boolean removes = request.op() == Ops.REMOVE_WATCHES;
@@ -126,7 +135,7 @@ final class Reads {
       AccessRules.require(node.access(), Access.READ, identities);
     }
     if (watch) {
-      watches.data.add(client, path, WatchKind.ONCE);
+      watches.add(watches.data, client, path, WatchKind.ONCE);
     }
     if (node == null) {
       throw new Refusal(Errors.NO_NODE);
@@ -134,9 +143,23 @@ final class Reads {
     node.putStat(reply);
   }
 
-  private static void putData(Node node, RecordWriter reply) {
+  private static void putData(Node node, Reply reply) {
     reply.putValue(node.data());
-    node.putStat(reply);
+    node.putStat(reply.record);
+  }
+
+  /** After a change, all watchers of a node ask for the same list. They share it if it is long. */
+  @SuppressWarnings("ReferenceEquality") // a NodeMap is immutable
+  private void putChildren(Node node, Reply reply) {
+    Value names = listedNames;
+    if (listed.get() != node.children()) {
+      names = new RecordWriter().putTexts(node.children().names()).toValue();
+      if (names.length() >= Reply.SHARED_BYTES_MIN) {
+        listed = new WeakReference<>(node.children());
+        listedNames = names;
+      }
+    }
+    reply.putBytes(names);
   }
 
   private void ephemerals(Client client, @Nullable String prefix, RecordWriter reply) {
@@ -152,7 +175,8 @@ final class Reads {
     reply.putTexts(found);
   }
 
-  private void multi(List<Identity> identities, ValueReader record, RecordWriter reply) {
+  private void multi(List<Identity> identities, ValueReader record, Reply answer) {
+    RecordWriter reply = answer.record;
     while (true) {
       int op = record.takeInt();
       boolean done = Records.takeBoolean(record);
@@ -166,15 +190,15 @@ final class Reads {
       String path = Records.takePath(record);
       record.takeByte(); // the watch flag, which is ignored here
       try {
-        if (reply.length() > MULTI_BYTES_MAX) {
+        if (answer.length() > MULTI_BYTES_MAX) {
           throw new Refusal(Errors.SYSTEM);
         }
         Node node = readable(path, identities);
         Multi.putHeader(reply, op, false, 0);
         if (op == Ops.GET_DATA) {
-          putData(node, reply);
+          putData(node, answer);
         } else {
-          reply.putTexts(node.children().names());
+          putChildren(node, answer);
         }
       } catch (Refusal refusal) {
         Multi.putError(reply, refusal.code());

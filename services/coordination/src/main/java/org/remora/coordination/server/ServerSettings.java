@@ -34,6 +34,7 @@ public record ServerSettings(
     Set<String> requiredSchemes,
     int requestBytesMax,
     @Nullable Set<String> commands,
+    boolean hidesSessions,
     boolean audits,
     @Nullable Tls tls,
     List<InetSocketAddress> servers,
@@ -66,6 +67,7 @@ public record ServerSettings(
         requiredSchemes,
         requestBytesMax,
         commands,
+        hidesSessions,
         audits,
         tls,
         others,
@@ -82,10 +84,15 @@ public record ServerSettings(
   /** Whether the client port answers a four-letter command. */
   boolean answers(String word) {
     if (commands == null) {
-      return requiredSchemes.isEmpty() || !showsClients(word);
+      return (requiredSchemes.isEmpty() && !hidesSessions) || !showsClients(word);
     }
     // ZooKeeper's own scripts need srvr, and its read-only clients need isro.
     return lists(word) || word.equals("srvr") || word.equals("isro");
+  }
+
+  /** Whether {@code stat} lists the connections. */
+  boolean showsConnections() {
+    return !hidesSessions || lists("cons");
   }
 
   boolean hasSasl() {

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
@@ -25,7 +26,9 @@ import org.remora.coordination.wire.Identity;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.PortBudget;
 import org.remora.memory.platform.Worker;
+import org.remora.memory.remote.LogThrottle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +44,9 @@ final class SocketLoop {
 
   private static final int SCRATCH_BYTES = 64 * 1024;
   private static final long SWEEP_MILLIS = 1_000;
+
+  /** How often the budget is checked while long requests wait for their turns. */
+  private static final long TURN_MILLIS = 5;
 
   /**
    * How many connections may wait to be accepted, unless the system's limit is lower. All clients
@@ -84,6 +90,12 @@ final class SocketLoop {
 
   private final Queue<Connection> toFlush = new ConcurrentLinkedQueue<>();
   private final Map<InetAddress, Integer> byAddress = new HashMap<>();
+  private final Budget budget;
+  private final LogThrottle throttle = new LogThrottle();
+  private final Queue<Connection> evicted = new ConcurrentLinkedQueue<>();
+
+  /** The connections whose long request waits for its turn. */
+  private final Map<Budget.Account, Connection> waiting = new HashMap<>();
 
   /** Connections with answers that the event loop has not written yet. Used there only. */
   private final List<Connection> answered = new ArrayList<>();
@@ -153,6 +165,7 @@ final class SocketLoop {
     this.process = process;
     this.clients = clients;
     this.afterRound = afterRound;
+    budget = clients.budget();
     this.fourLetterCommands = fourLetterCommands;
     perAddress = clients.settings().connectionsPerAddress();
     Tls tls = clients.settings().tls();
@@ -225,6 +238,15 @@ final class SocketLoop {
     }
   }
 
+  /** Closes a connection that the budget has ended. Called on any thread. */
+  void evict(Connection connection, String why) {
+    if (throttle.isDue(why)) {
+      LOG.warn("closing the connection {}, and maybe more: {}", connection, why);
+    }
+    evicted.add(connection);
+    selector.wakeup();
+  }
+
   /** Lets a client continue, since there is room for its answers again. */
   void proceed(Client client) {
     round.add(client::proceed);
@@ -242,11 +264,15 @@ final class SocketLoop {
       for (Connection each = toFlush.poll(); each != null; each = toFlush.poll()) {
         attempt(each, each::write);
       }
+      giveTurns();
+      for (Connection each = evicted.poll(); each != null; each = evicted.poll()) {
+        drop(each);
+      }
       sweep();
       if (closing) {
         return Worker.END;
       } else if (round.isEmpty()) {
-        selector.select(this::ready, SWEEP_MILLIS);
+        selector.select(this::ready, waiting.isEmpty() ? SWEEP_MILLIS : TURN_MILLIS);
       } else {
         selector.selectNow(this::ready); // the last writes have made room for further requests
       }
@@ -285,6 +311,15 @@ final class SocketLoop {
       // Not a wait in the selector: there, each request would wake this thread.
       LockSupport.parkNanos(GATHER_GAP_NANOS);
       selector.selectNow(this::ready);
+    }
+  }
+
+  private void giveTurns() {
+    if (!waiting.isEmpty()) {
+      for (Budget.Account turn : budget.nextTurns()) {
+        Connection connection = Objects.requireNonNull(waiting.remove(turn));
+        attempt(connection, connection::write); // resumes reading
+      }
     }
   }
 
@@ -350,12 +385,17 @@ final class SocketLoop {
             "refusing a connection: {} already has {} connections, the limit for one address",
             from,
             perAddress);
+        budget.port.refused(Budget.REJECTED, 1);
         channel.close();
         return;
       }
       if (isStuck()) {
+        budget.port.refused(Budget.REJECTED, 1);
         channel.close();
         return;
+      }
+      if (budget.port.isCrowded()) {
+        channel.setOption(StandardSocketOptions.SO_SNDBUF, PortBudget.SEND_BUFFER_BYTES);
       }
       SelectionKey key = channel.register(selector, 0);
       SSLEngine engine = listener.tls == null ? null : listener.tls.engines().get();
@@ -363,6 +403,7 @@ final class SocketLoop {
           new Connection(this, channel, key, remote, clients, engine, tlsScratch);
       byAddress.merge(from, 1, Integer::sum);
       key.attach(connection);
+      connection.account.open();
       key.interestOps(SelectionKey.OP_READ);
       round.add(() -> clients.add(connection.client));
     } catch (IOException e) {
@@ -379,10 +420,9 @@ final class SocketLoop {
   private void read(Connection connection) throws IOException {
     Client client = connection.client;
     try {
-      int count;
-      do {
+      for (boolean more = true; more && connection.mayRead(); ) {
         scratch.clear();
-        count = connection.read(scratch);
+        int count = connection.read(scratch);
         if (count < 0) {
           throw new EOFException();
         }
@@ -401,11 +441,22 @@ final class SocketLoop {
           }
           if (frame != null) {
             connection.count(frame.length());
+            if (connection.account.isClosed()) {
+              return; // the next step drops it
+            }
             round.add(() -> client.arrived(frame));
             roundWrites += Client.isWrite(frame) ? 1 : 0;
           }
         }
-      } while (count > 0 && connection.hasUnread());
+        int claimed = connection.frames.claimed();
+        if (claimed > 0) {
+          connection.account.arriving(claimed, claimed - connection.frames.missing());
+          if (connection.account.waits()) {
+            waiting.put(connection.account, connection);
+          }
+        }
+        more = count > 0 && connection.hasUnread();
+      }
     } catch (FrameReader.BadLengthException bad) {
       LOG.warn("closing the connection {}: {}", connection, bad.getMessage());
       throw new IOException(bad);
@@ -422,7 +473,10 @@ final class SocketLoop {
     closeQuietly(connection.channel);
     byAddress.computeIfPresent(
         connection.from.getAddress(), (from, count) -> count == 1 ? null : count - 1);
+    connection.release();
+    waiting.remove(connection.account);
     round.add(connection.client::close);
+    round.add(connection.account::discarded);
   }
 
   private static void closeQuietly(@Nullable SocketChannel channel) {
@@ -490,6 +544,7 @@ final class SocketLoop {
   }
 
   private void closeListeners() {
+    budget.port.close();
     try {
       for (SelectionKey key : selector.keys()) {
         key.channel().close();

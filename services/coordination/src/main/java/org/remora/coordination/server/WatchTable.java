@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,11 +17,25 @@ import org.jspecify.annotations.Nullable;
  * @param <W> the receiver of the events
  */
 final class WatchTable<W> {
+  /** The heap of a watch besides its path. A recursive watch takes that twice. */
+  private static final int WATCH_BYTES = 336;
+
   private final Map<String, Map<W, EnumSet<WatchKind>>> byPath = new HashMap<>();
   private final Map<W, Set<String>> byWatcher = new HashMap<>();
 
   /** The watchers with a recursive watch, by its path. */
   private final Map<String, Set<W>> recursive = new HashMap<>();
+
+  private final ObjLongConsumer<W> sizes;
+
+  /** {@code sizes} gets each change of the heap that a watcher's watches take. */
+  WatchTable(ObjLongConsumer<W> sizes) {
+    this.sizes = sizes;
+  }
+
+  private static long sizeOf(String path) {
+    return WATCH_BYTES + 2L * path.length();
+  }
 
   void add(W watcher, String path, WatchKind kind) {
     EnumSet<WatchKind> kinds =
@@ -28,8 +43,11 @@ final class WatchTable<W> {
             .computeIfAbsent(path, none -> new LinkedHashMap<>())
             .computeIfAbsent(watcher, none -> EnumSet.noneOf(WatchKind.class));
     if (kinds.add(kind)) {
-      byWatcher.computeIfAbsent(watcher, none -> new HashSet<>()).add(path);
+      if (byWatcher.computeIfAbsent(watcher, none -> new HashSet<>()).add(path)) {
+        sizes.accept(watcher, sizeOf(path));
+      }
       if (kind == WatchKind.RECURSIVE) {
+        sizes.accept(watcher, sizeOf(path));
         recursive.computeIfAbsent(path, none -> new LinkedHashSet<>()).add(watcher);
       }
     }
@@ -52,6 +70,7 @@ final class WatchTable<W> {
     EnumSet<WatchKind> kinds = watchers.get(watcher);
     if (kinds != null) {
       if (kinds.contains(WatchKind.RECURSIVE) && (kind == null || kind == WatchKind.RECURSIVE)) {
+        sizes.accept(watcher, -sizeOf(path));
         recursive.computeIfPresent(
             path, (same, all) -> all.remove(watcher) && all.isEmpty() ? null : all);
       }
@@ -71,6 +90,7 @@ final class WatchTable<W> {
     Set<String> paths = byWatcher.get(watcher);
     if (paths != null) {
       paths.remove(path);
+      sizes.accept(watcher, -sizeOf(path));
       if (paths.isEmpty()) {
         byWatcher.remove(watcher);
       }

@@ -32,10 +32,29 @@ final class Watches {
   private static final long UNKNOWN_ZXID = -1;
 
   /** Watches for creation, deletion and data changes of a node, and all recursive watches. */
-  final WatchTable<Client> data = new WatchTable<>();
+  final WatchTable<Client> data = new WatchTable<>(Watches::count);
 
   /** Watches for changes in a node's list of children. */
-  final WatchTable<Client> children = new WatchTable<>();
+  final WatchTable<Client> children = new WatchTable<>(Watches::count);
+
+  private final Runnable grown;
+
+  /** {@code grown} runs after each new watch, and may close clients. */
+  Watches(Runnable grown) {
+    this.grown = grown;
+  }
+
+  private static void count(Client client, long bytes) {
+    client.connection().account.keep(bytes);
+  }
+
+  /** Adds a watch to one of the two tables, unless its client is gone. */
+  void add(WatchTable<Client> table, Client client, String path, WatchKind kind) {
+    if (!client.isClosed() && !client.connection().account.isClosed()) {
+      table.add(client, path, kind);
+      grown.run();
+    }
+  }
 
   void changed(Change change) {
     if (data.paths().isEmpty() && children.paths().isEmpty()) {
@@ -102,7 +121,7 @@ final class Watches {
       } else if (node.mzxid() > seen) {
         makeUp(client, DATA_CHANGED, path);
       } else {
-        data.add(client, path, WatchKind.ONCE);
+        add(data, client, path, WatchKind.ONCE);
       }
     }
     for (String path : paths.missing) {
@@ -110,7 +129,7 @@ final class Watches {
       if (node != null) {
         makeUp(client, CREATED, path);
       } else {
-        data.add(client, path, WatchKind.ONCE);
+        add(data, client, path, WatchKind.ONCE);
       }
     }
     for (String path : paths.children) {
@@ -120,7 +139,7 @@ final class Watches {
       } else if (node.pzxid() > seen) {
         makeUp(client, CHILDREN_CHANGED, path);
       } else {
-        children.add(client, path, WatchKind.ONCE);
+        add(children, client, path, WatchKind.ONCE);
       }
     }
     paths.persistent.forEach(path -> add(client, path, WatchKind.PERSISTENT));
@@ -149,9 +168,9 @@ final class Watches {
 
   /** Adds a persistent or recursive watch. */
   void add(Client client, String path, WatchKind kind) {
-    data.add(client, path, kind);
+    add(data, client, path, kind);
     if (kind == WatchKind.PERSISTENT) {
-      children.add(client, path, kind);
+      add(children, client, path, kind);
     }
   }
 

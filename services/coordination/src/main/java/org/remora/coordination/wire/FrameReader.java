@@ -42,6 +42,21 @@ public final class FrameReader {
     return word;
   }
 
+  /** The length of the frame that is incomplete; 0 if there is none. */
+  public int claimed() {
+    return Math.max(length, 0);
+  }
+
+  /** How many bytes that frame still lacks. */
+  public int missing() {
+    return length == NO_LENGTH ? 0 : length - have;
+  }
+
+  /** Frees the buffer. The reader must not be used again. */
+  public void discard() {
+    body = new byte[0];
+  }
+
   /**
    * Reads bytes up to the end of a frame.
    *

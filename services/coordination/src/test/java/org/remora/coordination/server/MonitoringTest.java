@@ -50,6 +50,27 @@ class MonitoringTest {
   }
 
   @Test
+  void hiddenSessionsAreShownAtNeitherPort() throws IOException {
+    start(CoordinationSettings.DEFAULT.withSessionsHidden(true));
+    try (WireClient client = WireClient.open(service.address())) {
+      client.sync();
+      for (String word : List.of("cons", "dump", "wchc", "wchp")) {
+        assertThat(ask(word)).contains(REFUSED);
+        assertThat(command(word).get("error")).asString().contains(REFUSED);
+      }
+      assertThat(ask("stat")).contains("Clients:\n\n", "Mode: standalone");
+      assertThat(command("stat")).containsEntry("connections", List.of());
+    }
+  }
+
+  @Test
+  void aWhitelistShowsHiddenSessions() throws IOException {
+    start(CoordinationSettings.DEFAULT.withSessionsHidden(true).withCommands(Set.of("*")));
+    assertThat(ask("dump")).contains("SessionTracker dump");
+    assertThat(ask("stat")).contains("queued=");
+  }
+
+  @Test
   void aServerThatRequiresLoginsShowsNeitherSessionsNorPaths() throws IOException {
     start(SECURED);
     for (String word : List.of("cons", "dump", "wchc", "wchp")) {

@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class WatchTableTest {
-  private final WatchTable<String> table = new WatchTable<>();
+  private long bytes;
+  private final WatchTable<String> table = new WatchTable<>((watcher, more) -> bytes += more);
 
   @Test
   void aRecursiveWatchEndsOnlyWhenItIsRemoved() {
@@ -22,5 +23,8 @@ class WatchTableTest {
     assertThat(table.trigger("/a/b")).isEmpty();
     assertThat(table.trigger("/a")).containsExactly("bob");
     assertThat(table.paths()).containsExactly("/a");
+    assertThat(bytes).isPositive();
+    table.removeAll("bob");
+    assertThat(bytes).isZero();
   }
 }
