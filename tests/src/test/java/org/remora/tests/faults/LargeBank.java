@@ -62,7 +62,7 @@ final class LargeBank {
     }
   }
 
-  private static final Service<LargeBank> BANK =
+  static final Service<LargeBank> BANK =
       Service.of(LargeBank::new, Open.class, Deposit.class, Audit.class);
 
   private static final Semaphore ROOM = new Semaphore(0, true);

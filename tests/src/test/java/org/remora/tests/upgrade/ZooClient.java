@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.TreeSet;
@@ -134,6 +135,14 @@ public final class ZooClient implements AutoCloseable {
     frame.putInt(0, frame.position() - Integer.BYTES);
     socket.getOutputStream().write(frame.array(), 0, frame.position());
     return ByteBuffer.wrap(in.readNBytes(in.readInt()));
+  }
+
+  /** The frame of a request with these fields. */
+  public static byte[] encode(Object... fields) {
+    ByteBuffer frame = ByteBuffer.allocate(1 << 20).putInt(0);
+    put(frame, List.of(fields));
+    return Arrays.copyOf(
+        frame.putInt(0, frame.position() - Integer.BYTES).array(), frame.position());
   }
 
   private static void put(ByteBuffer frame, Object field) {
