@@ -44,6 +44,7 @@ module org.remora.memory {
   exports org.remora.memory.remote to
       org.remora.admin,
       org.remora.apps,
+      org.remora.coordination,
       org.remora.ordering,
       org.remora.sim,
       org.remora.socket,
