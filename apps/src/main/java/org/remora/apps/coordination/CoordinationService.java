@@ -32,7 +32,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
-import org.remora.group.config.GroupFile;
+import org.remora.group.config.CoordinationGroup;
 import org.remora.memory.Names;
 import org.remora.socket.Endpoint;
 import org.remora.store.StoreClient;
@@ -121,7 +121,7 @@ public final class CoordinationService implements HostedService {
   }
 
   private CoordinationSettings settingsIn(Group group) {
-    return GroupFile.of(group).hidesSessions() ? settings.withSessionsHidden(true) : settings;
+    return CoordinationGroup.hidesSessions(group) ? settings.withSessionsHidden(true) : settings;
   }
 
   private Optional<InetSocketAddress> adminOr(@Nullable InetSocketAddress ofFile) {

@@ -53,7 +53,7 @@ public final class GroupFile implements Group {
   private final LimitSetting stateLimit;
   private final boolean opensAdmin;
   private final boolean holdsUpgrades;
-  private final boolean hidesSessions;
+  final boolean hidesSessions;
   private final RdmaSection rdma;
   private final Stores stores;
   private final Bindings bindings;
@@ -596,11 +596,6 @@ public final class GroupFile implements Group {
   /** The setting {@code hold-upgrades}. */
   public boolean holdsUpgrades() {
     return holdsUpgrades;
-  }
-
-  /** The setting {@code hide-sessions}. */
-  public boolean hidesSessions() {
-    return hidesSessions;
   }
 
   /** The setting {@code state-limit}; off by default. */
