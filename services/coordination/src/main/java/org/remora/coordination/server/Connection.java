@@ -297,7 +297,7 @@ class Connection {
   }
 
   /** Frees the buffers of a closed socket. Waiting commands of the log still refer to it. */
-  void release() {
+  void freeBuffers() {
     account.close();
     out.clear();
     frames.discard();

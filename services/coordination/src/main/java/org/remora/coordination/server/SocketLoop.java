@@ -473,7 +473,7 @@ final class SocketLoop {
     closeQuietly(connection.channel);
     byAddress.computeIfPresent(
         connection.from.getAddress(), (from, count) -> count == 1 ? null : count - 1);
-    connection.release();
+    connection.freeBuffers();
     waiting.remove(connection.account);
     round.add(connection.client::close);
     round.add(connection.account::discarded);
