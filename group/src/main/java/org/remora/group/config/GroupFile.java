@@ -122,9 +122,6 @@ public final class GroupFile implements Group {
     opensAdmin = is("open-admin", top);
     holdsUpgrades = is("hold-upgrades", top);
     hidesSessions = is("hide-sessions", top);
-    if (hidesSessions && service != null && !service.equals("coordination")) {
-      throw top.mistake("hide-sessions", "hide-sessions is only for the coordination service");
-    }
     stores =
         new Stores(
             top,
