@@ -53,6 +53,7 @@ public final class GroupFile implements Group {
   private final LimitSetting stateLimit;
   private final boolean opensAdmin;
   private final boolean holdsUpgrades;
+  final boolean hidesSessions;
   private final RdmaSection rdma;
   private final Stores stores;
   private final Bindings bindings;
@@ -120,6 +121,7 @@ public final class GroupFile implements Group {
         top.has("state-limit") ? top.value("state-limit", LimitSetting::parse) : LimitSetting.OFF;
     opensAdmin = is("open-admin", top);
     holdsUpgrades = is("hold-upgrades", top);
+    hidesSessions = is("hide-sessions", top);
     stores =
         new Stores(
             top,
