@@ -2,7 +2,7 @@
  * Memories in this JVM and behind sockets, used by real threads, for algorithms written against the
  * abstract machine.
  */
-@SuppressWarnings("module") // the ordering service is compiled later
+@SuppressWarnings("module") // the command and the ordering service are compiled later
 module org.remora.socket {
   requires transitive org.remora.memory;
   requires static transitive org.jspecify;
@@ -10,5 +10,6 @@ module org.remora.socket {
 
   exports org.remora.socket;
   exports org.remora.socket.tls to
+      org.remora.apps,
       org.remora.ordering;
 }

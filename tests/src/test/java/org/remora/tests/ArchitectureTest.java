@@ -66,7 +66,7 @@ class ArchitectureTest {
     GROUP("group", "memory", "crash", "byzantine", "socket", "verbs", "topology", "sim"),
     BENCH("bench/harness"),
     SUBJECTS("bench/subjects", "memory", "crash", "byzantine", "socket", "group", "bench"),
-    ADMIN("services/admin", "memory", "crash", "byzantine", "group"),
+    ADMIN("services/admin", "memory", "crash", "byzantine", "socket", "group"),
     CAMPAIGN("campaign", "memory", "crash", "byzantine", "sim", "socket", "group", "admin"),
     STORE("services/store", "memory", "crash", "byzantine", "socket", "group", "admin"),
     COORDINATION("services/coordination", "memory", "crash", "socket", "group"),
@@ -476,6 +476,18 @@ class ArchitectureTest {
         Pattern.compile(
             "(?i)\"(ordering|coordination)\"|remora\\.(ordering|coordination)\\.|OrderingModule");
     assertThat(javaFiles(Room.GROUP.sources)).noneMatch(file -> service.matcher(read(file)).find());
+  }
+
+  /** The admin port needs to know who asks, and when certificates end, but no transport. */
+  @Test
+  void adminUsesOnlyTheCredentialsOfSockets() {
+    noClasses()
+        .that()
+        .resideInAPackage(Room.ADMIN.packages())
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching("org.remora.socket.(?!ClientIdentity|TlsSecurity.Validity).*")
+        .check(HOUSE);
   }
 
   /** The Byzantine module is optional for users of the host and the admin port. */

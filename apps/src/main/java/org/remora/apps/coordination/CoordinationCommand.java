@@ -356,6 +356,7 @@ public final class CoordinationCommand implements Callable<Integer> {
   private int serve(@Nullable ZooConfig config) throws IOException {
     CoordinationSettings settings = options.settings();
     CoordinationService service = new CoordinationService(settings, this::say);
+    service.certificate = options.certificate;
     boolean isByzantine = group != null && file(group).toleratesLies();
     if (!isByzantine || learner != null) {
       service.migration = data.migration(config, group != null, this::say);

@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLContext;
 import javax.security.auth.Subject;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
@@ -23,7 +22,8 @@ import org.remora.coordination.KerberosService;
 import org.remora.group.config.ListenAddress;
 import org.remora.group.config.Secrets;
 import org.remora.group.config.SettingSource;
-import org.remora.socket.TlsSecurity;
+import org.remora.socket.tls.CredentialFiles;
+import org.remora.socket.tls.CredentialWatch;
 import picocli.CommandLine.Option;
 
 /**
@@ -39,6 +39,9 @@ final class CoordinationOptions {
           "Reads settings from a ZooKeeper configuration file, and prints how Remora handles each"
               + " one. Command-line options take precedence.")
   private @Nullable Path config;
+
+  /** That of the clients' port, once {@link #settings} has read it; null without TLS. */
+  @Nullable CredentialWatch certificate;
 
   @Option(
       names = "--tick-millis",
@@ -313,19 +316,22 @@ final class CoordinationOptions {
     String password = value("tls-password", text -> text, "");
     Path trusted = value("tls-trust", Path::of, store);
     String trustPassword = value("tls-trust-password", text -> text, password);
-    SSLContext context;
+    CredentialWatch watch;
     try {
-      context =
-          TlsSecurity.serverContext(
-              store, password.toCharArray(), trusted, trustPassword.toCharArray());
+      watch =
+          CredentialWatch.start(
+              CredentialFiles.ofServer(
+                  store, password.toCharArray(), trusted, trustPassword.toCharArray()),
+              null);
     } catch (IOException | GeneralSecurityException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
     }
+    certificate = watch;
     Certificates certificates =
         value("tls-certificates", Certificates.class, Certificates::parse, Certificates.NEED);
     return new ClientTls(
         address,
-        context,
+        watch.context(""),
         certificates == Certificates.NEED,
         value("tls-protocols", CoordinationOptions::list, List.of()),
         value("tls-ciphers", CoordinationOptions::list, List.of()));

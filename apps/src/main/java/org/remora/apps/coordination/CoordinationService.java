@@ -35,6 +35,8 @@ import org.remora.group.MemberStarter;
 import org.remora.group.config.CoordinationGroup;
 import org.remora.memory.Names;
 import org.remora.socket.Endpoint;
+import org.remora.socket.TlsSecurity;
+import org.remora.socket.tls.CredentialWatch;
 import org.remora.store.StoreClient;
 
 /** One server of the coordination service in a host: on a replica, on a learner, or alone. */
@@ -53,6 +55,9 @@ public final class CoordinationService implements HostedService {
 
   /** The admin port if there is no other. */
   @Nullable InetSocketAddress adminByDefault;
+
+  /** The certificate of the clients' port; null without TLS. */
+  @Nullable CredentialWatch certificate;
 
   Lies lies = Lies.parse(List.of());
 
@@ -179,6 +184,14 @@ public final class CoordinationService implements HostedService {
   public void open(Member member, AdminServer.Builder port) throws IOException {
     CoordinationServer opened = Objects.requireNonNull(opener).listen(member, port);
     server = opened;
+    CredentialWatch watch = certificate;
+    if (watch != null) {
+      port.certificate(
+          "zookeeper",
+          () ->
+              new TlsSecurity.Validity(
+                  watch.certificate(), watch.expiry(), watch.warning().orElse("")));
+    }
     CoordinationRoutes.addTo(port, opened)
         .restore(
             file -> {

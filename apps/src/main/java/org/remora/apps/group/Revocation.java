@@ -22,7 +22,7 @@ import org.remora.admin.MachineClient;
 import org.remora.admin.signed.Succession;
 import org.remora.apps.common.BadInputException;
 import org.remora.group.Group;
-import org.remora.group.config.GroupFile;
+import org.remora.group.config.Credentials;
 import org.remora.group.config.InputFile;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Replacement;
@@ -67,7 +67,7 @@ public final class Revocation implements MachineClient.Revoker {
   /** Whether a file exists, and has a certificate that is revoked. */
   public static boolean isRevoked(Group group, Path certificate) {
     Set<String> hashes = Successions.revoked(group);
-    Revocations list = GroupFile.of(group).credentials().revocations();
+    Revocations list = Credentials.of(group).revocations();
     return !(hashes.isEmpty() && list.entries().isEmpty())
         && Files.exists(certificate)
         && list.or(hashes::contains).test(TlsSecurity.keyHash(read(certificate)));

@@ -15,7 +15,7 @@ import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Version;
 import org.remora.group.Group;
-import org.remora.group.config.GroupFile;
+import org.remora.group.config.Credentials;
 import org.remora.group.config.MachineListFiles;
 import org.remora.socket.ClientIdentity;
 import picocli.CommandLine.Command;
@@ -131,7 +131,7 @@ public final class IssueCommand implements Callable<Integer> {
   private void removeRevoked(Group group, List<String> files) throws IOException {
     Path old = directory.resolve(files.get(0));
     if (Files.exists(old)) {
-      if (!GroupFile.of(group).credentials().revocations().test(RevokeCommand.idOf(old))) {
+      if (!Credentials.of(group).revocations().test(RevokeCommand.idOf(old))) {
         throw new BadInputException(
             old + " exists. Choose another name, or first run: remora revoke DIR " + name);
       }
@@ -143,13 +143,8 @@ public final class IssueCommand implements Callable<Integer> {
 
   private void report(Group group, ClientIdentity client, List<String> own) {
     List<String> files = new ArrayList<>(own);
-    List<Path> further = new ArrayList<>();
-    MachineListFiles.beside(group).ifPresent(further::add);
-    GroupFile.of(group).credentials().revocationFile().ifPresent(further::add);
-    further.addAll(group.toleratesLies() ? GroupFile.of(group).byzantineFiles() : List.of());
     Path base = directory.toAbsolutePath().normalize();
-    further.stream()
-        .filter(Files::exists)
+    MachineListFiles.ofEveryClient(group)
         .forEach(file -> files.add("" + base.relativize(file.toAbsolutePath().normalize())));
     PrintWriter out = spec.commandLine().getOut();
     if (json) {

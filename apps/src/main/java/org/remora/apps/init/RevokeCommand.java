@@ -23,7 +23,6 @@ import org.remora.apps.group.Revocation;
 import org.remora.group.Group;
 import org.remora.group.config.ClientToken;
 import org.remora.group.config.Credentials;
-import org.remora.group.config.GroupFile;
 import org.remora.group.config.NoteSignatures;
 import org.remora.group.config.Revocations;
 import org.remora.group.config.Seat;
@@ -93,7 +92,7 @@ public final class RevokeCommand implements Callable<Integer> {
       throw new BadInputException("--patience must be at least 1, not " + patience);
     }
     Group read = Group.read(directory.resolve(NewGroup.FILE));
-    Credentials credentials = GroupFile.of(read).credentials();
+    Credentials credentials = Credentials.of(read);
     Map<String, String> holders = new LinkedHashMap<>();
     names.forEach(name -> holders.putAll(holders(read, name)));
     if (credentials.clientRole() != ClientIdentity.Role.ADMINISTRATOR) {
@@ -125,7 +124,7 @@ public final class RevokeCommand implements Callable<Integer> {
 
   /** By id, the holders that one argument stands for. */
   private Map<String, String> holders(Group group, String name) {
-    Credentials credentials = GroupFile.of(group).credentials();
+    Credentials credentials = Credentials.of(group);
     boolean tls = credentials.certificateFile("ca").isPresent();
     if (name.equals(ClientIdentity.SHARED) && !tls) {
       var unused = group.key(); // Without it, this machine would have no token left.
@@ -165,7 +164,7 @@ public final class RevokeCommand implements Callable<Integer> {
   }
 
   private static List<String> ofMachine(Group group, String name) {
-    if (GroupFile.of(group).credentials().certificateFile("ca").isEmpty()) {
+    if (Credentials.of(group).certificateFile("ca").isEmpty()) {
       throw new BadInputException(
           "without TLS all machines share one key, so change that: docs/operate/certificates.md");
     }
@@ -184,7 +183,7 @@ public final class RevokeCommand implements Callable<Integer> {
 
   /** Refuses a revocation that would lock the operator out, or that another command does better. */
   private static void refuseIfNeeded(Group group, Path file, String id) {
-    Credentials credentials = GroupFile.of(group).credentials();
+    Credentials credentials = Credentials.of(group);
     if (group.toleratesLies() && holderOf(file).matches("(process|memory)-[0-9]+")) {
       throw new BadInputException(
           "a Byzantine machine also has a signing key. 'remora client machine replace' and"

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.memory.platform.Platform;
 import org.remora.socket.ClientIdentity;
@@ -59,6 +60,11 @@ public final class Credentials {
     tls = top.has("tls") ? top.map("tls", FileSection.TLS) : null;
     given = key == null ? null : Secrets.checked(key.clone(), "the key");
     revocationFile().ifPresent(revocations::load);
+  }
+
+  /** Those of a group. */
+  public static Credentials of(Group group) {
+    return GroupFile.of(group).credentials();
   }
 
   /** The credentials that the group refuses, as far as this process knows. */

@@ -124,6 +124,15 @@ public final class MachineListFiles {
         file.toAbsolutePath(), draft, out -> out.write(machineList.text().getBytes(UTF_8)));
   }
 
+  /** The files beside the group file that every client needs, apart from its credential. */
+  public static List<Path> ofEveryClient(Group group) {
+    List<Path> files = new ArrayList<>();
+    beside(group).ifPresent(files::add);
+    Credentials.of(group).revocationFile().ifPresent(files::add);
+    files.addAll(group.toleratesLies() ? GroupFile.of(group).byzantineFiles() : List.of());
+    return files.stream().filter(Files::exists).toList();
+  }
+
   /**
    * The files that a new machine needs, relative to the group file. They include no other member's
    * key.

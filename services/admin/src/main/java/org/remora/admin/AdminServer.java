@@ -209,10 +209,10 @@ public final class AdminServer implements AutoCloseable {
     /**
      * Lets health and metrics warn of the end of a certificate, as they do for the group's.
      *
-     * @param security one that has read files
+     * @param validity such as {@link TlsSecurity#validity}. It must not block
      */
-    public Builder certificate(String name, TlsSecurity security) {
-      page.addCertificate(name, security);
+    public Builder certificate(String name, Supplier<TlsSecurity.Validity> validity) {
+      page.addCertificate(name, validity);
       return this;
     }
 

@@ -55,7 +55,7 @@ public final class MetricsPage {
   private final int number;
   private final Map<String, DiskMetrics> disks = new TreeMap<>();
   private final Map<String, Path> paths = new TreeMap<>();
-  private final Map<String, TlsSecurity> certificates = new TreeMap<>();
+  private final Map<String, Supplier<TlsSecurity.Validity>> certificates = new TreeMap<>();
   private final List<MeterBinder> meters = new ArrayList<>();
   private @Nullable Supplier<CompletableFuture<String>> service;
   private Supplier<Map<String, Long>> cardErrors = Map::of;
@@ -100,15 +100,15 @@ public final class MetricsPage {
   }
 
   /** Adds a certificate that is not in the group file. */
-  public void addCertificate(String name, TlsSecurity security) {
-    certificates.put(name, security);
+  public void addCertificate(String name, Supplier<TlsSecurity.Validity> validity) {
+    certificates.put(name, validity);
   }
 
   /** By name, the state of all certificates. */
   public Map<String, TlsSecurity.Validity> validities() {
     Map<String, TlsSecurity.Validity> all =
         new TreeMap<>(credentials == null ? Map.of() : credentials.validities());
-    certificates.forEach((name, security) -> all.put(name, security.validity()));
+    certificates.forEach((name, validity) -> all.put(name, validity.get()));
     return all;
   }
 
