@@ -87,7 +87,7 @@ class CoordinationCommandTest {
                 .formatted(port, both, keys.resolveSibling("ca.crt")));
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
-    String[] line = {"coordination", "--store", "none", "--config", config.toString()};
+    String[] line = ("coordination --json --store none --admin 0 --config " + config).split(" ");
     Thread thread = new Thread(() -> Main.run(new PrintWriter(out), new PrintWriter(err), line));
     thread.start();
     await("the start")
@@ -99,6 +99,8 @@ class CoordinationCommandTest {
         client.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port)) {
       socket.getOutputStream().write("ruok".getBytes(StandardCharsets.US_ASCII));
       assertThat(socket.getInputStream().readNBytes(4)).asString().isEqualTo("imok");
+      assertThat(ask(out, "admin", "GET /metrics HTTP/1.0\r\n\r\n"))
+          .containsPattern("remora_tls_certificate_expiry_seconds\\{[^}]*\"zookeeper\"");
     } finally {
       thread.interrupt();
       thread.join();
