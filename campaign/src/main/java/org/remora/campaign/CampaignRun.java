@@ -48,6 +48,7 @@ final class CampaignRun {
   final Operator operator;
   final Losses losses;
   final Liars liars;
+  final Tokens tokens;
   final List<Caller> callers = new ArrayList<>();
 
   /** The features, with the steps that were taken. */
@@ -99,6 +100,7 @@ final class CampaignRun {
     operator = new Operator(this, group);
     losses = new Losses(this, group, faults);
     liars = new Liars(this, group);
+    tokens = new Tokens(this);
     application = plan.subject().application().apply(this);
     group.onDisk = this::beforeDisk;
     group.replicas().forEach(machine -> callers.add(new Caller(this, machine)));
@@ -421,6 +423,7 @@ final class CampaignRun {
           () -> caller.runs() && caller.open.isEmpty());
     }
     new FinalChecks(this).checkWhole();
+    tokens.check();
     losses.count = 0;
     wholeAt = now();
   }

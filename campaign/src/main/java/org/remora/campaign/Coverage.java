@@ -22,6 +22,8 @@ final class Coverage {
   static final String RESCUE = "NEW_GROUP_FROM_THE_STORES";
   static final String FULL_STATE = "FULL_STATE";
   static final String LATE_FEATURE = "COMMANDS_BEFORE_A_FEATURE";
+  static final String REVOCATION = "REVOCATION";
+  static final String MISSED_REVOCATION = "REVOCATION_THAT_A_REPLICA_MISSED";
   static final String NO_FAULT_AT_ALL = "NO_FAULT_AT_ALL";
 
   /** Each state between two entries of a change of a crash log's machines. */
@@ -47,6 +49,8 @@ final class Coverage {
                 RESCUE,
                 FULL_STATE,
                 LATE_FEATURE,
+                REVOCATION,
+                MISSED_REVOCATION,
                 NO_FAULT_AT_ALL),
             Stream.of("DEGRADED", "BEHIND", "NO_LEADER", "CUT_OFF", "DISK_FAILS"),
             Stream.of(CHANGES.split(",", -1)).map(Coverage::interrupted),

@@ -93,6 +93,8 @@ enum Feature {
   /** A replica lies in any of the known ways, until the operator replaces it. */
   LIAR,
   LEAD,
+  /** A client's token is revoked. */
+  REVOKE,
   REPLACE,
   MOVE,
   /** Adds a machine, or removes one if the group has grown. */

@@ -30,6 +30,8 @@ enum Oracle {
   TIMERS,
   /** A subscriber that keeps up gets all events in their order. */
   EVENTS,
+  /** A whole group refuses each revoked token, and what a role does not permit. */
+  ACCESS,
   /** A run without faults logs no warning. */
   QUIET,
   /** A liar cannot keep the commands slow. */

@@ -64,6 +64,7 @@ final class Steps {
         // The others may choose another leader, so only the effect on the callers counts.
         var unused = group.operate((client, admin) -> client.lead(replica.number));
       }
+      case REVOKE -> run.tokens.revoke(own);
       case REPLACE, MOVE, RESIZE -> {
         run.losses.allow(group.layout.tolerated());
         run.operator.change(kind, own);

@@ -81,6 +81,7 @@ public final class PreSharedKeys implements Security {
    * The guest that has proven the secret with this number. The id is empty for the clients' shared
    * secret.
    */
+  @SuppressWarnings("EnumOrdinal") // The order of the roles is fixed.
   static ClientIdentity identity(long number) {
     if (number >= 0) {
       return ClientIdentity.shared(number == 0 ? "member" : "");
