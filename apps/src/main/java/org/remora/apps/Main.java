@@ -8,6 +8,7 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.Security;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -139,7 +140,23 @@ public final class Main implements Runnable {
     System.getProperties()
         .putIfAbsent(
             "java.util.logging.SimpleFormatter.format", "%1$tFT%1$tT.%1$tL%1$tz %4$.4s %5$s%6$s%n");
+    shortenNameCache();
     System.exit(run(utf8(FileDescriptor.out), err, args));
+  }
+
+  /**
+   * Java's HTTP client looks names up by itself, so it would call the former address of a member
+   * for 30 s. A user's own times stay.
+   */
+  private static void shortenNameCache() {
+    String found = "networkaddress.cache.ttl";
+    String unknown = "networkaddress.cache.negative.ttl";
+    if (Security.getProperty(found) == null && System.getProperty("sun.net.inetaddr.ttl") == null) {
+      Security.setProperty(found, "1");
+    }
+    if ("10".equals(Security.getProperty(unknown))) { // as in the JDK's own file
+      Security.setProperty(unknown, "1");
+    }
   }
 
   /**

@@ -11,6 +11,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
+import org.remora.sim.cluster.SimMachine;
+import org.remora.socket.Endpoint;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.support.Seeds;
 
@@ -34,6 +36,26 @@ class AddressesTest {
       }
       group.kill(3);
       assertThat(Site.add(group.member(2), 1)).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void aSeparateMemoryIsFoundAsSoonAsItsNameHasMoved() throws Exception {
+    Site site = new Site(Seeds.SEED);
+    SimMachine machine = site.cluster.machine(2);
+    GroupBuilder group =
+        site.group(0).member(site.address(1, 7200), Endpoint.tcp(machine.name(), 7100));
+    machine.run(() -> group.build(site.path(2, "").getFileSystem()).startMemory(1));
+    try (Member member = site.start(group, 1)) {
+      assertThat(Site.add(member, 1)).isEqualTo(1);
+      for (int moves = 0; moves < 3; moves++) {
+        machine.move(Duration.ofSeconds(7));
+        machine.run(() -> group.build(site.path(2, "").getFileSystem()).startMemory(1));
+        site.cluster.runFor(Duration.ofMillis(6900));
+        assertThat(member.node().memory(1).isReachable()).isFalse();
+        site.cluster.runFor(Duration.ofMillis(1200));
+        assertThat(member.node().memory(1).isReachable()).isTrue();
+      }
     }
   }
 

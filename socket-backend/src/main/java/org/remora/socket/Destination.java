@@ -81,6 +81,11 @@ final class Destination {
     }
   }
 
+  /** As {@link NamedAddress#hasMoved}. */
+  boolean hasMoved() {
+    return address != null && address.hasMoved();
+  }
+
   /** As {@link NamedAddress#reached}. */
   void reached() {
     if (address != null) {

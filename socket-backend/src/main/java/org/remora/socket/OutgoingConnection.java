@@ -59,11 +59,13 @@ abstract class OutgoingConnection extends Connection {
     }
   }
 
-  /** Closes the connection if the other end has been silent for too long. */
+  /** Closes the connection if the other end has been silent for too long, or has moved. */
   final void checkSilence(long now) {
     long limit = destination.timeout.nanos(now);
     if (!isWaiting()) {
       heardAt = now;
+    } else if (!channel.isConnected() && destination.hasMoved()) {
+      close("its name has got another address", null);
     } else if (now - heardAt
         > (channel.isConnected() ? limit : Math.min(limit, CONNECT_NANOS_MAX))) {
       destination.timeout.fit(now - heardAt, now);

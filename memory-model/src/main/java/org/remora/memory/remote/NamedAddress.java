@@ -21,13 +21,16 @@ import org.remora.memory.platform.Worker;
  * <p>Each use gets the last address that was found, and starts a new lookup. A failed lookup leaves
  * the last address in use, since the member may outlive the name server.
  *
- * <p>The JVM and name servers cache their answers, so a name can lead to the former address of a
- * member that has moved. The member's own connections show its new one: see {@link #learn}.
- * Thread-safe.
+ * <p>The lookups pass by the JVM's cache. Name servers cache their answers too, so a name can still
+ * lead to the former address of a member that has moved. The member's own connections show its new
+ * one: see {@link #learn}. Thread-safe.
  */
 public final class NamedAddress {
   /** Users wait for the first lookup until this time after the construction, and never later. */
   private static final long FIRST_LOOKUP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** An answer of the name server is used again for this time. */
+  private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private static final Pattern NUMERIC = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}|.*:.*");
 
@@ -48,6 +51,11 @@ public final class NamedAddress {
   private @Nullable InetSocketAddress learned;
   private Turn turn = Turn.ONLY_NAME;
 
+  /** The address of the last attempt if it came from the name, and when that was last looked up. */
+  private @Nullable InetSocketAddress attempted;
+
+  private long checkedAt;
+
   /** The turn after a success of the last attempt. */
   private Turn proven = Turn.ONLY_NAME;
 
@@ -65,7 +73,35 @@ public final class NamedAddress {
 
   /** Begins to look up an address, unless it is resolved or numeric. */
   public static NamedAddress of(InetSocketAddress address) {
-    return of(address, Platform.current()::resolve);
+    Platform platform = Platform.current();
+    Resolver system = platform::resolve;
+    return of(
+        address,
+        platform.isSimulated()
+            ? system
+            : name -> resolveAnew(system, name, platform.nanoTime() / FRESH_NANOS));
+  }
+
+  /**
+   * Looks up a name without the answer of another period. The JVM keeps an answer for 30 s, and a
+   * failure for 10 s, and only the application may change that. But it keeps them by spelling, and
+   * name servers ignore the case. So each period capitalises other letters.
+   */
+  static InetAddress resolveAnew(Resolver system, String name, long period)
+      throws UnknownHostException {
+    char[] spelling = name.toCharArray();
+    long bits = period;
+    for (int i = 0; i < spelling.length; i++) {
+      if (spelling[i] >= 'a' && spelling[i] <= 'z') {
+        spelling[i] = (bits & 1) == 0 ? spelling[i] : Character.toUpperCase(spelling[i]);
+        bits >>>= 1;
+      }
+    }
+    try {
+      return system.resolve(new String(spelling));
+    } catch (UnknownHostException unknown) {
+      return system.resolve(name); // Some sources do mind the case, such as jdk.net.hosts.file.
+    }
   }
 
   static NamedAddress of(InetSocketAddress address, Resolver resolver) {
@@ -114,7 +150,28 @@ public final class NamedAddress {
     if (turn != Turn.ONLY_NAME) {
       turn = usesLearned ? Turn.NAME : Turn.LEARNED;
     }
-    return usesLearned ? learned : found;
+    attempted = usesLearned ? null : found;
+    checkedAt = platform.nanoTime();
+    return usesLearned ? learned : attempted;
+  }
+
+  /**
+   * Whether the name has got another address since the last {@link #get}, so that the attempt is in
+   * vain. Call it while that attempt has reached nobody: it keeps looking the name up. It spares an
+   * attempt at first, because a name with several addresses may give another one each time.
+   */
+  public boolean hasMoved() {
+    synchronized (this) {
+      long now = platform.nanoTime();
+      if (attempted == null || now - checkedAt < 2 * FRESH_NANOS) {
+        return false;
+      } else if (!attempted.equals(found)) {
+        return true;
+      }
+      checkedAt = now - FRESH_NANOS;
+    }
+    lookUpLater();
+    return false;
   }
 
   /**

@@ -8,7 +8,9 @@ import static org.remora.tests.support.Await.await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -69,6 +71,52 @@ class NamedAddressTest {
               assertThat(use(address)).isEqualTo("127.0.0.2");
               return lookups.get() >= before + 3;
             });
+  }
+
+  @Test
+  void anAttemptLearnsThatTheNameHasMoved() {
+    answers.release(1_000_000);
+    at = 1;
+    NamedAddress address = address("member");
+    awaitResult(address, "127.0.0.1");
+    int before = lookups.get();
+    await("two further lookups")
+        .until(
+            () -> {
+              assertThat(address.hasMoved()).isFalse();
+              return lookups.get() >= before + 2;
+            });
+    at = 2;
+    await("the move").until(address::hasMoved);
+    assertThat(use(address)).isEqualTo("127.0.0.2");
+    assertThat(address.hasMoved()).isFalse();
+  }
+
+  @Test
+  void eachPeriodAsksForAnotherSpelling() throws Exception {
+    Set<String> asked = new HashSet<>();
+    NamedAddress.Resolver system =
+        name -> {
+          asked.add(name);
+          return InetAddress.getLoopbackAddress();
+        };
+    for (long period = -60; period < 60; period++) {
+      var unused = NamedAddress.resolveAnew(system, "shop-1.Example", period);
+    }
+    assertThat(asked).hasSize(120).allMatch("shop-1.example"::equalsIgnoreCase);
+  }
+
+  @Test
+  void aSourceThatMindsTheCaseGetsTheNameAsGiven() throws Exception {
+    NamedAddress.Resolver strict =
+        name -> {
+          if (!name.equals("member")) {
+            throw new UnknownHostException(name);
+          }
+          return InetAddress.getLoopbackAddress();
+        };
+    assertThat(NamedAddress.resolveAnew(strict, "member", 5).isLoopbackAddress()).isTrue();
+    assertThatThrownBy(() -> NamedAddress.resolveAnew(strict, "other", 5)).hasMessage("other");
   }
 
   @Test
