@@ -128,6 +128,19 @@ part_fabric() {
   return "$status"
 }
 
+# The Helm chart, under a real API server.
+part_kubernetes() {
+  local status=0 line
+  if ! command -v jq >/dev/null || ! command -v ip >/dev/null; then
+    apt-get -qq update
+    apt-get -qq install -y --no-install-recommends jq iproute2 </dev/null >/dev/null
+  fi
+  tests/kubernetes/run | tee "$out/tasks" || status=$?
+  count "$(grep -c '^passed ' "$out/tasks")" "$(grep -c '^FAILED ' "$out/tasks")" 0
+  while IFS= read -r line; do failure "${line#FAILED }"; done < <(grep '^FAILED ' "$out/tasks")
+  return "$status"
+}
+
 # RDMA verbs, in a virtual machine. The limit of the part comes before the machine's.
 part_soft_roce() {
   [ "$(uname -sm)" = "Linux x86_64" ] || skip "the machine needs Linux on x86-64"

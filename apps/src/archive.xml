@@ -11,6 +11,7 @@
       <outputDirectory/>
       <excludes>
         <exclude>bin/remora</exclude>
+        <exclude>kubernetes/manage</exclude>
       </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
@@ -38,6 +39,11 @@
     <file>
       <source>src/dist/bin/remora</source>
       <outputDirectory>bin</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
+      <source>src/dist/kubernetes/manage</source>
+      <outputDirectory>kubernetes</outputDirectory>
       <fileMode>0755</fileMode>
     </file>
     <file>

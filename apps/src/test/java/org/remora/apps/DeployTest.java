@@ -12,12 +12,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.memory.release.Release;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * The files for systemd, Compose and Kubernetes use existing commands and options only, and fit the
- * group that their first lines create.
+ * The files for systemd and Compose use existing commands and options only, and fit the group that
+ * their first lines create. The Helm chart has its own trial, in tests/kubernetes.
  */
 class DeployTest {
   private static final Path DIST = Path.of("src/dist");
@@ -40,7 +41,7 @@ class DeployTest {
   @Test
   void composeStartsAllMembersOfItsGroup() throws IOException {
     Map<?, ?> services = (Map<?, ?>) at(documents("compose.yaml").get(0), "services");
-    Object group = init("compose.yaml", "");
+    Object group = init("compose.yaml");
     assertThat(at(group, "directory")).isEqualTo("/var/lib/remora");
     assertThat((List<?>) at(group, "replicas")).hasSize(services.size());
     for (int n = 1; n <= services.size(); n++) {
@@ -52,36 +53,17 @@ class DeployTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"store", "coordination"})
-  void theStatefulSetFitsItsGroup(String service) throws IOException {
-    List<Object> documents = documents("kubernetes/remora.yaml");
-    Object headless = documents.get(0);
-    Object set = at(documents.get(3), "spec");
-    Object container = at(set, "template", "spec", "containers", 0);
-    assertThat(at(headless, "spec", "publishNotReadyAddresses")).isEqualTo(true);
-    assertThat(at(set, "serviceName")).isEqualTo(at(headless, "metadata", "name"));
-    assertThat(at(set, "podManagementPolicy")).isEqualTo("Parallel");
-    assertThat((Integer) at(container, "readinessProbe", "timeoutSeconds")).isGreaterThan(2);
-
-    Object group = init("kubernetes/remora.yaml", " --service " + service);
-    assertThat((List<?>) at(group, "replicas")).hasSize((Integer) at(set, "replicas"));
-    assertThat(at(group, "directory")).isEqualTo(at(container, "volumeMounts", 2, "mountPath"));
-    assertThat(at(group, "bind")).as("for port-forward").isEqualTo("0.0.0.0");
-    String host = "tcp:remora-1." + at(set, "serviceName") + ".default.svc.cluster.local:";
-    assertThat(at(group, "replicas", 1, "admin"))
-        .isEqualTo(host + at(container, "ports", 0, "containerPort"));
-    assertThat((List<?>) at(documents.get(1), "spec", "ports"))
-        .anyMatch(port -> at(group, "replicas", 1, "clients").equals(host + at(port, "port")));
+  @Test
+  void theChartHasTheVersionOfTheRelease() throws IOException {
+    assertThat(at(documents("kubernetes/remora/Chart.yaml").get(0), "version"))
+        .isEqualTo(Release.CURRENT.version().replace("-SNAPSHOT", ""));
   }
 
   /** Runs the {@code remora init} in the comment of a file. Returns the group file. */
-  private Object init(String file, String more) throws IOException {
-    String text = Files.readString(DIST.resolve(file));
+  private Object init(String file) throws IOException {
     String options =
-        text.replaceAll("(?s).*?remora init group (.*?)\n.*", "$1")
-            .replace("$domain", text.replaceAll("(?s).*domain=(.*?)\n.*|.*", "$1"));
-    Ran ran = Ran.remora("init " + options + more, directory.toString());
+        Files.readString(DIST.resolve(file)).replaceAll("(?s).*?remora init group (.*?)\n.*", "$1");
+    Ran ran = Ran.remora("init " + options, directory.toString());
     assertThat(ran.err()).isEmpty();
     return documents(directory.resolve("group.yaml").toString()).get(0);
   }

@@ -111,8 +111,9 @@ class ArchiveTest {
   }
 
   /**
-   * Runs the command of the StatefulSet in three "pods". At first each knows only its own name, as
-   * when pods start in parallel. Their ports are this test's. The group's folder is read-only.
+   * Runs the command of the StatefulSet of release 0.4 in three "pods". At first each knows only
+   * its own name, as when pods start in parallel. Their ports are this test's. The group's folder
+   * is read-only.
    */
   @ParameterizedTest
   @ValueSource(strings = {"store --tls", "coordination"})
@@ -127,10 +128,13 @@ class ArchiveTest {
         Pattern.compile("(?m):\\d+$")
             .matcher(Files.readString(file))
             .replaceAll(port -> ":" + Ports.reserve()));
-    String set = Files.readString(home.resolve("kubernetes/remora.yaml"));
     String script =
-        set.substring(set.indexOf("- |\n") + 4, set.indexOf("\n          ports:"))
-            .replace("/etc/remora/", "group/");
+        """
+        service=$(sed -n 's/^service *:[^a-z]*\\([a-z]*\\).*/\\1/p' group/group.yaml)
+        case $service in coordination | ordering) ;; *) service=replica ;; esac
+        ordinal=${HOSTNAME##*-}
+        exec remora "$service" --group group/group.yaml --number $((ordinal + 1)) --with-memory
+        """;
     if (Files.exists(work.resolve("group/authority"))) { // No Secret has it.
       Files.move(work.resolve("group/authority"), work.resolve("authority"));
     }
@@ -159,14 +163,13 @@ class ArchiveTest {
         .until(
             () -> run("remora client --group group/group.yaml status").out,
             status -> status.contains("begins no new log"));
-    String founding = set.replaceAll("(?s).*?exec remora-0 -- (.*?)\n.*", "$1");
-    assertThat(output(founding.replace("/etc/remora/", "group/"))).contains("Accepted.");
+    assertThat(output("remora client --group group/group.yaml accept-loss --yes"))
+        .contains("Accepted.");
     output("remora client --group group/group.yaml status --wait-ready --patience 120");
     assertThat(work.resolve("group").toFile().list()).noneMatch(name -> name.endsWith(".founded"));
     String port = Files.readString(file).replaceAll("(?s).*admin: \\S+:(\\d+).*", "$1");
-    String path = set.replaceAll("(?s).*httpGet: \\{ path: (\\S+),.*", "$1");
     HttpRequest probe =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).build();
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/ready")).build();
     HttpClient kubelet = HttpClient.newHttpClient();
     // On a loaded machine the leader may change just now.
     int code =
@@ -178,7 +181,7 @@ class ArchiveTest {
     addFourthPod(readOnly);
   }
 
-  /** Takes the steps in the comment of the StatefulSet. */
+  /** Adds a machine to a group whose folder is read-only. */
   private void addFourthPod(String readOnly) throws Exception {
     String add = readOnly + "remora client --group group/group.yaml machine add remora-3.test";
     Ran added = run(add + " --wait 0");
