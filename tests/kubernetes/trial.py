@@ -316,7 +316,12 @@ class Group:
         machines = self.listed("replica", "memory")
         logs = {short: len(read(self.pod(short).log)) for short in machines}
         self.lose(*machines)
-        until("the warning", lambda: any("begins no new log" in read(self.pod(short).log)[logs[short]:] for short in machines))
+        if "--byzantine" in self.options:  # After a change of machines, replicas wait for the state of the previous log.
+            until("the probes", lambda: all((self.pod(short).reported or [False])[0] for short in machines))
+            for short in self.listed("replica"):
+                assert fetch(self.pod(short).address, 7400, "/ready")[0] == 503
+        else:
+            until("the warning", lambda: any("begins no new log" in read(self.pod(short).log)[logs[short]:] for short in machines))
         assert "founded before" in self.manage("found", expects=2)
         os.remove(self.directory + "/founded")
         assert "ConfigMap" in self.manage("found", expects=2)
@@ -382,8 +387,10 @@ class Ordering(Group):
         tls = ssl.create_default_context(cafile=admin + "/ca.crt")
         tls.check_hostname = False
         tls.load_cert_chain(admin + "/client.crt", admin + "/client.key")
-        channels = [json.loads(fetch(address, 9443, "/participation/v1/channels/demo", tls)[1]) for address in self.servers()]
-        return any(channel.get("status") == "active" and channel["height"] > 0 for channel in channels)
+        for short in self.listed("replica").keys() - {"new"}:  # An added orderer is in no channel.
+            until(f"the channel at {short}", lambda: json.loads(
+                fetch(self.pod(short).address, 9443, "/participation/v1/channels/demo", tls)[1]).get("height"))
+        return True
 
 
 class Own(Group):

@@ -2,6 +2,8 @@ package org.remora.apps.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.HttpURLConnection;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -175,6 +177,9 @@ class ByzantineMembersTest {
     try (var server = ByzantineStoreServer.between(next, 1)) {
       assertThat(server.address()).isEqualTo(restarted.clients().get(0));
       assertThat(Follower.ofMember(restarted).poll(2, null, () -> false)).isFalse();
+      URI ready = URI.create("http://127.0.0.1:" + server.address().getPort() + "/ready");
+      var probe = (HttpURLConnection) ready.toURL().openConnection();
+      assertThat(probe.getResponseCode()).as("a probe without credentials").isEqualTo(503);
     }
   }
 

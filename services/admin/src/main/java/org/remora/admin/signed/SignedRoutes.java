@@ -138,7 +138,9 @@ public final class SignedRoutes {
   public static HttpPort between(Group group, int replica, List<InetSocketAddress> addresses)
       throws IOException {
     Access access = Access.ofReplica(group, replica);
-    List<Route> routes = new ArrayList<>(List.of(KEYS));
+    Response waits = Response.text(503, "WAITING: the next log has not begun here");
+    Route ready = Route.of("GET", "/ready", request -> completedFuture(waits)).open();
+    List<Route> routes = new ArrayList<>(List.of(KEYS, ready));
     routes.addAll(of(group, access, request -> completedFuture(NO_ANSWER_YET)));
     return HttpPort.start("replica " + replica, addresses, access, routes);
   }
