@@ -257,7 +257,7 @@ class Group:
     def lose(self, *shorts):
         old = {short: self.pod(short) for short in shorts}
         self.kubectl("delete", "persistentvolumeclaim", *(f"data-shop-{short}-0" for short in shorts), "--wait=false")
-        self.kubectl("delete", "pod", *(f"shop-{short}-0" for short in shorts))
+        self.kubectl("delete", "pod", *(f"shop-{short}-0" for short in shorts), "--wait=false")
         until("the new pods", lambda: all(self.pod(short) is not old[short] and self.pod(short).pid for short in shorts))
 
     def lost_volume(self):
