@@ -129,13 +129,15 @@ part_fabric() {
 }
 
 # The Helm chart, under a real API server.
-part_kubernetes() {
+part_kubernetes_crash() { chart store coordination ordering own; }
+part_kubernetes_byzantine() { chart byzantine-{store,coordination,ordering,own}; }
+chart() {
   local status=0 line
   if ! command -v jq >/dev/null || ! command -v ip >/dev/null; then
     apt-get -qq update
     apt-get -qq install -y --no-install-recommends jq iproute2 </dev/null >/dev/null
   fi
-  tests/kubernetes/run | tee "$out/tasks" || status=$?
+  tests/kubernetes/run "$@" | tee "$out/tasks" || status=$?
   count "$(grep -c '^passed ' "$out/tasks")" "$(grep -c '^FAILED ' "$out/tasks")" 0
   while IFS= read -r line; do failure "${line#FAILED }"; done < <(grep '^FAILED ' "$out/tasks")
   return "$status"
