@@ -198,10 +198,10 @@ class Group:
                 digest, path = line.split()
                 holders.setdefault(digest, {})[short] = os.path.basename(path)
         for names in holders.values():
-            # The members and learners of a Byzantine group call the admin ports with one certificate.
-            assert len(names) == 1 or set(names.values()) == {"client.key"}, f"pods share a key: {names}"
+            # The members and learners of a Byzantine group call the admin ports with one monitor's certificate.
+            assert len(names) == 1 or set(names.values()) == {"members.key"}, f"pods share a key: {names}"
         assert {short for names in holders.values() for short in names} == set(self.listed())
-        for name in "authority/ca.key", "keys/client-1.pem":
+        for name in "authority/ca.key", "certificates/client.key", "keys/client-1.pem":
             if os.path.exists(f"{self.directory}/{name}"):
                 assert run("sha256sum", f"{self.directory}/{name}").split()[0] not in holders, "a pod has " + name
 
@@ -309,6 +309,24 @@ class Group:
 
             until("the new certificate", lambda: shown() == ssl.PEM_cert_to_DER_cert(renewed))
         self.check()
+        assert self.runs() == before, "a pod has restarted"
+
+    def revoke_client(self):
+        """Each replica refuses the client, and each pod gets the list without a restart."""
+        before = self.runs()
+        run(HOME + "/bin/remora", "issue", self.directory, "thief", "--role", "monitor")
+        tls = ssl.create_default_context(cafile=self.directory + "/certificates/ca.crt")
+        tls.check_hostname = False
+        tls.load_cert_chain(self.directory + "/clients/thief.crt", self.directory + "/clients/thief.key")
+
+        def codes():
+            return {fetch(self.pod(short).address, 7400, "/status", tls)[0] for short in self.listed("replica")}
+
+        assert codes() == {200}
+        self.manage("revoke", "thief", "--patience", "120")
+        assert codes() == {403}
+        for short in self.listed():
+            until("the list", lambda: "thief" in self.kubectl("exec", f"shop-{short}-0", "--", "cat", "group.revoked"))
         assert self.runs() == before, "a pod has restarted"
 
     def all_volumes_lost(self):
@@ -426,7 +444,8 @@ GROUPS = [
 
 # A volume is lost after the changes of machines, because the group file is outdated then.
 TASKS = [Group.install, Group.new_address, Group.drain, Group.scale_up, Group.replace_machine, Group.own_keys,
-         Group.rolling_restart, Group.lost_volume, Group.scale_down, Group.renew_certificates, Group.all_volumes_lost]
+         Group.rolling_restart, Group.lost_volume, Group.scale_down, Group.renew_certificates, Group.revoke_client,
+         Group.all_volumes_lost]
 
 
 def take(group, task):

@@ -42,7 +42,7 @@ class ReadinessTest {
   @Test
   void theAddressOfAnInfiniBandCardIsThatOfItsInterface(@TempDir Path card) throws IOException {
     assertThat(Readiness.addressOverInfiniBand(card)).isEmpty();
-    InetAddress address = InetAddress.getByName("127.0.0.1");
+    InetAddress address = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
     String name = NetworkInterface.getByInetAddress(address).getName();
     Files.createDirectories(card.resolve("device/net").resolve(name));
     assertThat(Readiness.addressOverInfiniBand(card)).contains(address);

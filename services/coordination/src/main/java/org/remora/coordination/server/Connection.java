@@ -170,6 +170,7 @@ class Connection {
   }
 
   /** Sends an event. Closes the connection instead if too much output is unsent. */
+  @SuppressWarnings("ByteBufferBackingArray") // Only the identity of the array counts.
   void sendEvent(ByteBuffer frame) {
     if (outBytes.get() > EVENT_BYTES_MAX) {
       account.evict("the client does not read its watch events");
