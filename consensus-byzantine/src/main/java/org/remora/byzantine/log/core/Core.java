@@ -222,13 +222,13 @@ public final class Core {
         new ReleaseExchange(
             process, 0, rules.release(), new FeatureProposer(context, executor.features, requests));
     pace = new Pace(context, history, disk, mark);
-    reads = new Reads(context, history, executor, requests, failures, pace::limitNanos);
+    timeout = new Timeout(context);
+reads = new Reads(context, history, executor, requests, failures, pace::limitNanos, timeout::explains);
     feed =
         new LearnerFeed(context, history, executor, checkpoints, disk, reads, answers, mark::shown);
     clients =
         new Clients(
             context, executor, requests, reads, feed, checkpoints::finalPart, votes::chosen);
-    timeout = new Timeout(context);
     timer =
         new EpochTimer(context, history, timeout, requests::since, mark::covered, new Timeouts());
     speed = new LeaderSpeed(context, timeout, pace, this::waitingSince, new Slowness());

@@ -128,4 +128,11 @@ public final class Timeout {
       raised = clock.now();
     }
   }
+
+/** Whether round trips explain a delay. If not, they are measured anew: an idle log has no recent ones. */
+public boolean explains(long delayNanos) {
+ boolean isExplained = delayNanos <= trips.explainedNanos();
+ if (!isExplained) { trips.measure(); }
+ return isExplained;
+}
 }

@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.request;
 
+import java.util.function.LongPredicate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +31,9 @@ import org.remora.memory.Value;
  * is a request, so its delay counts against the leader.
  */
 public final class Reads {
+  /** Looks are avoided once so many more of them were slow than not. A busy machine delays some. */
+  private static final int SLOW_LOOKS = 3;
+
   private final Context context;
   private final Config config;
   private final Clock clock;
@@ -40,6 +44,7 @@ public final class Reads {
   private final RequestPool requests;
   private final Failures failures;
   private final LongSupplier limit;
+ private final LongPredicate isExplained;
   private final Detour detour = new Detour();
 
   /** Questions that arrived after the current round began. */
@@ -65,9 +70,12 @@ public final class Reads {
   /** The number of requests for rounds that are not applied yet. */
   private int placing;
 
+ /** How many more of the recent looks were slow than not. */
+ private int slowLooks;
+
   /**
    * The reads of one replica. It orders late ones through {@code requests}. {@code limit} supplies
-   * the nanoseconds in which a correct leader gets an entry decided.
+   * the nanoseconds in which a correct leader gets an entry decided. {@code isExplained} tests whether round trips to the memories explain a delay.
    */
   public Reads(
       Context context,
@@ -75,7 +83,8 @@ public final class Reads {
       RequestExecutor executor,
       RequestPool requests,
       Failures failures,
-      LongSupplier limit) {
+      LongSupplier limit, LongPredicate isExplained) {
+ this.isExplained = isExplained;
     this.limit = limit;
     this.context = context;
     config = context.config();
@@ -175,13 +184,15 @@ public final class Reads {
   }
 
   /**
-   * Sends the next rounds through the log if a look was slow. Over RDMA, a liar can keep its
+   * Sends the next rounds through the log if looks are slow. Over RDMA, a liar can keep its
    * registers torn, and each read of them is then repeated many times. The leader reads only its
    * own register, and a passive replica also reads the marks.
    */
   private void judgeLook(long began) {
-    long allowed = limit.getAsLong() * (status.isActive() ? 1 : 2);
-    if (!status.leads() && clock.now() - began > allowed && rules.ordersLateReads()) {
+    long nanos = (clock.now() - began) / (status.isActive() ? 1 : 2);
+boolean isSlow = !status.leads() && nanos > limit.getAsLong() && !isExplained.test(nanos);
+slowLooks = Math.max(0, Math.min(2 * SLOW_LOOKS, slowLooks + (isSlow ? 1 : -1)));
+if (isSlow && slowLooks >= SLOW_LOOKS && rules.ordersLateReads()) {
       detour.tried(false);
     }
   }
