@@ -235,7 +235,7 @@ class TypedClientTest {
     Group copy = copyForClient();
     assertThatThrownBy(() -> copy.client(SERVICE))
         .isInstanceOf(GroupException.class)
-        .hasMessageEndingWith("remora client --group group.yaml token > client.token");
+        .hasMessageContainingAll("client.token", "remora issue");
     Files.writeString(atClient.resolve("client.token"), "abc");
     assertThatThrownBy(() -> copy.client(SERVICE)).hasMessageContaining("must hold the line");
     Files.writeString(atClient.resolve("client.token"), "a".repeat(64));

@@ -125,20 +125,7 @@ class SlowLearnersTest {
       }
       cluster.runFor(Duration.ofMillis(pause + (pause == 0 || everywhere ? 50 : 1)));
     }
-    System.out.println(
-        "XX "
-            + latency
-            + " "
-            + pause
-            + " "
-            + cluster.elapsed()
-            + " entries "
-            + (applied() - before)
-            + " bytes "
-            + slow.bytesReceived()
-            + " "
-            + cluster.machine(2).bytesReceived()
-            + said);
+    
 
     assertThat(allServe()).as("%s", said).isTrue();
     assertThat(applied() - before).isLessThan(20L * LEARNERS);
