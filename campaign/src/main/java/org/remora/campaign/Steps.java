@@ -15,7 +15,7 @@ final class Steps {
   /** For a request beside one faulty machine that does not lie. */
   private static final Duration SERVED_BESIDE_FAULT = Duration.ofSeconds(5);
 
-  /** A silent connection ends after 5 s, and a leader is deposed 2 s after that. */
+  /** A silent connection counts as lost after 5 s, and a leader is deposed 2 s after that. */
   private static final Duration SERVED_BESIDE_FIREWALL = Duration.ofSeconds(10);
 
   private final CampaignRun run;
@@ -98,7 +98,7 @@ final class Steps {
             .filter(each -> each != Feature.NEW_ADDRESS || run.plan.has(each))
             .toList();
     Feature kind = Plan.any(kinds, own);
-    Duration bound = kind == Feature.FIREWALL ? prepareFirewall(own) : SERVED_BESIDE_FAULT;
+    Duration bound = kind == Feature.FIREWALL ? SERVED_BESIDE_FIREWALL : SERVED_BESIDE_FAULT;
     long least = bound.toSeconds() + 2;
     long seconds =
         run.plan.has(Feature.BRISK) ? least : own.nextInt(5) == 0 ? 600 : Math.max(40, 2 * least);
@@ -111,17 +111,7 @@ final class Steps {
     run.serveBeside(faulty, Duration.ofMillis(half), bound);
   }
 
-  /**
-   * Returns the bound. Only a link's timeout reveals a firewall. Earlier faults may have raised it
-   * from 5 s to 40 s, and each calm minute halves it.
-   */
-  private Duration prepareFirewall(Random own) throws IOException {
-    if (!run.plan.has(Feature.BRISK) && own.nextBoolean()) {
-      return SERVED_BESIDE_FIREWALL.plusSeconds(35);
-    }
-    run.pause(Duration.ofMinutes(3));
-    return SERVED_BESIDE_FIREWALL;
-  }
+  
 
   /** A backup that succeeds must have all that was answered before. Faults may make it fail. */
   private void backUp(Random own) {

@@ -82,7 +82,10 @@ final class LinkSender implements Network.Ticking {
   }
 
   long unreachableNanos() {
-    return isConnected() ? 0 : process.loop().now() - lostAt;
+    LinkConnection now = connection;
+if (now == null || !now.open) { return process.loop().now() - lostAt; }
+// Earlier faults can raise the connection's timeout to 40 s. A leader behind a firewall must not stay that long.
+return Math.max(0, now.silentNanos() - SILENCE_NANOS);
   }
 
   /**
