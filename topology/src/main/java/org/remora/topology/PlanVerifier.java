@@ -265,7 +265,7 @@ public final class PlanVerifier {
             + "; "
             + count(claimed.innerEdges(), "link has", "links have")
             + " both ends in the same zone",
-        found.equals(claimed),
+        found.implies(claimed) && claimed.lossesFatal() <= zones.names().size(),
         "recomputed: any "
             + count(found.lossesSurvived(), "zone", "zones")
             + "; "

@@ -28,8 +28,10 @@ public record ZoneReport(
     int lossesFatal) {
 
   /**
-   * Measures a graph. All losses of one and of two zones are tried. Larger losses are certified if
-   * the largest zones together are within the tolerance, and refuted by a greedy choice of zones.
+   * Measures a graph. All losses of one and of two zones are tried. Larger losses are exact too,
+   * unless a search over the sets of surviving zones reaches its fixed limit. They are then
+   * certified if the largest zones together are within the tolerance, and refuted by the worst set
+   * found.
    *
    * @param certified crashes that the graph is known to tolerate
    */
@@ -64,7 +66,17 @@ public record ZoneReport(
     if (fatal == 0) {
       fatal = fatalGreedy(graph, zones);
     }
-    return new ZoneReport(inner, most, ideal, survived, fatal);
+    return ZoneSearch.tighten(graph, zones, new ZoneReport(inner, most, ideal, survived, fatal));
+  }
+
+  /** Whether this report proves the claimed one, whose bounds on losses may be weaker. */
+  boolean implies(ZoneReport claimed) {
+    return innerEdges == claimed.innerEdges
+        && neighboursInOneZoneMax == claimed.neighboursInOneZoneMax
+        && neighboursInOneZoneIdeal == claimed.neighboursInOneZoneIdeal
+        && claimed.lossesSurvived >= 0
+        && claimed.lossesSurvived <= lossesSurvived
+        && (claimed.lossesFatal == 0 || (lossesFatal > 0 && claimed.lossesFatal >= lossesFatal));
   }
 
   /** The least number of zones up to two whose loss is fatal, 0 if no two are. */

@@ -16,6 +16,7 @@ import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.topology.bounds.SeedCertificate;
 import org.remora.topology.build.Layers;
+import org.remora.topology.build.SmallGraphs;
 import org.remora.topology.core.SeedStream;
 import org.remora.topology.search.AdversarySearch;
 import org.remora.topology.search.SplitSearch;
@@ -185,12 +186,42 @@ class PlannerTest {
           fewest = Math.min(fewest, Integer.bitCount(lost));
         }
       }
-      assertThat(report.lossesSurvived()).isLessThan(fewest);
-      assertThat(report.lossesFatal()).isGreaterThanOrEqualTo(fewest);
-      if (fewest <= 3) {
-        assertThat(report.lossesSurvived()).isEqualTo(fewest - 1);
-      }
+      assertThat(report.lossesSurvived()).isEqualTo(fewest - 1);
+      assertThat(report.lossesFatal()).isEqualTo(fewest);
+      assertThat(ZoneReport.of(graph, zones, 0)).isEqualTo(report);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"9,10,true", "2,12,true", "2,0,true", "10,11,false", "8,9,false", "9,13,false"})
+  void weakerClaimsOnZonesVerify(int survived, int fatal, boolean holds) {
+    // Two adjacent nodes of this ring reach six of the twelve, and any three reach more.
+    CompactGraph ring = new CompactGraph(SmallGraphs.ring(12, 2));
+    List<String> names = PlanRequest.numbered(12);
+    Effort effort = Effort.standard().attack(100);
+    Plan plan =
+        Planner.audit(names, ring, Zones.of(names), new QueuePairs(4, 0), Graphs.seed(1), effort);
+    assertThat(plan.zoneReport()).isEqualTo(new ZoneReport(0, 1, 1, 9, 10));
+    Plan claimed =
+        new Plan(
+            names,
+            ring,
+            4,
+            plan.construction(),
+            plan.assessment(),
+            plan.zones(),
+            new ZoneReport(0, 1, 1, survived, fatal),
+            plan.queuePairs());
+    assertThat(PlanVerifier.allConfirmed(PlanVerifier.verify(claimed, Graphs.seed(2), effort)))
+        .isEqualTo(holds);
+  }
+
+  @Test
+  void anUnfinishedSearchOfZonesKeepsTheProvedBound() {
+    CompactGraph ring = new CompactGraph(SmallGraphs.ring(1_000, 1));
+    ZoneReport report = ZoneReport.of(ring, Zones.of(PlanRequest.numbered(1_000)), 499);
+    assertThat(report.lossesSurvived()).isEqualTo(499);
+    assertThat(report.lossesFatal()).isEqualTo(502);
   }
 
   @Search
