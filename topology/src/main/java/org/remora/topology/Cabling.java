@@ -135,7 +135,8 @@ public record Cabling(List<Node> nodes, List<Cable> cables, List<String> notes) 
    *       device, under its shortest name. A file of zones may list it only once.
    *   <li>{@code gpu[01-40]}, {@code gpu[01:40]}, <code>gpu{01..40}</code> and {@code gpu1,gpu2}
    *       are one device for each name, with a cable each. The port {@code swp[1-40]} is one port
-   *       for each cable, in order.
+   *       for each cable, in order. Ranges may have letters or a stride: {@code db-[a:f]}, {@code
+   *       gpu[01:40:2]}.
    *   <li>{@code <none>}, {@code (null)} and {@code N/A} are no device. In tables, neither are
    *       signs alone except {@code _}, or words such as {@code none}, {@code TBD} and {@code
    *       unused}. As a port, role, rack or zone, a placeholder is no value. A plan needs a zone

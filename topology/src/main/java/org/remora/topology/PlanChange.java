@@ -78,9 +78,11 @@ public final class PlanChange {
       }
       List<String> each = new ArrayList<>(before.perNode());
       each.addAll(zones);
+      List<String> zoneNames = new ArrayList<>(before.names());
       for (String zone : new HashSet<>(zones)) {
-        if (!before.names().contains(zone)) {
-          Names.requireNewZone(zone, before.names());
+        if (!zoneNames.contains(zone)) {
+          Names.requireNewZone(zone, zoneNames);
+          zoneNames.add(zone);
         }
       }
       after = Zones.of(each);

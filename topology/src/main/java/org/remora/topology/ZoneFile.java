@@ -36,6 +36,11 @@ public final class ZoneFile {
     public int needed() {
       return Math.max(node, Math.max(zone, degree)) + 1;
     }
+
+    @Override
+    public boolean beginsWithNode() {
+      return node == 0;
+    }
   }
 
   private final List<String> labels;

@@ -84,6 +84,77 @@ class SpellingsTest {
         .doesNotContain("warning");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          from,to;1,2;#2,6;# 3,7; #4,5,old     | 1 2
+          from,to;n1,n2;#2,n2                  | n1 n2
+          '# From\tTo;1\t2;# Src\tDst;#2\t3'   | 1 2
+          '# from,to;node_a,node_b;1,2'        | 1 2
+          '# from,to;host1,host2'              | host1 host2
+          from  to;n1    n2;#n2   n3           | n1 n2
+          '#,from,to;1,n1,n2;#2,n2,n3'         | n1 n2
+          cable,from,to;#C1,n1,n2;# #C2,n2,n3  | n1 n2
+          cable,from,to;up,n1,n2;#12,n2,n3     | n1 n2 n3
+          from,to;#1,#2;#2,#3                  | #1 #2 #3
+          from,to;n1,n2;"#n3",n2               | n1 n2 #n3
+          """)
+  void commentsAreNoCables(String text, String nodes) throws IOException {
+    assertThat(String.join(" ", names(Cabling.read(file("a.csv", text.replace(';', '\n'))))))
+        .isEqualTo(nodes);
+  }
+
+  @Test
+  void otherTablesSkipComments() throws IOException {
+    ZoneFile read = zones("n1,a;#n2,b");
+    assertThat(read.labels()).containsExactly("n1");
+    assertThat(read.notes()).containsExactly("1 comment line (#) is ignored");
+    List<String> cells = new ArrayList<>();
+    GraphFiles.readCsv(folder.resolve("zones.csv"), (line, header, row) -> cells.addAll(row));
+    assertThat(cells).containsExactly("n1", "a");
+    assertThatThrownBy(() -> zones("n1,a;#REF!,b")).hasMessageContaining("error value");
+    assertThat(zones("n1,a;n2,a # old").notes()).anyMatch(note -> note.endsWith("comment: line 3"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "db-[a:c],db-a db-b db-c",
+    "d{A..F..3},dA dD",
+    "n[08:13:2],n08 n10 n12",
+    "n[:1],n0 n1",
+    "r[1:2][a:b],r1a r1b r2a r2b",
+    "[::1]:70,[::1]:70"
+  })
+  void rangesHaveLettersAndStrides(String list, String nodes) throws IOException {
+    assertThat(String.join(" ", zones(list + ",a").labels())).isEqualTo(nodes);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"[f:a]", "[a:9]", "[A:f]", "[1:5:0]", "[1:5:-1]", "[0:99999999999:2]"})
+  void badRangesAreRefused(String range) {
+    assertThatThrownBy(() -> zones("n" + range + ",a")).hasMessageContaining("line 2: ");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"north.", "North !", "ｎｏｒｔｈ", "north。"})
+  void aSecondSpellingOfAZoneIsRefused(String zone) {
+    assertThatThrownBy(() -> zones("n1,north;n2," + zone)).hasMessageContaining("differ only in");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"n2,row-01", "n2,rów1", "n2,rоw1", "n2,(row1)", "db[a-f],b", "db[aa:af],b"})
+  void doubtfulZonesAndRangesGetAWarning(String row) throws IOException {
+    assertThat(zones("n1,row1;" + row).notes()).anyMatch(note -> note.startsWith("warning"));
+  }
+
+  @Test
+  void differentZonesGetNoWarning() throws IOException {
+    assertThat(zones("n1,r1-12;n2,r11-2;n3,r10;n4,r100;n5,Rack #1").notes()).isEmpty();
+  }
+
   @Test
   void slurmsFilesCountHosts() throws IOException {
     Path tree = file("tree.conf", "SwitchName=s1 Nodes=c[1-2]\nSwitchName=s2 Nodes=c2.lab,(null)");

@@ -61,7 +61,8 @@ final class PlanGrowCommand extends PlanTask {
     @Nullable List<String> zones = plan.zones() == null ? null : new ArrayList<>();
     for (String item : added) {
       int colon = zones == null ? -1 : item.lastIndexOf(':');
-      if (zones != null && colon < 0) {
+      if (zones != null
+          && (colon < 0 || item.lastIndexOf('[', colon) > item.lastIndexOf(']', colon))) {
         throw new BadGraphException(
             "the plan has zones, so a new node must be given as NODE:ZONE, not " + item);
       }

@@ -99,6 +99,11 @@ record CableColumns(
     return Math.max(a, b) + 1;
   }
 
+  @Override
+  public boolean beginsWithNode() {
+    return a == 0 || b == 0;
+  }
+
   /** Interprets a row as the header, or returns null if it does not name two ends. */
   static @Nullable CableColumns of(List<String> row) {
     List<List<String>> words = row.stream().map(CableColumns::words).toList();

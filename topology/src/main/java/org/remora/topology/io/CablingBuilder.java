@@ -1,5 +1,6 @@
 package org.remora.topology.io;
 
+import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -42,6 +43,8 @@ public final class CablingBuilder {
   private final List<Cabling.Cable> cables = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
   private final Set<String> noZones = new LinkedHashSet<>();
+  private final Map<String, String> zoneSkeletons = new HashMap<>();
+  private final Set<String> similarZones = new LinkedHashSet<>();
   private int cleaned;
   private int alike;
   private int loops;
@@ -83,7 +86,7 @@ public final class CablingBuilder {
     if (known != null) {
       return known;
     }
-    distinct("node", names, name, line);
+    distinct("node", names, Names.folded(name), name, line);
     index.put(name, labels.size());
     labels.add(name);
     attributes.add(Map.of());
@@ -97,8 +100,8 @@ public final class CablingBuilder {
   }
 
   /** Refuses a name that a reader could mistake for an earlier one, or counts it. */
-  private void distinct(String what, Map<String, Seen> seen, String name, int line) {
-    Seen before = seen.putIfAbsent(Names.folded(name), new Seen(name, line));
+  private void distinct(String what, Map<String, Seen> seen, String folded, String name, int line) {
+    Seen before = seen.putIfAbsent(folded, new Seen(name, line));
     if (before == null || before.name().equals(name)) {
       return;
     }
@@ -116,11 +119,32 @@ public final class CablingBuilder {
               + "'"
               + (before.line() > 0 ? " of line " + before.line() : "")
               + " differ only in "
-              + (sameToTheEye ? "spaces or invisible characters" : "letter case or dashes")
+              + (sameToTheEye ? "spaces or invisible characters" : difference(before.name(), name))
               + ": use the same spelling, or clearly different names");
     }
     alike++;
     alikeExample = alikeExample == null ? before.name() + " and " + name : alikeExample;
+  }
+
+  private static String difference(String a, String b) {
+    if (!Names.folded(a).equals(Names.folded(b))) {
+      return "punctuation at the end";
+    }
+    return Normalizer.isNormalized(a + b, Normalizer.Form.NFKC)
+        ? "letter case or dashes"
+        : "letter case or dashes, or the width of characters";
+  }
+
+  /** Refuses or records a zone that may be another spelling of an earlier one. */
+  private void distinctZone(String what, String name, int line) {
+    String folded = typed ? Names.foldedZone(name) : Names.folded(name);
+    if (!zones.containsKey(folded)) {
+      String similar = zoneSkeletons.putIfAbsent(what + ' ' + Names.skeleton(name), name);
+      if (similar != null) {
+        similarZones.add("'" + similar + "' and '" + name + "'");
+      }
+    }
+    distinct(what, zones, folded, name, line);
   }
 
   /** Sets a value of a node; the last one counts. */
@@ -142,7 +166,7 @@ public final class CablingBuilder {
         throw error(line, name(node) + " can be in only one " + key + ", but is given " + value);
       }
       kept = cleaned(value);
-      distinct(key, zones, kept, line);
+      distinctZone(key, kept, line);
     }
     if (attributes.get(node).isEmpty()) {
       attributes.set(node, new HashMap<>(4));
@@ -267,6 +291,12 @@ public final class CablingBuilder {
       if (Names.isPlaceholder(zone.name())) {
         notes.add("warning: " + zone.name() + " counts as a zone, but may mean 'no zone'");
       }
+    }
+    if (!similarZones.isEmpty()) {
+      notes.add(
+          "warning: zones with similar names count as different zones, and the result is too good"
+              + " if they are one: "
+              + Names.some(similarZones));
     }
     if (cleaned > 0) {
       notes.add(

@@ -12,6 +12,7 @@ public final class Csv {
   private int at;
   private int line = 1;
   private int rowLine;
+  private int rowStart;
 
   Csv(String text, char separator) {
     this.text = text;
@@ -23,10 +24,24 @@ public final class Csv {
     return rowLine;
   }
 
+  /** A second reader for the rows after the last one. */
+  Csv rest() {
+    Csv rest = new Csv(text, separator);
+    rest.at = at;
+    rest.line = line;
+    return rest;
+  }
+
+  /** Whether the last row begins with a quote. */
+  boolean beginsWithQuote() {
+    return text.substring(rowStart, at).trim().startsWith("\"");
+  }
+
   /** The next row that is not blank, or null at the end. */
   @Nullable List<String> next() {
     while (at < text.length()) {
       rowLine = line;
+      rowStart = at;
       List<String> row = row();
       if (row.size() > 1 || !row.get(0).isEmpty()) {
         return row;
@@ -125,7 +140,7 @@ public final class Csv {
 
   /** A value in its written form, with quotes if it needs them. */
   public static String quote(String value) {
-    boolean plain = value.equals(value.trim()) && !value.isEmpty();
+    boolean plain = value.equals(value.trim()) && !value.isEmpty() && !value.startsWith("#");
     for (int i = 0; i < value.length() && plain; i++) {
       plain = ",\"\r\n".indexOf(value.charAt(i)) < 0;
     }

@@ -22,6 +22,18 @@ public final class HostList {
   private static final Pattern OTHER_RANGE =
       Pattern.compile("[\\[{]([0-9]++) ?(?::|\\.\\.|\\p{Pd}) ?([0-9]++)[\\]}]");
 
+  /** Their ranges of letters, [a:f] and {a..f}, and with a stride, [1:9:2] and {1..9..2}. */
+  private static final Pattern STEPPED =
+      Pattern.compile(
+          "[\\[{]([0-9]*+|[A-Za-z]) ?(?::|\\.\\.) ?([0-9]++|[A-Za-z])"
+              + "(?: ?(?::|\\.\\.) ?(-?[0-9]++))?[\\]}]");
+
+  /**
+   * The inside of such a range as first:last:stride. The first number and the stride may be empty.
+   */
+  private static final Pattern STEPS =
+      Pattern.compile("(?:[0-9]{0,18}:[0-9]{1,18}|[a-z]:[a-z]|[A-Z]:[A-Z]):(?:0*[1-9][0-9]{0,8})?");
+
   private static final Pattern BRACKET = Pattern.compile("\\[[0-9]++[,-]");
 
   /** Names like gpu1,gpu2. A digit is required, because other names may contain a comma. */
@@ -31,8 +43,20 @@ public final class HostList {
   private static final int NAME_MAX = 255;
   private static final Pattern RANGE = Pattern.compile("([0-9]{1,18})(?:-([0-9]{1,18}))?");
 
-  /** Numbers from {@code low} to {@code high}, filled with zeros to {@code width} digits. */
-  private record Range(long low, long high, int width) {}
+  /**
+   * Numbers from {@code low} to {@code high}, filled with zeros to {@code width} digits. With width
+   * 0 they are the codes of letters.
+   */
+  private record Range(long low, long high, int stride, int width) {
+    long size() {
+      return (high - low) / stride + 1;
+    }
+
+    String text(long number) {
+      String text = width == 0 ? Character.toString((int) number) : Long.toString(number);
+      return "0".repeat(Math.max(0, width - text.length())) + text;
+    }
+  }
 
   /** A text and the bracket after it; the last part of a name has no ranges. */
   private record Part(String text, List<Range> ranges) {}
@@ -76,6 +100,7 @@ public final class HostList {
     }
     return BRACKET.matcher(value).find()
         || OTHER_RANGE.matcher(value).find()
+        || STEPPED.matcher(value).find()
         || ENUMERATION.matcher(value).matches();
   }
 
@@ -89,6 +114,7 @@ public final class HostList {
       return List.of(value);
     }
     String text = OTHER_RANGE.matcher(value).replaceAll("[$1-$2]").replace(", ", ",");
+    text = STEPPED.matcher(text).replaceAll("[$1:$2:$3]");
     if (text.indexOf(' ') >= 0) {
       throw CablingBuilder.error(
           line,
@@ -107,6 +133,9 @@ public final class HostList {
   }
 
   private List<Range> ranges(String text) {
+    if (text.chars().filter(c -> c == ':').count() == 2) {
+      return List.of(stepped(text));
+    }
     List<Range> ranges = new ArrayList<>();
     for (String one : text.split(",", -1)) {
       Matcher range = RANGE.matcher(one);
@@ -116,25 +145,40 @@ public final class HostList {
       }
       long low = Long.parseLong(range.group(1));
       long high = range.group(2) == null ? low : Long.parseLong(range.group(2));
-      if (high < low) {
-        throw CablingBuilder.error(line, "the range " + one + " ends before it begins");
-      }
-      ranges.add(new Range(low, high, range.group(1).length()));
+      ranges.add(ascending(one, new Range(low, high, 1, range.group(1).length())));
     }
     return ranges;
+  }
+
+  private Range stepped(String text) {
+    String written = Names.shortened(text.replaceFirst(":$", ""));
+    if (!STEPS.matcher(text).matches()) {
+      throw CablingBuilder.error(line, "'" + written + "' is no range like a:f or 01:16:2");
+    }
+    String[] parts = text.split(":", -1);
+    String first = parts[0].isEmpty() ? "0" : parts[0];
+    int stride = parts[2].isEmpty() ? 1 : Integer.parseInt(parts[2]);
+    return ascending(
+        written,
+        Character.isLetter(first.charAt(0))
+            ? new Range(first.charAt(0), parts[1].charAt(0), stride, 0)
+            : new Range(Long.parseLong(first), Long.parseLong(parts[1]), stride, first.length()));
+  }
+
+  private Range ascending(String written, Range range) {
+    if (range.high() < range.low()) {
+      throw CablingBuilder.error(line, "the range " + written + " ends before it begins");
+    }
+    return range;
   }
 
   private void add(List<Part> parts) {
     double names = 1;
     long length = 0;
     for (Part part : parts) {
-      names *= Math.max(1, part.ranges().stream().mapToDouble(r -> r.high() - r.low() + 1.0).sum());
+      names *= Math.max(1, part.ranges().stream().mapToDouble(r -> (double) r.size()).sum());
       length += part.text().length();
-      length +=
-          part.ranges().stream()
-              .mapToInt(r -> Math.max(r.width(), Long.toString(r.high()).length()))
-              .max()
-              .orElse(0);
+      length += part.ranges().stream().mapToInt(r -> r.text(r.high()).length()).max().orElse(0);
     }
     if (length > NAME_MAX) {
       throw CablingBuilder.error(line, "a name has more than " + NAME_MAX + " characters");
@@ -161,10 +205,8 @@ public final class HostList {
       names.add(start);
     }
     for (Range range : parts.get(0).ranges()) {
-      for (long number = range.low(); number <= range.high(); number++) {
-        String digits = Long.toString(number);
-        String zeros = "0".repeat(Math.max(0, range.width() - digits.length()));
-        expand(start + zeros + digits, parts.subList(1, parts.size()), names);
+      for (long number = range.low(); number <= range.high(); number += range.stride()) {
+        expand(start + range.text(number), parts.subList(1, parts.size()), names);
       }
     }
   }

@@ -22,6 +22,15 @@ public final class Names {
               + "|no[ _-](?:link|cable|device|neighbou?r|connection|value|zone|rack)"
               + "|not[ _-]?(?:connected|used|in use|applicable|available|assigned|set|advertised)))?[\\p{P}\\p{Sm} ]*+");
 
+  private static final Pattern SIGNS = Pattern.compile("[^\\p{L}\\p{M}\\p{N}]+");
+  private static final Pattern ACCENTS = Pattern.compile("\\p{InCombiningDiacriticalMarks}+");
+  private static final Pattern NUMBER = Pattern.compile("0*([0-9]+)");
+
+  /** Cyrillic and Greek letters that resemble, in either case, those of {@link #LATIN}. */
+  private static final String NOT_LATIN = "авсенкморѕтхуіјαβεηικμνορτχυζ";
+
+  private static final String LATIN = "abcehkmopstxyijabehikmnoptxyz";
+
   private Names() {}
 
   /** Whether a cell of a table is empty, or says so with a value like {@code -} or {@code N/A}. */
@@ -47,7 +56,7 @@ public final class Names {
   public static void requireNewZone(String zone, Collection<String> known) {
     requireValue("name of a zone", zone);
     for (String other : known) {
-      if (folded(other).equals(folded(zone))) {
+      if (foldedZone(other).equals(foldedZone(zone))) {
         throw new BadGraphException("the plan spells the zone '" + zone + "' as '" + other + "'");
       }
     }
@@ -92,9 +101,12 @@ public final class Names {
     return Normalizer.normalize(clean, Normalizer.Form.NFC);
   }
 
-  /** Equal for names that differ only in what {@link #clean} removes, in case, or in dashes. */
+  /**
+   * Equal for names that differ only in what {@link #clean} removes, in case, in width, or in
+   * dashes.
+   */
   public static String folded(String name) {
-    String clean = clean(name).toLowerCase(Locale.ROOT);
+    String clean = Normalizer.normalize(clean(name), Normalizer.Form.NFKC).toLowerCase(Locale.ROOT);
     StringBuilder folded = null;
     for (int i = 0; i < clean.length(); i++) {
       char c = clean.charAt(i);
@@ -104,6 +116,27 @@ public final class Names {
       }
     }
     return folded == null ? clean : folded.toString();
+  }
+
+  /** Like {@link #folded}, and without the punctuation of a sentence at the end. */
+  static String foldedZone(String name) {
+    String folded = folded(name);
+    int end = folded.length();
+    while (end > 0 && " .,;:!?。、".indexOf(folded.charAt(end - 1)) >= 0) {
+      end--;
+    }
+    return folded.substring(0, end);
+  }
+
+  /** Equal also for names that differ in signs, accents, leading zeros or look-alike letters. */
+  static String skeleton(String name) {
+    String text =
+        ACCENTS.matcher(Normalizer.normalize(folded(name), Normalizer.Form.NFD)).replaceAll("");
+    for (int i = 0; i < LATIN.length(); i++) {
+      text = text.replace(NOT_LATIN.charAt(i), LATIN.charAt(i));
+    }
+    // The N marks the end of a number, so that 1-12 and 11-2 stay different.
+    return SIGNS.matcher(NUMBER.matcher(text).replaceAll("$1N")).replaceAll("");
   }
 
   private static boolean isPlain(String name) {

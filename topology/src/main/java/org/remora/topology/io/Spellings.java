@@ -25,11 +25,12 @@ final class Spellings {
           "[0-9]{1,3}(\\.[0-9]{1,3}){3}|\\p{XDigit}{2}([:-]\\p{XDigit}{2}){5}"
               + "|\\p{XDigit}{4}(\\.\\p{XDigit}{4}){2}");
 
-  /** Texts like gpu01-gpu40, gpu01..40, gpu[01] and gpu*. */
+  /** Texts like gpu01-gpu40, gpu01..40, gpu[01], gpu*, db[a-f] and db{a,b}. */
   private static final Pattern MAY_BE_LIST =
       Pattern.compile(
           "([A-Za-z_-]++)[0-9]++(?: ?(?:\\p{Pd}|to|;|/| ) ?\\1| ?(?:\\.\\.\\.?|…) ?\\1?)[0-9]++"
-              + "|[\\w-]++(?:\\*|\\[[0-9]++\\])");
+              + "|[\\w-]++(?:\\*|\\[[0-9]++\\])"
+              + "|[\\w.-]++[\\[{]\\w++[-:,.][\\w:,.-]++[\\]}][\\w.-]*+");
 
   private static final Pattern SINGLE = Pattern.compile("\\[([0-9]++)\\]");
 

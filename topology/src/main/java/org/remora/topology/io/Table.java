@@ -2,6 +2,7 @@ package org.remora.topology.io;
 
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -21,6 +22,11 @@ public final class Table<H extends Table.Header> {
   public interface Header {
     /** The number of columns up to the last one that each row must have. */
     int needed();
+
+    /** Whether the first column names nodes. */
+    default boolean beginsWithNode() {
+      return false;
+    }
   }
 
   private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
@@ -37,6 +43,8 @@ public final class Table<H extends Table.Header> {
   private static final Pattern ERROR =
       Pattern.compile("#(N/A|REF!|NAME\\?|VALUE!|DIV/0!|NULL!|NUM!)");
   private static final Pattern SHORTENED = Pattern.compile("[0-9][.,]?[0-9]*E[+-]?[0-9]+");
+  private static final Pattern HASH_NUMBER = Pattern.compile("#[0-9]+");
+  private static final Pattern TITLE = Pattern.compile("[^0-9]{2,}");
 
   private final Csv csv;
   private final H columns;
@@ -46,12 +54,19 @@ public final class Table<H extends Table.Header> {
   private int above;
   private boolean rowsAbove;
   private int comments;
+  private final Csv body;
+  private final List<Integer> withHash = new ArrayList<>();
+  private @Nullable FirstColumn firstColumn;
+
+  /** Whether all values of the first column begin with #, and whether any is a plain number. */
+  private record FirstColumn(boolean allHashes, boolean anyNumber) {}
 
   private Table(Csv csv, H columns, List<String> header) {
     this.csv = csv;
     this.columns = columns;
     this.header = header;
     width = header.size();
+    body = csv.rest();
   }
 
   /**
@@ -94,7 +109,7 @@ public final class Table<H extends Table.Header> {
         return null;
       }
       H header = columns.apply(row);
-      if (header != null) {
+      if (header != null && !(beginsWithHash(row) && beginsWithHeader(csv.rest(), columns))) {
         Table<H> table = new Table<>(csv, header, row);
         table.above = above;
         table.rowsAbove = rows;
@@ -105,6 +120,24 @@ public final class Table<H extends Table.Header> {
       rows |= values > 1;
     }
     return null;
+  }
+
+  /** Whether the first row after any comments is a header, and no cable such as host1,host2. */
+  private static <H extends Header> boolean beginsWithHeader(
+      Csv csv, Function<List<String>, @Nullable H> columns) {
+    List<String> first = rowOrNull(csv);
+    while (first != null && beginsWithHash(first)) {
+      first = rowOrNull(csv);
+    }
+    if (first == null || !first.stream().allMatch(TITLE.asMatchPredicate())) {
+      return false;
+    }
+    for (List<String> row = rowOrNull(csv); row != null; row = rowOrNull(csv)) {
+      if (!row.equals(first) && !Collections.disjoint(first, row)) {
+        return false;
+      }
+    }
+    return columns.apply(first) != null;
   }
 
   /** Uses the first row as the header, with the separator that splits it into the most values. */
@@ -169,6 +202,9 @@ public final class Table<H extends Table.Header> {
               + (comments == 1 ? " comment line (#) is" : " comment lines (#) are")
               + " ignored");
     }
+    if (!withHash.isEmpty()) {
+      notes.add("a # is read as part of a value, not as a comment: line " + Names.some(withHash));
+    }
     return notes;
   }
 
@@ -178,17 +214,52 @@ public final class Table<H extends Table.Header> {
       if (isRule(row)) {
         continue;
       }
-      if (row.get(0).startsWith("#") && row.stream().skip(1).allMatch(String::isEmpty)) {
-        comments++;
-        continue;
-      }
       if (row.equals(header)) {
         repeated++; // As in prints, on each page.
         continue;
       }
+      if (beginsWithHash(row) && isComment(row)) {
+        comments++;
+        continue;
+      }
+      if (beginsWithHash(row) || row.get(row.size() - 1).contains(" # ")) {
+        withHash.add(line());
+      }
       return fitted(row);
     }
     return null;
+  }
+
+  private static boolean beginsWithHash(List<String> row) {
+    return Names.clean(row.get(0)).startsWith("#");
+  }
+
+  /** Whether a row that begins with # is a comment. Inventories also have labels such as #12. */
+  private boolean isComment(List<String> row) {
+    String first = row.get(0);
+    if (row.stream().skip(1).allMatch(String::isEmpty)) {
+      return true;
+    }
+    if (csv.beginsWithQuote() || ERROR.matcher(first).matches()) {
+      return false;
+    }
+    if (firstColumn == null) {
+      firstColumn = scanFirstColumn();
+    }
+    boolean numbered = HASH_NUMBER.matcher(first).matches() && !firstColumn.anyNumber();
+    boolean usual = firstColumn.allHashes() && !first.startsWith("# ") && !first.startsWith("##");
+    boolean label = columns.beginsWithNode() ? numbered && usual : numbered || usual;
+    return !label;
+  }
+
+  private FirstColumn scanFirstColumn() {
+    boolean allHashes = true;
+    boolean anyNumber = false;
+    for (List<String> row = rowOrNull(body); row != null; row = rowOrNull(body)) {
+      allHashes &= beginsWithHash(row) || isRule(row) || isTotal(row) || row.equals(header);
+      anyNumber |= NUMBER.matcher(row.get(0)).matches();
+    }
+    return new FirstColumn(allHashes, anyNumber);
   }
 
   /** Whether a row is empty, or a line drawn with characters. */
