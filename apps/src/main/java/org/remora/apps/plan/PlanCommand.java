@@ -138,14 +138,25 @@ public final class PlanCommand extends PlanTask {
     if (failures != null && failures < 0) {
       throw new BadGraphException("--failures must not be negative: " + failures);
     }
-    Plan plan = network.isGiven() ? connect() : graphFile == null ? make() : audit(graphFile);
+    Plan plan;
+    PlanText.Extra extra = null;
+    if (network.isGiven()) {
+      plan = connect();
+      extra = network;
+    } else if (graphFile != null) {
+      plan = audit(graphFile);
+    } else {
+      PlanRequest request = requested();
+      plan = make(request);
+      extra = ZoneCost.of(request, plan);
+    }
     Reinforcement reinforcement = null;
     if (graphFile != null) {
       output.progress("looking for links that make the graph survive one more crash");
       reinforcement = Reinforcement.of(plan);
     }
     double seconds = (System.nanoTime() - start) / 1e9;
-    output.tell(plan, reinforcement, network.isGiven() ? network : null, seconds);
+    output.tell(plan, reinforcement, extra, seconds);
     if (network.isGiven()) {
       network.writeFiles();
     }
@@ -209,7 +220,7 @@ public final class PlanCommand extends PlanTask {
         labels, most, List.of(), null, false, output.seed(), cards, output.effort());
   }
 
-  private Plan make() {
+  private PlanRequest requested() {
     if (evenSpread && zoneFile == null) {
       throw new BadGraphException("--even-spread needs --zones");
     }
@@ -239,6 +250,10 @@ public final class PlanCommand extends PlanTask {
       }
     }
     output.check(labels.size(), request.zones());
+    return request;
+  }
+
+  private Plan make(PlanRequest request) {
     if (failures != null && degree == null) {
       int most = Math.min(DEGREE_MAX, queuePairs().degreeMax());
       return Planner.planFor(request, failures, most);

@@ -242,7 +242,7 @@ final class PlanOutput {
       if (extra != null) {
         extra.print(out);
       }
-      PlanText.print(out, plan, reinforcement, seconds);
+      PlanText.print(out, plan, reinforcement, extra, seconds);
     }
     out.flush();
   }

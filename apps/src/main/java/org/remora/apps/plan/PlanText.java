@@ -34,15 +34,22 @@ final class PlanText {
 
   /** Extra content that a command adds to the report on a plan. */
   interface Extra {
-    /** Prints lines of text. */
-    void print(PrintWriter out);
+    /** Prints lines of text before the report. */
+    default void print(PrintWriter out) {}
+
+    /** Prints lines of text after those on zones. */
+    default void printAfterZones(PrintWriter out) {}
 
     /** Writes fields into the open object. */
     void write(JsonGenerator json) throws IOException;
   }
 
   static void print(
-      PrintWriter out, Plan plan, @Nullable Reinforcement reinforcement, double seconds) {
+      PrintWriter out,
+      Plan plan,
+      @Nullable Reinforcement reinforcement,
+      @Nullable Extra extra,
+      double seconds) {
     Tolerance t = plan.tolerance();
     int n = plan.graph().nodes();
     line(
@@ -98,6 +105,18 @@ final class PlanText {
         s.high(),
         s.method(),
         s.lambda());
+    printZones(out, plan, extra);
+    line(
+        out,
+        "queue pairs at the busiest node: %d%s",
+        plan.queuePairs().needed(plan.graph()),
+        plan.queuePairs().budget() > 0 ? " of " + plan.queuePairs().budget() : "");
+    line(out, "TCP connections for messages at each node: %d", plan.messageConnections());
+    printNotes(out, plan);
+    line(out, "%.2f seconds", seconds);
+  }
+
+  private static void printZones(PrintWriter out, Plan plan, @Nullable Extra extra) {
     ZoneReport zones = plan.zoneReport();
     if (zones != null) {
       line(out, "zones      links with both ends in one zone: %d", zones.innerEdges());
@@ -115,15 +134,10 @@ final class PlanText {
           zones.lossesFatal() > 0
               ? ", but losing " + count(zones.lossesFatal(), "zone") + " can stop consensus"
               : "");
+      if (extra != null) {
+        extra.printAfterZones(out);
+      }
     }
-    line(
-        out,
-        "queue pairs at the busiest node: %d%s",
-        plan.queuePairs().needed(plan.graph()),
-        plan.queuePairs().budget() > 0 ? " of " + plan.queuePairs().budget() : "");
-    line(out, "TCP connections for messages at each node: %d", plan.messageConnections());
-    printNotes(out, plan);
-    line(out, "%.2f seconds", seconds);
   }
 
   /** Prints the plan's remarks, and a warning if it is too large to run. */

@@ -41,6 +41,17 @@ class PlanCountsTest {
   }
 
   @Test
+  void theReportSaysWhatTheZonesCost() throws IOException {
+    Files.writeString(folder.resolve("zones.csv"), "node,zone\na[a:f],a\nb[1:2],b\n");
+    String command = "plan --degree 4 --seed 1 --attack-steps 100";
+    assertThat(Ran.remora(command + " --zones", file("zones.csv")).out())
+        .contains("the zones do not lower the certificate: a plan without them is certified for 7");
+    assertThat(Ran.remora(command + " --json --zones", file("zones.csv")).out())
+        .contains("\"withoutZones\":{\"certified\":7,\"refuted\":8}");
+    assertThat(Ran.remora(command + " --nodes 8").out()).doesNotContain("the zones");
+  }
+
+  @Test
   void theBudgetOfAPortCountsTheOwnMemory() throws IOException {
     Files.writeString(
         folder.resolve("rails.csv"),
