@@ -26,7 +26,8 @@ class DeployTest {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"store", "coordination", "ordering", "replica", "memory"})
+  @ValueSource(
+      strings = {"node", "node-memory", "store", "coordination", "ordering", "replica", "memory"})
   void unitsStartWhatThereIsAndNeverGiveUp(String unit) throws IOException {
     List<String> lines = Files.readAllLines(DIST.resolve("systemd/remora-" + unit + "@.service"));
     assertThat(lines)

@@ -111,8 +111,6 @@ final class Steps {
     run.serveBeside(faulty, Duration.ofMillis(half), bound);
   }
 
-  
-
   /** A backup that succeeds must have all that was answered before. Faults may make it fail. */
   private void backUp(Random own) {
     Machine machine = Plan.any(group.replicas(), own);

@@ -10,7 +10,7 @@ import org.remora.crash.hybrid.HybridRules;
 import org.remora.crash.hybrid.Proposal;
 import org.remora.crash.hybrid.Proposals;
 import org.remora.crash.hybrid.SequenceProcess;
-import org.remora.crash.hybrid.VoteCell;
+import org.remora.crash.hybrid.VoteRegions;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
@@ -22,10 +22,15 @@ import org.remora.memory.ValueWriter;
  * proposal at one process is enough: the others join by themselves. Each memory holds one vote at a
  * time, whatever the number of decisions. Thread-safe.
  *
- * <p>The sequence goes on if and only if more than n/2 nodes have a live memory, and a live process
- * of their own or at a neighbour. A process may restart at any time, even without its {@link
- * Store}. A memory must keep its contents, or stay stopped until a {@linkplain #change change of
- * plan} has replaced it.
+ * <p>A decision needs more than n/2 nodes with a live memory, and a live process of their own or at
+ * a neighbour. It then survives the loss of any minority of the machines, with their memories and
+ * {@linkplain Store stores}. A process may restart at any time. Without its store it counts as such
+ * a loss until it has caught up. A memory must keep its contents, or stay stopped until a
+ * {@linkplain #change change of plan} has replaced it.
+ *
+ * <p>The memories keep each decision until most processes have stored it. So while at most half of
+ * the processes run, the sequence goes on only for {@link #UNSTORED_BYTES_MAX}. The processes take
+ * turns with their proposals. Links may lose messages.
  *
  * <p>A process that hears of another decision than its own throws on its event loop, and so stops.
  */
@@ -35,6 +40,12 @@ public final class HybridSequence {
 
   /** The most proposals that may wait at one process. */
   public static final int WAITING_MAX = 1_024;
+
+  /**
+   * Proposals wait while the decisions that most processes lack have more bytes than this. Each
+   * counts 28 bytes more than its value.
+   */
+  public static final int UNSTORED_BYTES_MAX = 16_384;
 
   private final Entry beginning;
   private final Store store;
@@ -55,7 +66,12 @@ public final class HybridSequence {
     /** The most bytes of an encoded entry. */
     public static final int BYTES_MAX = 3 * Long.BYTES + Integer.BYTES + VALUE_BYTES_MAX;
 
-    /** Whether this decision is a change of plan, and has no value. */
+    /** Whether this stands for a decision whose loss an operator has accepted. */
+    public boolean isLost() {
+      return id == 0 && index > 0;
+    }
+
+    /** Whether this decision has no value: it is a change of plan, unless it {@link #isLost}. */
     public boolean changesPlan() {
       return value.isBottom();
     }
@@ -96,13 +112,14 @@ public final class HybridSequence {
    * The nodes that make the decisions, until one of these changes the plan.
    *
    * @param id differs from those of all other plans of the sequence
-   * @param capacity the highest number that a process has in any plan, at most 16,383
+   * @param capacity the highest number that a process has in any plan, at most 1,000,000. Over all
+   *     plans, only the first 1,024 processes that use a memory can vote on its behalf
    * @param machines by node, a number from 0 to 100,000 that differs from those of the node's
    *     earlier memories. It chooses the {@linkplain #regions regions}, so a process with an
    *     outdated plan gets no vote from a new memory
    * @param coin the seed of the shared coin. An adversary that delays messages must not know it
-   * @param timeoutNanos a process repeats its request after this time, and then at growing
-   *     intervals. It also compares its decisions with one other process every five timeouts
+   * @param timeoutNanos should exceed a round trip. A process repeats its messages every five
+   *     timeouts, and replaces a relay that is silent for twelve
    */
   public record Plan(
       long id,
@@ -113,10 +130,10 @@ public final class HybridSequence {
       long timeoutNanos) {
     /** Throws {@link IllegalArgumentException} unless the capacity holds the graph. */
     public Plan {
-      if (capacity < graph.processes() || capacity > VoteCell.WRITERS_MAX || timeoutNanos < 1) {
+      if (capacity < graph.processes() || capacity > VoteRegions.CAPACITY_MAX || timeoutNanos < 1) {
         throw new IllegalArgumentException(
             "the capacity must be from %s to %s, and the timeout positive"
-                .formatted(graph.processes(), VoteCell.WRITERS_MAX));
+                .formatted(graph.processes(), VoteRegions.CAPACITY_MAX));
       }
     }
 
@@ -124,9 +141,19 @@ public final class HybridSequence {
      * The regions of a node's memory. Only its host may define them. Their ids are 2,000 and above.
      */
     public List<Region> regions(int node) {
-      return VoteCell.regions(machines.applyAsInt(node), capacity);
+      return VoteRegions.of(machines.applyAsInt(node), capacity).all();
     }
   }
+
+  /**
+   * The cluster as one process sees it. It can be some timeouts old.
+   *
+   * @param processes those that it reaches, also through relays; itself included
+   * @param voters the nodes whose memories these reach
+   * @param hasRoom false while a further decision must wait for earlier ones: see {@link
+   *     #UNSTORED_BYTES_MAX}
+   */
+  public record View(int processes, int voters, boolean hasRoom) {}
 
   /**
    * The part of a process whose store has these decisions. It does nothing before {@link #join}.
@@ -144,8 +171,8 @@ public final class HybridSequence {
 
   /**
    * Takes part under a plan. While the last known decision names another plan, the process only
-   * exchanges decisions. To follow a change, stop the process, and call this method with a new one.
-   * Proposals go on waiting meanwhile.
+   * exchanges decisions. To follow a change, wait until the store has no gap. Then stop the
+   * process, and call this method with a new one. Proposals go on waiting meanwhile.
    */
   public void join(ProcessContext process, Plan plan) {
     SequenceProcess next = new SequenceProcess(process, plan, beginning, store, proposals, rules);
@@ -206,6 +233,12 @@ public final class HybridSequence {
       now.wake();
     }
     return proposal.decided().copy();
+  }
+
+  /** The cluster as this process sees it. Call it on the event loop of the last {@link #join}. */
+  public View view() {
+    SequenceProcess now = part;
+    return now == null ? new View(0, 0, false) : now.view();
   }
 
   /** The number of proposals that wait. */

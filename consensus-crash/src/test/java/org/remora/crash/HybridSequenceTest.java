@@ -112,11 +112,12 @@ class HybridSequenceTest {
         SimWorld.of(3, 3).seed(seed).latency(Latency.uniform(1, 10 * Clock.DELAY_NANOS)).build();
     var plan =
         new HybridSequence.Plan(
-            0, Neighbourhoods.complete(3), 3, node -> 0, seed, 20 * Clock.DELAY_NANOS);
+            0, Neighbourhoods.complete(3), 3, node -> 0, seed, 2 * Clock.DELAY_NANOS);
     plan.regions(1).forEach(world::defineEverywhere);
     List<Entry> decided = new ArrayList<>();
     for (int p = 1; p <= 3; p++) {
       Successive runs = new Successive(world.process(p));
+      runs.loses = () -> true; // So each is a root.
       HeapStore store = new HeapStore();
       store.listener =
           entry -> {

@@ -50,6 +50,9 @@ final class SequenceProgram implements Program {
   private @Nullable String wrong;
   private boolean hasProbed;
 
+  /** Of the messages. Their loss gives the tree several roots. */
+  private int quartersLost;
+
   private SequenceProgram(HybridRules rules) {
     this.rules = rules;
   }
@@ -89,6 +92,7 @@ final class SequenceProgram implements Program {
   public void define(Plan plan, Machine machine) {
     world = (SimWorld) machine;
     random = new SplittableRandom(plan.seed());
+    quartersLost = random.nextBoolean() ? 0 : random.nextInt(1, 5);
     int most = plan.processes();
     int[] since = new int[most + 1];
     for (int generation = 0, before = most; generation < PLANS; generation++) {
@@ -177,6 +181,7 @@ final class SequenceProgram implements Program {
       store.listener = this::stored;
       sequence = new HybridSequence(0, store, rules);
       runs = new Successive(process);
+      runs.loses = () -> !hasProbed && random.nextInt(4) < quartersLost;
     }
 
     /** The first to know a decision often pauses before it can tell the others. */

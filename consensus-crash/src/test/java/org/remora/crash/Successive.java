@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.remora.memory.Clock;
@@ -23,6 +24,9 @@ final class Successive {
   private final ProcessContext real;
   private final Map<Integer, Queue<Runnable>> lanes = new TreeMap<>();
   private int newest;
+
+  /** Whether the next message is lost. */
+  BooleanSupplier loses = () -> false;
 
   Successive(ProcessContext real) {
     this.real = real;
@@ -73,7 +77,9 @@ final class Successive {
       return new Links() {
         @Override
         public void send(int to, Value message) {
-          whileNewest(() -> links.send(to, message));
+          if (!loses.getAsBoolean()) {
+            whileNewest(() -> links.send(to, message));
+          }
         }
 
         @Override

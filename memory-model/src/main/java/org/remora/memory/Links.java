@@ -35,8 +35,9 @@ public interface Links {
   }
 
   /**
-   * For how many nanoseconds there has been no working connection to process {@code to}; 0 while there is
-   * one, and on backends without connections. This is only a hint: the process may be alive.
+   * For how many nanoseconds there has been no working connection to process {@code to}; 0 while
+   * there is one, and on backends without connections. This is only a hint: the process may be
+   * alive.
    */
   default long unreachableNanos(int to) {
     return 0;

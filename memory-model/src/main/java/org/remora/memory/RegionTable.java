@@ -39,8 +39,8 @@ public final class RegionTable {
 
   private final Enforcement enforcement;
 
-  /** Indexed by region id; replaced, under this object's lock, when it must grow. */
-  private volatile @Nullable State[] regions = new State[4];
+  /** In the order of their ids, which may be far apart. Replaced under this object's lock. */
+  private volatile State[] regions = {};
 
   /** An empty table that enforces permissions. */
   public RegionTable() {
@@ -58,16 +58,33 @@ public final class RegionTable {
    * @throws RegionConflictException if there is one of the same id
    */
   public synchronized void define(Region region) {
-    @Nullable State[] old = regions;
-    int id = region.id();
-    @Nullable State[] grown =
-        Arrays.copyOf(old, id < old.length ? old.length : Math.max(id + 1, 2 * old.length));
-    if (grown[id] != null) {
+    State[] old = regions;
+    int place = placeOf(old, region.id());
+    if (place < old.length && old[place].region.id() == region.id()) {
       throw new RegionConflictException(
-          "region " + id + " is defined already, under the name " + grown[id].region.name());
+          "region "
+              + region.id()
+              + " is defined already, under the name "
+              + old[place].region.name());
     }
-    grown[id] = new State(region);
+    State[] grown = Arrays.copyOf(old, old.length + 1);
+    System.arraycopy(old, place, grown, place + 1, old.length - place);
+    grown[place] = new State(region);
     regions = grown;
+  }
+
+  /** The number of regions with a lower id. */
+  private static int placeOf(State[] all, int id) {
+    int low = 0;
+    for (int high = all.length; low < high; ) {
+      int middle = (low + high) >>> 1;
+      if (all[middle].region.id() < id) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
   }
 
   /** Reads a register for {@code process}; null is a nak. */
@@ -417,12 +434,13 @@ public final class RegionTable {
   }
 
   private @Nullable State find(int region, int first, int count) {
-    @Nullable State[] current = regions;
-    if (region < 0 || region >= current.length) {
+    State[] current = regions;
+    int place = placeOf(current, region);
+    if (place == current.length) {
       return null;
     }
-    State state = current[region];
-    if (state == null
+    State state = current[place];
+    if (state.region.id() != region
         || first < 0
         || count < 1
         || count > state.region.registers()

@@ -9,6 +9,7 @@ import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Backoff;
 import org.remora.memory.remote.LinkChannels;
+import org.remora.memory.remote.LinkDemand;
 import org.remora.memory.remote.LinkOutbox;
 import org.remora.memory.remote.LinkOwner;
 import org.remora.socket.wire.ClientHandshake;
@@ -37,6 +38,7 @@ final class LinkSender implements Network.Ticking {
   Destination destination;
   private boolean isDisconnected;
   private final LinkOutbox outbox;
+  private final LinkDemand demand;
   private final Backoff backoff;
   private @Nullable LinkConnection connection;
   private Clock.@Nullable Timer retry;
@@ -49,6 +51,7 @@ final class LinkSender implements Network.Ticking {
     this.to = to;
     destination = new Destination(endpoint, SILENCE_NANOS);
     outbox = new LinkOutbox(process.self(), to, process.linkBytesMax(), LOG::warn);
+    demand = new LinkDemand(process.linksOnDemand(), outbox);
     backoff = new Backoff(RETRY_NANOS_MIN, RETRY_NANOS_MAX, process.network().jitter::nextLong);
   }
 
@@ -69,6 +72,10 @@ final class LinkSender implements Network.Ticking {
     if (connection != null) {
       connection.close("the receiver has left this address", null);
     }
+    reconnect();
+  }
+
+  private void reconnect() {
     if (retry == null && process.remotes().hasBegun()) {
       connect();
     } else {
@@ -83,9 +90,12 @@ final class LinkSender implements Network.Ticking {
 
   long unreachableNanos() {
     LinkConnection now = connection;
-if (now == null || !now.open) { return process.loop().now() - lostAt; }
-// Earlier faults can raise the connection's timeout to 40 s. A leader behind a firewall must not stay that long.
-return Math.max(0, now.silentNanos() - SILENCE_NANOS);
+    if (now == null || !now.open) {
+      return process.loop().now() - lostAt;
+    }
+    // Earlier faults can raise the connection's timeout to 40 s. A leader behind a firewall must
+    // not stay that long.
+    return Math.max(0, now.silentNanos() - SILENCE_NANOS);
   }
 
   /**
@@ -105,6 +115,10 @@ return Math.max(0, now.silentNanos() - SILENCE_NANOS);
 
   void send(int channel, Value message) {
     if (!isDisconnected && outbox.add(channel, message)) {
+      if (process.linksOnDemand() && demand.sent(process.loop().now()) && connection == null) {
+        lostAt = process.loop().now();
+        reconnect();
+      }
       put();
     }
   }
@@ -138,7 +152,7 @@ return Math.max(0, now.silentNanos() - SILENCE_NANOS);
 
   private void connect() {
     retry = null;
-    if (connection != null || isDisconnected) {
+    if (connection != null || isDisconnected || !demand.connects(process.loop().now(), lostAt)) {
       return;
     }
     try {
@@ -175,7 +189,9 @@ return Math.max(0, now.silentNanos() - SILENCE_NANOS);
   @Override
   public void tick(long now) {
     LinkConnection open = connection;
-    if (open != null) {
+    if (open != null && demand.isIdle(process.loop().now()) && !open.isWaiting()) {
+      open.close("the link is idle", null);
+    } else if (open != null) {
       open.checkSilence(now);
     }
   }

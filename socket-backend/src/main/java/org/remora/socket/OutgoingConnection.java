@@ -60,9 +60,11 @@ abstract class OutgoingConnection extends Connection {
   }
 
   /** For how long an awaited answer has made no progress. */
-final long silentNanos() { return isWaiting() ? clock.now() - heardAt : 0; }
+  final long silentNanos() {
+    return isWaiting() ? clock.now() - heardAt : 0;
+  }
 
-/** Closes the connection if the other end has been silent for too long, or has moved. */
+  /** Closes the connection if the other end has been silent for too long, or has moved. */
   final void checkSilence(long now) {
     long limit = destination.timeout.nanos(now);
     if (!isWaiting()) {

@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
@@ -37,13 +39,13 @@ public final class SocketGuest extends ForwardingProcess implements Node {
   private final SocketProcess own;
   private final List<GuestCaller> callers = new ArrayList<>();
 
-  private SocketGuest(SocketProcess own, List<Endpoint> processes) {
+  private SocketGuest(SocketProcess own, List<Endpoint> processes, ProcessSet called) {
     super(own);
     this.own = own;
     for (Endpoint endpoint : processes) {
       callers.add(new GuestCaller(own, callers.size() + 1, endpoint));
     }
-    own.execute(() -> callers.forEach(GuestCaller::start));
+    own.execute(() -> called.stream().forEach(number -> callers.get(number - 1).start()));
   }
 
   /**
@@ -57,12 +59,25 @@ public final class SocketGuest extends ForwardingProcess implements Node {
   public static SocketGuest start(
       List<Endpoint> processes, Security security, @Nullable Signer signer, boolean callerRuns)
       throws IOException {
+    return start(processes, ProcessSet.all(processes.size()), security, signer, callerRuns);
+  }
+
+  /** As above, for a guest that connects only to those of the processes with these numbers. */
+  public static SocketGuest start(
+      List<Endpoint> processes,
+      ProcessSet called,
+      Security security,
+      @Nullable Signer signer,
+      boolean callerRuns)
+      throws IOException {
+    called.stream().forEach(number -> Objects.checkIndex(number - 1, processes.size()));
     var alone = new SocketProcess.Group(List.of(Endpoint.tcp("localhost", 0)), List.of());
     SocketProcess.Settings settings = SocketProcess.of(1, alone, security);
     if (signer != null) {
       settings.signer(signer);
     }
-    return new SocketGuest((callerRuns ? settings.callerRuns() : settings).start(null), processes);
+    return new SocketGuest(
+        (callerRuns ? settings.callerRuns() : settings).start(null), processes, called);
   }
 
   /**

@@ -431,6 +431,10 @@ public final class SocketProcess implements Node {
     return memories;
   }
 
+  boolean linksOnDemand() {
+    return settings.linksOnDemand;
+  }
+
   boolean hasLinks() {
     return settings.hasLinks;
   }
@@ -529,6 +533,7 @@ public final class SocketProcess implements Node {
     private @Nullable Signer signer;
     private @Nullable LogIdentity identity;
     private boolean callerRuns;
+    private boolean linksOnDemand;
     private ProcessSet used;
     private Endpoint bind;
     private EarlierRuns earlierRuns = EarlierRuns.UNKNOWN;
@@ -589,6 +594,15 @@ public final class SocketProcess implements Node {
      */
     public Settings identity(LogIdentity shared) {
       identity = Objects.requireNonNull(shared);
+      return this;
+    }
+
+    /**
+     * Connects to another process only from a message to it until 10 s after the last one. Messages
+     * to a process that is unreachable for that time are lost, so the algorithm must repeat them.
+     */
+    public Settings linksOnDemand() {
+      linksOnDemand = true;
       return this;
     }
 

@@ -116,6 +116,9 @@ public final class VerbsNode extends ForwardingProcess implements Node {
       throw e;
     }
     opened.set(links);
+    if (settings.linksOnDemand) {
+      links.connectOnDemand();
+    }
     VerbsNode node = new VerbsNode(process, links, group);
     links.onPeerAddress(node::learn);
     process.poll(links);
@@ -211,6 +214,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
     private @Nullable Signer signer;
     private @Nullable LogIdentity identity;
     private EarlierRuns earlierRuns = EarlierRuns.UNKNOWN;
+    private boolean linksOnDemand;
     private long epoch;
     private int hostsAfter;
     private ProcessSet used;
@@ -324,6 +328,15 @@ public final class VerbsNode extends ForwardingProcess implements Node {
      */
     public Settings identity(LogIdentity ofProcess) {
       identity = Objects.requireNonNull(ofProcess);
+      return this;
+    }
+
+    /**
+     * Connects to another process only from a message to it until 10 s after the last one. Messages
+     * to a process that is unreachable for that time are lost, so the algorithm must repeat them.
+     */
+    public Settings linksOnDemand() {
+      linksOnDemand = true;
       return this;
     }
 

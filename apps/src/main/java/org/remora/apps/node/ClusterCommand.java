@@ -3,6 +3,7 @@ package org.remora.apps.node;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.LossJson;
 import org.remora.admin.text.JsonText;
@@ -90,7 +92,7 @@ public final class ClusterCommand implements Runnable {
   @Override
   public void run() {
     throw new BadInputException(
-        "an action is missing: propose, decisions, status or change; see --help");
+        "an action is missing: propose, decisions, status, change or accept-loss; see --help");
   }
 
   private Deployment files() {
@@ -140,13 +142,16 @@ public final class ClusterCommand implements Runnable {
   private static void write(Entry entry, JsonGenerator object) throws IOException {
     object.writeNumberField("index", entry.index());
     object.writeStringField("value", entry.changesPlan() ? null : entry.value().asText());
+    if (entry.isLost()) {
+      object.writeBooleanField("lost", true);
+    }
   }
 
   private static String line(Entry entry) {
     return "decision "
         + entry.index()
         + (entry.changesPlan()
-            ? " changes the plan"
+            ? (entry.isLost() ? " is lost" : " changes the plan")
             : ": " + entry.value().asText().replaceAll("\\p{Cc}", "?"));
   }
 
@@ -315,14 +320,7 @@ public final class ClusterCommand implements Runnable {
                           .formatted(entry.index(), after.generation(), after.nodes())));
           if (!arriving.isEmpty()) {
             Deployment all = files();
-            lines.add(
-                "  copy: "
-                    + String.join(
-                        " ",
-                        "" + all.plan(),
-                        "" + all.addresses(),
-                        "" + all.key(),
-                        "" + all.current()));
+            lines.add(toCopy(all));
             lines.add(
                 "  run:  remora node --plan "
                     + CommandLineText.quoted("" + all.plan())
@@ -337,6 +335,68 @@ public final class ClusterCommand implements Runnable {
                 LossJson.write("start", arriving, object);
               },
               lines);
+        });
+  }
+
+  private static String toCopy(Deployment all) {
+    return Stream.of(all.plan(), all.addresses(), all.key(), all.current(), all.inherited())
+        .filter(Files::exists)
+        .map(Path::toString)
+        .collect(Collectors.joining(" ", "  copy: ", ""));
+  }
+
+  @Command(
+      name = "accept-loss",
+      description =
+          "Gives a new cluster the decisions that the running nodes still have, after the loss of too many machines. It changes nothing at these nodes.",
+      footer = {"", "Examples:", "  remora cluster --plan plan.json accept-loss second.json"})
+  int acceptLoss(
+      @Parameters(
+              paramLabel = "NEW",
+              description = "The plan of the new cluster, after 'remora plan deploy'.")
+          Path next) {
+    Deployment heir = new Deployment(next);
+    var unused = heir.read();
+    if (heir.key()
+        .toAbsolutePath()
+        .normalize()
+        .equals(files().key().toAbsolutePath().normalize())) {
+      throw new BadInputException("the new cluster needs a plan with another name");
+    }
+    return ask(
+        "start the nodes that are left, and run this again",
+        first -> {
+          SparseCluster cluster = first.cluster();
+          SortedMap<Integer, NodeStatus> all;
+          try (SparseClient client = connect(cluster)) {
+            all = client.statuses();
+          }
+          if (all.values().stream().anyMatch(status -> status.health().serves())) {
+            throw new BadInputException(
+                "the cluster has all its decisions, and can go on; use 'change --replace' for lost machines");
+          }
+          ProcessSet running =
+              ProcessSet.of(all.keySet().stream().mapToInt(each -> each).toArray());
+          try (SparseClient client = cluster.client(running, Duration.ofSeconds(timeout))) {
+            List<Entry> entries = client.salvage();
+            heir.inherit(entries);
+            long lost = entries.stream().filter(Entry::isLost).count();
+            return print(
+                object -> {
+                  object.writeNumberField("nodes", all.size());
+                  object.writeNumberField("index", entries.size());
+                  object.writeNumberField("lost", lost);
+                  object.writeStringField("file", "" + heir.inherited());
+                },
+                List.of(
+                    "%s of %s nodes have answered. Of the first %s decisions %s are lost, and so are any later ones."
+                        .formatted(all.size(), cluster.nodes(), entries.size(), lost),
+                    "Stop all nodes of the old cluster for good. Then, for each node of the new one:",
+                    toCopy(heir),
+                    "  run:  remora node --plan "
+                        + CommandLineText.quoted("" + next)
+                        + " --number N"));
+          }
         });
   }
 }

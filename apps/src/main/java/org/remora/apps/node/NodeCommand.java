@@ -11,6 +11,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -70,6 +71,10 @@ import picocli.CommandLine.Spec;
 public final class NodeCommand implements Callable<Integer> {
   private static final Pattern RANGE = Pattern.compile("(\\d{1,9})(?:-(\\d{1,9}))?");
   private static final long REPORT_SECONDS = 10;
+
+  /** The processes that a node talks to beside its neighbours. An instance needs all. */
+  private static final int LINKS = 32;
+
   private static final int SECONDS_MAX = 999_999_999;
 
   /** A part of a node. */
@@ -149,7 +154,7 @@ public final class NodeCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Prints one JSON object for each start and decision.")
   private boolean json;
 
-  private final List<SparseNode> nodes = new ArrayList<>();
+  private final List<SparseNode> nodes = new CopyOnWriteArrayList<>();
 
   /** The decision of each node, once it is printed; empty unless an option asks for it. */
   private final List<CompletableFuture<Void>> decisions = new ArrayList<>();
@@ -245,7 +250,14 @@ public final class NodeCommand implements Callable<Integer> {
     for (int number : chosen) {
       int members = cluster.graph().size(number);
       files += only == Part.PROCESS || cluster.isOverRdma() ? 0 : members;
-      files += only == Part.MEMORY ? 0 : members + 2L * (cluster.nodes() - 1);
+      files +=
+          only == Part.MEMORY
+              ? 0
+              : members
+                  + 2L
+                      * Math.min(
+                          cluster.nodes() - 1,
+                          usesInstance() ? Integer.MAX_VALUE : members + LINKS);
     }
     OpenFiles.need(
         "these nodes",
@@ -292,7 +304,11 @@ public final class NodeCommand implements Callable<Integer> {
         }
         if (failure != null) {
           say("node " + nodes.get(i).number() + " has stopped: " + failure.getMessage());
-          return ExitCode.FAILS;
+          if (!nodes.get(i).hasLeft() || nodes.size() == 1 || usesInstance()) {
+            return ExitCode.FAILS;
+          }
+          nodes.remove(i).close(); // The others go on.
+          break;
         }
       }
       if (undecided != null) {

@@ -81,7 +81,10 @@ final class PlanDeployCommand extends PlanTask {
     } else {
       out.println("addresses  " + deployment.addresses() + " (" + cluster.nodes() + " nodes)");
       out.println("key        " + deployment.key() + " (keep it secret)");
-      out.println("start      remora node --plan " + file + " --number N");
+      out.println("start      remora node --plan " + file + " --number N --only memory");
+      out.println("           remora node --plan " + file + " --number N --only process");
+      out.println(
+          "           or the unit remora-node@N. The tolerance of crashes needs these two JVMs");
       out.println("use        remora cluster --plan " + file + " propose VALUE");
     }
     out.flush();

@@ -111,7 +111,7 @@ final class PlanText {
         "queue pairs at the busiest node: %d%s",
         plan.queuePairs().needed(plan.graph()),
         plan.queuePairs().budget() > 0 ? " of " + plan.queuePairs().budget() : "");
-    line(out, "TCP connections for messages at each node: %d", plan.messageConnections());
+    line(out, "TCP connections for messages at each node: %d at most", plan.messageConnections());
     printNotes(out, plan);
     line(out, "%.2f seconds", seconds);
   }

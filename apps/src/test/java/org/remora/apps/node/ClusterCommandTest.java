@@ -254,15 +254,16 @@ class ClusterCommandTest {
   /** Adds only a folder for the files, and Unix-domain sockets in place of fixed ports. */
   @Integration
   @Test
-  void theFirstCommandsOfTheManualRun(@TempDir Path empty) throws Exception {
-    String block = Files.readString(Path.of("../docs/SPARSE-CLUSTER.md")).split("```", -1)[1];
-    ExecutorService background = Executors.newSingleThreadExecutor();
+  void theCommandsOfTheManualRun(@TempDir Path empty) throws Exception {
+    String block = firstBlock("SPARSE-CLUSTER.md") + firstBlock("topology/sparse-changes.md");
+    ExecutorService background = Executors.newCachedThreadPool();
     StringBuilder printed = new StringBuilder();
     try {
       for (String line : block.strip().lines().toList()) {
         String command =
             line.replaceAll("^\\./remora | +#.*", "")
-                .replace("plan.json", empty.resolve("plan.json").toString());
+                .replaceAll("\\w+[.](json|data)", empty + "/$0")
+                .replace(Deployment.LOOPBACK, "unix:" + empty);
         if (command.endsWith(" &")) {
           var unused = background.submit(() -> Ran.remora(command.replace(" &", "")));
         } else {
@@ -276,7 +277,12 @@ class ClusterCommandTest {
       background.shutdownNow();
       assertThat(background.awaitTermination(60, SECONDS)).isTrue();
     }
-    assertThat(printed.toString()).containsSubsequence("decision 1: red", "node 1: ");
+    assertThat(printed.toString())
+        .containsSubsequence("decision 1: red", "node 1: ", "decision 4: blue");
+  }
+
+  private static String firstBlock(String page) throws IOException {
+    return Files.readString(Path.of("../docs", page)).split("```", -1)[1].stripLeading();
   }
 
   @Test
@@ -294,5 +300,40 @@ class ClusterCommandTest {
     assertThat(files.current()).doesNotExist();
     Files.writeString(files.current(), "edited by hand, and no plan");
     refused("status", 2, "plan.current: the plan is damaged");
+  }
+
+  @Integration
+  @Test
+  void aNewClusterGoesOnWithTheDecisionsThatAreLeft() throws Exception {
+    Deployment heir = new Deployment(ring("second.csv", 3));
+    var unused = heir.write("unix:" + folder);
+    start(1, 2, 3);
+    for (String value : List.of("a", "b", "c", "d", "e")) {
+      succeed("propose " + value);
+    }
+    awaitHealth(Health.DEGRADED, 1);
+    refused("accept-loss " + heir.plan(), 2, "can go on");
+    refused("accept-loss " + files.plan(), 2, "another name");
+    assertThat(decision(1, 5)).isEqualTo(Value.of("e"));
+
+    // All stores are lost. One memory is left, with the last decisions.
+    stop();
+    Files.delete(files.directory().resolve("node-1/decisions"));
+    start(1);
+    await("the memory's decisions").until(() -> nodes.get(1).status().get().decided() == 4);
+    assertThat(succeed("accept-loss " + heir.plan()))
+        .contains("1 of 5 nodes", "first 4 decisions", "second.inherited");
+
+    stop();
+    files = heir;
+    start(1, 2);
+    assertThat(succeed("propose f")).isEqualTo("decision 5: f");
+    assertThat(succeed("decisions")).contains("decision 1 is lost", "decision 4: d");
+    assertThatThrownBy(() -> heir.inherit(List.of())).hasMessageContaining("has run already");
+    stop();
+    Files.writeString(heir.inherited(), "x");
+    assertThatThrownBy(() -> start(1)).hasMessageContaining("is damaged");
+    Files.delete(heir.inherited());
+    assertThatThrownBy(() -> start(1)).hasMessageContaining("another graph or key");
   }
 }

@@ -2,24 +2,23 @@ package org.remora.crash.hybrid;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.HybridSequence;
 import org.remora.crash.HybridSequence.Entry;
 import org.remora.crash.HybridSequence.Plan;
 import org.remora.crash.HybridSequence.Store;
 import org.remora.memory.Links;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Spreads the decisions of a {@link SequenceProcess}, fills the gaps in its store, and compares
- * each decision that arrives with the stored one. A process asks all others when it starts, and
- * then one of them in turn: a driver may have crashed while it sent its decision.
+ * The decisions of a {@link SequenceProcess}. Fills the gaps in its store, compares each decision
+ * that arrives with the stored one, and finds out which ones most processes have.
  */
 final class DecisionExchange {
-  /** Asks for the last decision. */
+  /** Asks for the last decision. Only release 0.4 sends it. */
   private static final int HELLO = 3;
 
   /** Asks for the last decision, if it is later, and for those from an index on. */
@@ -27,9 +26,8 @@ final class DecisionExchange {
 
   private static final int DECISIONS = 5;
   private static final int ENTRIES_MAX = 128;
-  private static final int TIMEOUTS_PER_TURN = 5;
 
-  private final ProcessContext process;
+  private final int self;
   private final Links links;
   private final Plan plan;
   private final Entry beginning;
@@ -39,19 +37,25 @@ final class DecisionExchange {
   private Entry last;
   private int partner;
 
-  /** The first index of the last request for a gap; 0 for none. */
+  /** Most processes of this plan have stored all decisions up to this index. */
+  private long stable;
+
+  /** The processes below this one that have stored all decisions up to {@link #last}. */
+  private NodeSet holders = NodeSet.EMPTY;
+
+  /** The first index of this tick's last request for a gap; 0 for none. */
   private long wanted;
 
   /** {@code listener} runs when the store has got decisions. */
   DecisionExchange(
-      ProcessContext process,
+      int self,
       Links links,
       Plan plan,
       Entry beginning,
       Store store,
       HybridRules rules,
       Runnable listener) {
-    this.process = process;
+    this.self = self;
     this.links = links;
     this.plan = plan;
     this.beginning = beginning;
@@ -59,12 +63,7 @@ final class DecisionExchange {
     this.rules = rules;
     this.listener = listener;
     last = store.last() == 0 ? beginning : Objects.requireNonNull(store.get(store.last()));
-    partner = process.self();
-  }
-
-  void start() {
-    links.broadcast(last.put(new ValueWriter().putByte(HELLO)).toValue());
-    process.clock().after(TIMEOUTS_PER_TURN * plan.timeoutNanos(), this::takeTurn);
+    partner = self;
   }
 
   /** The decision with the highest index. Earlier ones may be missing. */
@@ -72,54 +71,116 @@ final class DecisionExchange {
     return last;
   }
 
-  private void takeTurn() {
-    int processes = plan.graph().processes();
-    for (int tried = 0; tried < processes; tried++) {
-      partner = partner % processes + 1;
-      if (partner != process.self() && links.unreachableNanos(partner) == 0) {
-        want(partner);
-        break;
-      }
-    }
-    process.clock().after(TIMEOUTS_PER_TURN * plan.timeoutNanos(), this::takeTurn);
+  long complete() {
+    return store.complete();
   }
 
-  private void want(int from) {
+  long stable() {
+    return stable < last.index() && rules.isStable(holders().size(), plan.graph().processes())
+        ? last.index()
+        : stable;
+  }
+
+  void raiseStable(long index) {
+    stable = Math.max(stable, index);
+  }
+
+  /**
+   * As the field, with this process. It is a set, because a process may report through two parents.
+   */
+  NodeSet holders() {
+    boolean holds = store.complete() == last.index() || !rules.holdsOnlyWithoutGaps();
+    return holds ? holders.union(NodeSet.of(self)) : holders;
+  }
+
+  /** Notes processes that have stored all decisions up to an index. */
+  void addHolders(long index, NodeSet more) {
+    if (index == last.index()) {
+      holders = holders.union(more);
+    }
+  }
+
+  /** The {@link Vote#tail} for the next index; empty if it is too long, or has a gap here. */
+  List<Entry> tail() {
+    List<Entry> tail = new ArrayList<>();
+    int bytes = 0;
+    for (long index = Math.min(stable() + 1, last.index()); index <= last.index(); index++) {
+      Entry entry = get(index);
+      if (entry == null) {
+        return List.of();
+      }
+      bytes += Entry.BYTES_MAX - HybridSequence.VALUE_BYTES_MAX + entry.value().length();
+      if (bytes > HybridSequence.UNSTORED_BYTES_MAX) {
+        return List.of();
+      }
+      tail.add(entry);
+    }
+    return tail;
+  }
+
+  private @Nullable Entry get(long index) {
+    return index == last.index() ? last : index == 0 ? beginning : store.get(index);
+  }
+
+  /** Lets a lost request be repeated. If {@code searches}, asks the next process of the cluster. */
+  void tick(boolean searches) {
+    wanted = 0;
+    if (searches) {
+      partner = partner % plan.graph().processes() + 1;
+      compareWith(partner);
+    }
+  }
+
+  /** Shows the last decision to a process, and asks it for the missing and later ones. */
+  void compareWith(int from) {
     long first = store.complete() + 1;
     wanted = first < last.index() ? first : 0;
     links.send(from, last.put(new ValueWriter().putByte(WANT)).putLong(first).toValue());
   }
 
-  /** Stores a decision of this process, and then sends it to all. */
-  void decide(Entry entry) {
-    learn(process.self(), List.of(entry));
-    links.broadcast(entry.put(new ValueWriter().putByte(DECISIONS)).toValue());
+  /** A process has this last decision, and all up to an index. */
+  void shown(int from, Entry itsLast, long complete) {
+    learn(from, List.of(itsLast));
+    if (complete > store.complete() && store.complete() >= wanted) {
+      compareWith(from);
+    }
   }
 
-  /** Sends the last decision to one process. */
-  void tell(int to) {
-    links.send(to, last.put(new ValueWriter().putByte(DECISIONS)).toValue());
+  /**
+   * Takes the decisions in a vote. Of the known ones it compares only the last, to spare the disk.
+   */
+  void learn(int from, Vote vote) {
+    long first = Math.min(store.complete() + 1, vote.previous().index());
+    learn(from, vote.tail().stream().filter(entry -> entry.index() >= first).toList());
+    // Safety: a majority of another plan may be a minority of this one.
+    if (vote.previous().plan() == plan.id()) {
+      raiseStable(vote.stable());
+    }
   }
 
   /** Takes decisions that a process has shown, and asks it for those that are missing before. */
   void learn(int from, List<Entry> entries) {
-    Map<Long, Entry> unknown = new TreeMap<>();
+    TreeMap<Long, Entry> unknown = new TreeMap<>();
     for (Entry entry : entries) {
       long index = entry.index();
-      Entry own = index == last.index() ? last : index == 0 ? beginning : store.get(index);
+      Entry own = get(index);
       if (own == null) {
         unknown.put(index, entry);
       } else if (!own.equals(entry) && rules.stopsAtAnotherDecision()) {
-        throw conflict("decision " + index, process.self(), from);
+        throw conflict("decision " + index, self, from);
       }
     }
     if (unknown.isEmpty()) {
       return;
     }
+    raiseStable(stable()); // The holders are about to be outdated.
     store.add(List.copyOf(unknown.values()));
-    unknown.values().forEach(entry -> last = entry.index() > last.index() ? entry : last);
-    if (store.complete() < last.index() && store.complete() >= wanted && from != process.self()) {
-      want(from);
+    if (unknown.lastKey() > last.index()) {
+      last = unknown.lastEntry().getValue();
+      holders = NodeSet.EMPTY;
+    }
+    if (store.complete() < last.index() && store.complete() >= wanted && from != self) {
+      compareWith(from);
     }
     listener.run();
   }
@@ -131,8 +192,8 @@ final class DecisionExchange {
             .formatted(decision, self, other == self ? "a memory" : "node " + other));
   }
 
-  /** Handles a message after its kind. Returns whether its sender has just started. */
-  boolean received(int from, int kind, ValueReader in) {
+  /** Handles a message after its kind. */
+  void received(int from, int kind, ValueReader in) {
     if (kind == DECISIONS) {
       List<Entry> entries = new ArrayList<>();
       while (!in.isAtEnd()) {
@@ -148,7 +209,6 @@ final class DecisionExchange {
           kind == WANT ? ENTRIES_MAX : 0);
       learn(from, List.of(shown));
     }
-    return kind == HELLO;
   }
 
   private void answer(int to, long shown, long first, int most) {

@@ -142,4 +142,27 @@ public class HybridRules implements RightToVote.Rule {
   public boolean stopsAtAnotherDecision() {
     return true;
   }
+
+  /**
+   * Whether each writer has registers of its own. A late write could otherwise destroy a cast vote.
+   */
+  public boolean keepsSeatsApart() {
+    return true;
+  }
+
+  /**
+   * Whether decisions that so many of all processes have stored may leave the memories: only if
+   * these are a majority. Fewer machines may all be lost.
+   */
+  public boolean isStable(int holders, int all) {
+    return 2L * holders > all;
+  }
+
+  /**
+   * Whether a process counts as a holder only without a gap. Its last decision does not stand for
+   * the earlier ones.
+   */
+  public boolean holdsOnlyWithoutGaps() {
+    return true;
+  }
 }

@@ -1,8 +1,12 @@
 package org.remora.crash.hybrid;
 
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.HybridSequence.Entry;
+import org.remora.crash.HybridSequence.Store;
 import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
 
 /** A value, or a change of plan, that waits at a {@link SequenceProcess} for its decision. */
 public final class Proposal {
@@ -16,6 +20,9 @@ public final class Proposal {
 
   /** No decision up to this index is this proposal. Valid once there is an id. */
   long checked;
+
+  /** The last index when this became the first proposal of its process; −1 before. */
+  long since = -1;
 
   /** A value, or with ⊥ a change between two plans. */
   public Proposal(Value value, long fromPlan, long toPlan) {
@@ -37,5 +44,35 @@ public final class Proposal {
   /** Completes with the decision. */
   public CompletableFuture<Entry> decided() {
     return decided;
+  }
+
+  /** The decision of this proposal, if the store has it and those before it. */
+  @Nullable Entry decisionIn(Store store) {
+    Entry entry = id == 0 ? null : store.get(checked + 1);
+    while (entry != null && entry.id() != id) {
+      checked++;
+      entry = store.get(checked + 1);
+    }
+    return entry;
+  }
+
+  /** Whether this may follow a decision. A change needs the plan that it is based on. */
+  boolean fits(Entry last) {
+    return !value.isBottom() || fromPlan == last.plan();
+  }
+
+  void put(ValueWriter out) {
+    out.putValue(value)
+        .putLong(fromPlan)
+        .putLong(toPlan)
+        .putLong(id)
+        .putLong(checked)
+        .putLong(since);
+  }
+
+  static Proposal take(ValueReader in) {
+    Proposal copy = new Proposal(in.takeValue(), in.takeLong(), in.takeLong());
+    copy.named(in.takeLong(), in.takeLong()).since = in.takeLong();
+    return copy;
   }
 }

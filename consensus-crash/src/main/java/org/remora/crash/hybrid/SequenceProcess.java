@@ -1,39 +1,37 @@
 package org.remora.crash.hybrid;
 
 import java.util.ArrayList;
-import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.HybridSequence.Entry;
 import org.remora.crash.HybridSequence.Plan;
 import org.remora.crash.HybridSequence.Store;
-import org.remora.memory.Clock;
+import org.remora.crash.HybridSequence.View;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.Value;
-import org.remora.memory.ValueReader;
-import org.remora.memory.ValueWriter;
 
 /**
  * The rounds of {@link HybridBenOr} for a sequence of decisions. It differs in three ways. A memory
  * keeps only its latest vote ({@link VoteCell}). A process that sees a vote of a later phase skips
- * to that phase. And votes go only to the processes that have asked, the <i>drivers</i>, so a
- * decision with one driver costs 5n messages.
+ * to that phase. And only the root of a tree counts the votes ({@link Relay}), so a decision costs
+ * 5n messages.
  *
  * <pre>
- * a process with a proposal, or with a decision that is overdue, drives v = (index, phase, entry):
- *   send ASK(v) to all; wait for votes of that phase on behalf of more than n/2 nodes
+ * each process: report the oldest proposal of the subtree to the parent
+ *   on any vote of a later phase or index: adopt it as v, and send it to the children
+ *   offer v to the own memory, or to all of N[p] if the root has had to wait
+ *   report the votes of these memories and of the subtree, and who has stored all decisions
+ * the root: if most processes have stored all decisions, stable ← the last index
+ *   without a v: v ← (phase 0, the oldest proposal, the decisions after stable), if these fit
+ *   wait for votes of that phase on behalf of more than n/2 nodes
  *   phase R: x ← the entry with a majority, else "?" with the entry that the coin ranks first
- *   phase P: if a majority is for the same x ≠ "?", decide x, and send it to all
+ *   phase P: if a majority is for the same x ≠ "?", decide x
  *            else begin the next round with some x ≠ "?", or else with the coin's first entry
- * on ASK(v): offer v to the own memory, or to all of N[p] if the driver has had to wait;
- *            send the votes of these memories to the driver
- * on any vote of a later phase or index: adopt it as v
  * </pre>
  *
  * <p>Agreement. (1) A node casts at most one vote in each phase. (2) So at most one entry has a
@@ -41,56 +39,59 @@ import org.remora.memory.ValueWriter;
  * first phase was computed from a majority of the phase before, or is a copy of such a vote. If a
  * process decides x in some round, each majority of that phase P has a vote for x. So all votes of
  * later phases are for x. No step depends on the state of a process, so a restart needs no record.
+ * None depends on the number of roots either.
  *
  * <p>Plans. Each vote carries the previous decision, which names the plan. A process offers and
  * counts only votes of its own plan. So all majorities of one index are those of one set of nodes.
+ * The stable index begins at 0 in each plan.
  *
- * <p>Termination. Let more than n/2 nodes be represented. Every process that knows of an undecided
- * index drives it in the end. The drivers learn the highest phase from each other and from the
- * memories, and each represented node votes there, unless a later phase has begun. A round without
- * a majority in phase R drops the entry that the coin ranks last. In a round with a majority for x,
- * every driver sees x, and all continue with x if the coin ranks it first. So the drivers come to
- * one entry with probability 1, and the next round decides.
+ * <p>Durability. Let L be the highest decided index. (1) Most memories have voted for L, and tags
+ * only grow, so each majority of the memories has a vote v of the index L or L + 1. (2) The tail of
+ * v has all decisions after its stable index, except perhaps L. By agreement, going on from v
+ * decides L again. (3) The earlier decisions are in the stores of most processes. So no minority of
+ * lost machines takes a decision with it. Processes keep reading their memories, and so find v.
  *
- * <p>Overwriting loses no decision that the next one needs, because votes carry it. Earlier ones
- * are only in the stores ({@link DecisionExchange}).
+ * <p>Termination. Let more than n/2 nodes be represented, and the network be timely. Then the live
+ * processes form one tree, which spreads all their decisions and their highest phase. Each
+ * represented node votes there. The root alone begins the next phases, each with one entry, so the
+ * next round decides. While there are several roots, the shared coin lets them come to one entry.
+ * If the tail is full, the root waits until most processes run.
+ *
+ * <p>Fairness. A proposal's age is the last index at the time when it became the first of its
+ * process. Each relay passes on the oldest one. So once it has reached the root, each other process
+ * gets at most one decision before it. The next proposal of a relay may miss one decision on its
+ * way, so a wait lasts up to 2n decisions.
  */
 public final class SequenceProcess {
   private static final int CHANNEL = 0;
-  private static final int ASK = 1;
-  private static final int VOTES = 2;
 
-  /** The intervals between repeated requests double up to so many timeouts. */
-  private static final int TIMEOUTS_MAX = 32;
+  /** After a phase of so many ticks, all processes vote for their neighbours too. */
+  private static final int OVERDUE_TICKS = 2;
 
-  /** After a timeout, a driver asks for all neighbours' votes for so many decisions. */
+  /** They do that for so many decisions. */
   private static final int WIDE_DECISIONS = 64;
+
+  final HybridRules rules;
+
+  /** The votes in the phase of {@link #current}. */
+  final Tally tally;
+
+  /** The vote that this process offers; null unless it knows of an undecided index of its plan. */
+  @Nullable Vote current;
+
+  long wideUntil;
 
   private final ProcessContext process;
   private final Plan plan;
   private final Store store;
   private final Proposals proposals;
-  private final HybridRules rules;
   private final Links links;
   private final DecisionExchange decisions;
+  private final Relay relay;
   private final List<VoteCell> cells = new ArrayList<>();
 
-  /** The vote that this process offers; null unless it knows of an undecided index of its plan. */
-  private @Nullable Vote current;
-
-  private boolean drives;
-
-  /** By node, its vote in the phase of {@link #current}. Only a driver counts. */
-  private final Map<Integer, Vote> tally = new TreeMap<>();
-
-  /** The drivers of the current index, and the nodes whose votes they have not been sent. */
-  private final BitSet drivers = new BitSet();
-
-  private final BitSet unsent = new BitSet();
-  private long wideUntil;
-  private int timeouts;
-  private Clock.@Nullable Timer overdue;
-  private Clock.@Nullable Timer gathering;
+  private int ticksOfPhase;
+  private int nextToRead;
 
   /** The part of one process under one plan; it does nothing before {@link #start}. */
   public SequenceProcess(
@@ -105,93 +106,146 @@ public final class SequenceProcess {
     this.store = store;
     this.proposals = proposals;
     this.rules = rules;
+    tally = new Tally(rules);
     links = process.links(CHANNEL, message -> "sequence " + message.byteAt(0));
-    decisions = new DecisionExchange(process, links, plan, beginning, store, rules, this::learned);
+    decisions =
+        new DecisionExchange(process.self(), links, plan, beginning, store, rules, this::learned);
+    relay = new Relay(this, decisions, process, links, plan);
+    Map<Integer, VoteRegions> byMachine = new HashMap<>();
     for (int i = 0; i < plan.graph().size(process.self()); i++) {
       int node = plan.graph().member(process.self(), i);
+      VoteRegions regions =
+          byMachine.computeIfAbsent(
+              plan.machines().applyAsInt(node),
+              machine -> VoteRegions.of(machine, plan.capacity()));
       cells.add(
           new VoteCell(
-              process.memory(node),
-              plan.regions(node),
-              process.self(),
-              rules,
-              vote -> found(node, vote)));
+              process.memory(node), regions, process.self(), rules, vote -> found(node, vote)));
     }
   }
 
   /** Begins, on the event loop. */
   public void start() {
-    links.onReceive(this::received);
-    decisions.start();
-    // If all processes have restarted, only the memories know of the last decision.
-    cells.forEach(cell -> cell.offer(null));
-    propose();
+    links.onReceive(
+        (from, message) -> {
+          relay.received(from, message);
+          advance();
+        });
+    relay.start();
+    // If all processes have restarted, only the memories may know of the last decisions.
+    cells.forEach(VoteCell::refresh);
+    process.clock().after(plan.timeoutNanos(), this::tick);
+    answerProposals();
   }
 
   /** Looks at the proposals soon. Any thread may call this. */
   public void wake() {
-    process.execute(this::propose);
+    process.execute(this::answerProposals);
+  }
+
+  /** The state of the cluster, as far as this process knows it. On the event loop. */
+  public View view() {
+    return new View(
+        relay.processes(), relay.voters(), current != null || !decisions.tail().isEmpty());
+  }
+
+  /** This process alone. */
+  RelayTree.Census census() {
+    return new RelayTree.Census(
+        NodeSet.of(process.self()),
+        NodeSet.of(cells.stream().filter(VoteCell::isReachable).mapToInt(VoteCell::node)));
+  }
+
+  private void tick() {
+    process.clock().after(plan.timeoutNanos(), this::tick);
+    relay.tick();
+    boolean beats = relay.tree.beats();
+    boolean canDecide = isMajority(relay.voters());
+    // The missing processes may run another plan, and then have a tree of their own.
+    decisions.tick(
+        relay.tree.isRoot()
+            && relay.processes() < plan.graph().processes()
+            && (beats || !canDecide));
+    if (current != null && ++ticksOfPhase >= OVERDUE_TICKS && relay.tree.isRoot() && canDecide) {
+      widen(current.entry().index() + WIDE_DECISIONS);
+    }
+    if (beats) {
+      offer(); // A memory may have refused the last one.
+      // A process that was cut off from this one may have decided, and be lost since.
+      nextToRead = (nextToRead + 1) % cells.size();
+      cells.get(nextToRead).refresh();
+    }
+    advance();
   }
 
   private boolean isOwnPlan(Entry previous) {
     return previous.plan() == plan.id() || !rules.votesOnlyInItsPlan();
   }
 
+  private boolean isMajority(int nodes) {
+    return rules.isMajority(nodes, plan.graph().processes());
+  }
+
   // Proposals.
 
-  private void propose() {
+  private void answerProposals() {
     List<Runnable> answers = new ArrayList<>();
     proposals.removeIf(proposal -> isSettled(proposal, answers));
     answers.forEach(Runnable::run);
-    Entry last = decisions.last();
     Proposal next = proposals.first();
-    if (next == null || current != null || !isOwnPlan(last)) {
-      return;
+    if (next != null && next.since < 0 && isOwnPlan(decisions.last())) {
+      next.since = decisions.last().index();
+      if (next.id == 0) {
+        next.named(
+            next.value.isBottom()
+                ? next.toPlan | 1L << 63
+                : 1 + process.nonceBelow(Long.MAX_VALUE - 1),
+            next.since);
+      }
     }
-    if (next.id == 0) {
-      long id =
-          next.value.isBottom()
-              ? next.toPlan | 1L << 63
-              : 1 + process.nonceBelow(Long.MAX_VALUE - 1);
-      next.named(id, last.index());
-    }
-    // A decision that is missing here may be this proposal.
-    if (next.checked == last.index() || !rules.proposesOnlyWithoutGaps()) {
-      long after = next.value.isBottom() ? next.toPlan : last.plan();
-      drives = true;
-      adopt(new Vote(last, 0, false, new Entry(last.index() + 1, after, next.id, next.value)));
-    }
+    advance();
   }
 
   private boolean isSettled(Proposal proposal, List<Runnable> answers) {
-    while (proposal.id != 0) {
-      Entry entry = store.get(proposal.checked + 1);
-      if (entry == null) {
-        break;
-      } else if (entry.id() == proposal.id) {
-        answers.add(() -> proposal.decided().complete(entry));
-        return true;
-      }
-      proposal.checked++;
-    }
+    Entry entry = proposal.decisionIn(store);
     Entry last = decisions.last();
-    if (proposal.value.isBottom()
-        && proposal.fromPlan != last.plan()
-        && (proposal.id == 0 || proposal.checked == last.index())) {
+    if (entry != null) {
+      return answers.add(() -> proposal.decided().complete(entry));
+    } else if (!proposal.fits(last) && (proposal.id == 0 || proposal.checked == last.index())) {
       IllegalStateException why = new IllegalStateException("another change of plan came first");
-      answers.add(() -> proposal.decided().completeExceptionally(why));
-      return true;
+      return answers.add(() -> proposal.decided().completeExceptionally(why));
     }
     return false;
   }
 
+  /** The proposal of this subtree that is to be the next decision; null for none. */
+  @Nullable Proposal oldestProposal() {
+    Proposal oldest = older(null, proposals.first());
+    for (RelayTree.Child child : relay.tree.children.values()) {
+      if (child.proposal != null && child.proposal.decisionIn(store) != null) {
+        child.proposal = null;
+      }
+      oldest = older(oldest, child.proposal);
+    }
+    return oldest;
+  }
+
+  private @Nullable Proposal older(@Nullable Proposal oldest, @Nullable Proposal other) {
+    if (other == null
+        || other.since < 0
+        || other.decisionIn(store) != null
+        || !other.fits(decisions.last())) {
+      return oldest;
+    }
+    // A decision that is missing here may be this proposal.
+    boolean isOpen = other.checked == decisions.last().index() || !rules.proposesOnlyWithoutGaps();
+    return isOpen && (oldest == null || other.since < oldest.since) ? other : oldest;
+  }
+
   private void learned() {
     if (current != null && current.entry().index() <= decisions.last().index()) {
-      drivers.clear();
       current = null;
-      drives = false;
       tally.clear();
-      cancelOverdue();
     }
     if (proposals.size() > 0) {
       wake();
@@ -200,91 +254,77 @@ public final class SequenceProcess {
 
   // The rounds.
 
+  /** The tag of {@link #current}; 0 without one. */
+  long tag() {
+    return current == null ? 0 : current.tag();
+  }
+
+  /** Takes the root's steps, and passes on all news. It ends each event. */
+  private void advance() {
+    if (relay.tree.isRoot()) {
+      if (current != null && isMajority(tally.size())) {
+        endPhase(current);
+      }
+      if (current == null) {
+        begin();
+      }
+    }
+    relay.flush();
+  }
+
+  private void begin() {
+    Entry last = decisions.last();
+    Proposal next = isOwnPlan(last) ? oldestProposal() : null;
+    List<Entry> tail = next == null ? List.of() : decisions.tail();
+    if (next != null && !tail.isEmpty()) {
+      long after = next.value.isBottom() ? next.toPlan : last.plan();
+      adopt(
+          new Vote(
+              decisions.stable(),
+              tail,
+              0,
+              false,
+              new Entry(last.index() + 1, after, next.id, next.value)));
+    }
+  }
+
   /** Learns what a vote shows. Returns whether it is of the current phase then. */
-  private boolean see(int from, Vote vote) {
-    decisions.learn(from, List.of(vote.previous()));
+  boolean see(int from, Vote vote) {
+    decisions.learn(from, vote);
     if (vote.entry().index() <= decisions.last().index() || !isOwnPlan(vote.previous())) {
       return false;
     }
-    if (current == null || vote.tag() > current.tag()) {
+    if (vote.tag() > tag()) {
       adopt(vote);
     }
-    return vote.tag() == Objects.requireNonNull(current).tag();
+    return vote.tag() == tag();
   }
 
   private void adopt(Vote vote) {
     current = vote;
     tally.clear();
-    timeouts = 0;
-    watch();
-    if (drives) {
-      links.broadcast(ask(vote));
-    }
+    ticksOfPhase = 0;
+    offer();
   }
 
-  private Value ask(Vote vote) {
-    boolean isWide = vote.entry().index() <= wideUntil;
-    return vote.put(new ValueWriter().putByte(ASK).putByte(isWide ? 1 : 0)).toValue();
-  }
-
-  /** The others wait longer than the driver, each for another time, so that few take over. */
-  private void watch() {
-    cancelOverdue();
-    long nanos = plan.timeoutNanos() * Math.min(TIMEOUTS_MAX, 1L << Math.min(timeouts, 30));
-    long turn = nanos * 4 * process.self() / plan.graph().processes();
-    overdue = process.clock().after(drives ? nanos : 3 * nanos + turn, this::expired);
-  }
-
-  private void cancelOverdue() {
-    if (overdue != null) {
-      overdue.cancel();
-      overdue = null;
-    }
-  }
-
-  private void expired() {
-    Vote vote = Objects.requireNonNull(current);
-    timeouts++;
-    drives = true;
-    wideUntil = vote.entry().index() + WIDE_DECISIONS;
-    watch();
-    links.broadcast(ask(vote));
-  }
-
-  private void count(Vote vote, List<Integer> nodes) {
-    nodes.forEach(node -> tally.put(rules.countsProcesses() ? node : -tally.size(), vote));
-    if (!isMajority(tally.size())) {
-      return;
-    }
+  private void endPhase(Vote vote) {
     boolean isR = vote.phase() % 2 == 0;
-    Map<Entry, Integer> counts = new LinkedHashMap<>();
-    tally.values().stream()
-        .filter(each -> isR || each.confirmed())
-        .forEach(each -> counts.merge(each.entry(), 1, Integer::sum));
+    Map<Entry, Integer> counts = tally.counts(!isR);
     Entry most = counts.keySet().stream().max(Comparator.comparing(counts::get)).orElse(null);
     boolean hasMajority = most != null && isMajority(counts.getOrDefault(most, 0));
     if (most != null && hasMajority && (!isR || !rules.confirmsMajorities())) {
-      decisions.decide(most);
-    } else if (vote.phase() + 1 == 1 << Vote.PHASE_BITS) {
-      throw new IllegalStateException("no decision in " + (vote.phase() + 1) / 2 + " rounds");
+      decisions.learn(process.self(), List.of(most));
     } else {
       boolean keeps = isR ? hasMajority : rules.adoptsConfirmed();
-      Entry next = most != null && keeps ? most : coin(vote);
-      adopt(new Vote(vote.previous(), vote.phase() + 1, isR && hasMajority, next));
+      adopt(vote.next(isR && hasMajority, most != null && keeps ? most : coin(vote)));
     }
-  }
-
-  private boolean isMajority(int nodes) {
-    return rules.isMajority(nodes, plan.graph().processes());
   }
 
   /** The counted entry that ranks first in this round. All processes rank alike. */
   private Entry coin(Vote vote) {
     long salt = mix(plan.coin() ^ mix(vote.tag() / 2));
-    return tally.values().stream()
-        .map(Vote::entry)
-        .max(Comparator.comparingLong(entry -> mix(salt ^ entry.id())))
-        .orElseThrow();
+    return Collections.max(
+        tally.counts(false).keySet(), Comparator.comparingLong(entry -> mix(salt ^ entry.id())));
   }
 
   /** The finaliser of SplitMix64, after a step of its sequence. */
@@ -297,75 +337,36 @@ public final class SequenceProcess {
 
   // Votes on behalf of the neighbours.
 
-  private void asked(int driver, boolean isWide, Vote vote) {
-    see(driver, vote);
-    Vote offered = current;
-    if (offered == null || offered.entry().index() > vote.entry().index()) {
-      decisions.tell(driver);
-      return;
+  /** Votes for all neighbours, up to this index. */
+  void widen(long until) {
+    if (until > wideUntil) {
+      wideUntil = until;
+      offer();
     }
-    drivers.set(driver);
+  }
+
+  private boolean isAsked(VoteCell cell) {
+    return current != null
+        && (current.entry().index() <= wideUntil || cell.node() == process.self());
+  }
+
+  private void offer() {
     for (VoteCell cell : cells) {
-      if (isWide || cell.node() == process.self()) {
-        cell.offer(offered);
+      if (isAsked(cell)) {
+        cell.offer(Objects.requireNonNull(current));
       }
     }
-    send(driver, cells.stream().filter(cell -> !unsent.get(cell.node())).toList());
+  }
+
+  /** Whether this process expects no further vote of this phase from its memories. */
+  boolean hasVoted() {
+    return cells.stream().noneMatch(cell -> isAsked(cell) && cell.isBusy() && cell.isReachable());
   }
 
   private void found(int node, Vote vote) {
-    see(process.self(), vote);
-    unsent.set(node);
-    if (cells.stream().noneMatch(VoteCell::isBusy)) {
-      flush();
-    } else if (gathering == null) {
-      gathering = process.clock().after(plan.timeoutNanos() / 64, this::flush);
+    if (see(process.self(), vote)) {
+      tally.add(vote, node);
     }
-  }
-
-  private void flush() {
-    if (gathering != null) {
-      gathering.cancel();
-      gathering = null;
-    }
-    List<VoteCell> fresh = cells.stream().filter(cell -> unsent.get(cell.node())).toList();
-    unsent.clear();
-    drivers.stream().forEach(driver -> send(driver, fresh));
-  }
-
-  /** Sends the votes of the current phase. Equal votes share their bytes. */
-  private void send(int driver, List<VoteCell> from) {
-    Map<Vote, List<Integer>> nodes = new LinkedHashMap<>();
-    for (VoteCell cell : from) {
-      Vote vote = cell.known();
-      if (vote != null && current != null && vote.tag() == current.tag()) {
-        nodes.computeIfAbsent(vote, any -> new ArrayList<>()).add(cell.node());
-      }
-    }
-    nodes.forEach(
-        (vote, voters) -> {
-          ValueWriter out = vote.put(new ValueWriter().putByte(VOTES));
-          voters.forEach(out::putInt);
-          links.send(driver, out.toValue());
-        });
-  }
-
-  private void received(int from, Value message) {
-    ValueReader in = new ValueReader(message);
-    int kind = in.takeByte();
-    if (kind == ASK) {
-      asked(from, in.takeByte() == 1, Vote.take(in));
-    } else if (kind == VOTES) {
-      Vote vote = Vote.take(in);
-      List<Integer> nodes = new ArrayList<>();
-      while (!in.isAtEnd()) {
-        nodes.add(in.takeInt());
-      }
-      if (see(from, vote) && drives) {
-        count(vote, nodes);
-      }
-    } else if (decisions.received(from, kind, in) && drives && current != null) {
-      links.send(from, ask(current)); // That process has just started.
-    }
+    advance();
   }
 }

@@ -1,21 +1,19 @@
 package org.remora.crash.hybrid;
 
-import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
-import org.remora.memory.Permission;
-import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
  * One process's access to the vote of one node. The node's memory holds only its latest {@link
- * Vote}: a word has the vote's tag, and points to the register with its bytes. Each process owns
- * two such registers.
+ * Vote}: a word has the vote's tag, and points to the register with its bytes. Each writer owns two
+ * such registers, its <i>seat</i>. In a large cluster it claims one for good by compare-and-swap.
+ * Seat 0 is then that of the node's own process.
  *
  * <pre>
  * offer(v):
@@ -33,22 +31,19 @@ import org.remora.memory.ValueWriter;
  *
  * <p>At most one operation is in flight.
  */
-public final class VoteCell {
-  private static final int WRITER_BITS = 14;
+final class VoteCell {
+  private static final int REGISTER_BITS = 15;
 
-  /** The highest number of a process. */
-  public static final int WRITERS_MAX = (1 << WRITER_BITS) - 1;
-
-  private static final int REGISTER_BITS = WRITER_BITS + 1;
-
-  /** The regions of numbered instances have lower ids. */
-  private static final int FIRST_REGION = 2_000;
+  /**
+   * Marks a word of this format. To a process of release 0.4 it is a high tag, so that one cannot
+   * overwrite a vote's tail.
+   */
+  private static final long WITH_TAIL = 1L << 62;
 
   private static final long UNKNOWN = -1;
 
   private final Memory memory;
-  private final Region words;
-  private final Region records;
+  private final VoteRegions regions;
   private final int self;
   private final HybridRules rules;
   private final Consumer<Vote> listener;
@@ -62,24 +57,21 @@ public final class VoteCell {
   private @Nullable Vote offered;
   private boolean isBusy;
 
-  /** {@code listener} gets each vote that is found, if its tag is not below the offered one. */
+  /** This process's seat, or the next one that it tries to claim. */
+  private int seat;
+
+  private boolean hasSeat;
+
+  /** {@code listener} gets each vote that is found. */
   VoteCell(
-      Memory memory, List<Region> regions, int self, HybridRules rules, Consumer<Vote> listener) {
+      Memory memory, VoteRegions regions, int self, HybridRules rules, Consumer<Vote> listener) {
     this.memory = memory;
-    words = regions.get(0);
-    records = regions.get(1);
+    this.regions = regions;
+    hasSeat = regions.seats() == null || memory.number() == self;
+    seat = regions.seats() == null ? self - 1 : hasSeat ? 0 : 1;
     this.self = self;
     this.rules = rules;
     this.listener = listener;
-  }
-
-  /** The word and the registers of a node's memory on one machine. Every plan may use them. */
-  public static List<Region> regions(int machine, int capacity) {
-    Permission all = Permission.open(capacity);
-    int id = FIRST_REGION + 2 * machine;
-    return List.of(
-        Region.ofWords(id, "vote", 1, all, LegalChange.NEVER),
-        Region.of(id + 1, "votes", 2 * capacity, Vote.BYTES_MAX, all, LegalChange.NEVER));
   }
 
   int node() {
@@ -90,13 +82,19 @@ public final class VoteCell {
     return isBusy;
   }
 
-  /** The last vote that was found; null for none. */
-  @Nullable Vote known() {
-    return known;
+  boolean isReachable() {
+    return memory.isReachable();
   }
 
-  /** Makes this the node's vote, unless it has one of that or a later phase. Null only reads. */
-  void offer(@Nullable Vote vote) {
+  /** Looks for a vote that another process has cast. */
+  void refresh() {
+    if (!isBusy) {
+      readWord();
+    }
+  }
+
+  /** Makes this the node's vote, unless it has one of that or a later phase. */
+  void offer(Vote vote) {
     offered = vote;
     if (!isBusy) {
       step();
@@ -105,20 +103,58 @@ public final class VoteCell {
 
   private void step() {
     Vote vote = offered;
-    long tag = word >>> REGISTER_BITS;
     isBusy = true;
     if (word == UNKNOWN) {
-      memory.read(
-          words,
-          0,
-          (outcome, value) -> found(outcome, value.length() == Long.BYTES ? value.word() : 0));
-    } else if (vote != null && rules.replacesVote(tag, vote.tag())) {
-      write(vote);
+      readWord();
+    } else if (vote != null
+        && rules.replacesVote(tag(), vote.tag())
+        && 2 * seat < regions.votes().registers()) {
+      if (hasSeat) {
+        write(vote);
+      } else {
+        claim();
+      }
     } else if (word != 0 && known == null) {
-      memory.read(records, register(word), this::read);
+      memory.read(
+          hasTail() ? regions.votes() : Objects.requireNonNull(regions.earlier()),
+          register(word),
+          this::read);
     } else {
       isBusy = false;
     }
+  }
+
+  private void readWord() {
+    isBusy = true;
+    memory.read(
+        regions.word(),
+        0,
+        (outcome, value) -> found(outcome, value.length() == Long.BYTES ? value.word() : 0));
+  }
+
+  /** All runs of a process try the seats in one order, so a restart finds the same one. */
+  private void claim() {
+    requireSwaps();
+    memory.compareAndSwap(
+        Objects.requireNonNull(regions.seats()),
+        seat,
+        0,
+        self,
+        (outcome, owner) -> {
+          if (outcome == Outcome.ACK) {
+            hasSeat = owner == 0 || owner == self || !rules.keepsSeatsApart();
+            seat += hasSeat ? 0 : 1;
+          }
+          found(outcome, word);
+        });
+  }
+
+  private boolean hasTail() {
+    return (word & WITH_TAIL) != 0;
+  }
+
+  private long tag() {
+    return (word & ~WITH_TAIL) >>> REGISTER_BITS;
   }
 
   private static int register(long word) {
@@ -126,16 +162,16 @@ public final class VoteCell {
   }
 
   private void write(Vote vote) {
-    int first = 2 * (self - 1);
+    int first = 2 * seat;
     int register =
         word != 0 && register(word) == first && rules.alternatesRegisters() ? first + 1 : first;
     memory.write(
-        records,
+        regions.votes(),
         register,
         vote.put(new ValueWriter()).toValue(),
         outcome -> {
           if (outcome == Outcome.ACK) {
-            swap(vote, vote.tag() << REGISTER_BITS | register);
+            swap(vote, WITH_TAIL | vote.tag() << REGISTER_BITS | register);
           } else {
             found(outcome, word);
           }
@@ -145,7 +181,7 @@ public final class VoteCell {
   private void swap(Vote vote, long next) {
     requireSwaps();
     memory.compareAndSwap(
-        words,
+        regions.word(),
         0,
         word,
         next,
@@ -168,8 +204,8 @@ public final class VoteCell {
 
   private void found(Outcome outcome, long value) {
     if (outcome == Outcome.ACK || rules.readsAfterUnknownSwaps()) {
+      known = outcome == Outcome.ACK && value == word ? known : null;
       word = outcome == Outcome.ACK ? value : UNKNOWN;
-      known = null;
     }
     // A refusal comes from the memory of another plan or release. The next offer tries again.
     isBusy = false;
@@ -179,9 +215,9 @@ public final class VoteCell {
   }
 
   private void read(Outcome outcome, Value bytes) {
-    Vote vote =
-        outcome == Outcome.ACK && bytes.length() > 0 ? Vote.take(new ValueReader(bytes)) : null;
-    if (vote != null && (vote.tag() == word >>> REGISTER_BITS || !rules.checksRegisters())) {
+    ValueReader in = outcome == Outcome.ACK && bytes.length() > 0 ? new ValueReader(bytes) : null;
+    Vote vote = in == null ? null : hasTail() ? Vote.take(in) : Vote.takeEarlier(in);
+    if (vote != null && (vote.tag() == tag() || !rules.checksRegisters())) {
       finish(vote);
     } else {
       found(outcome, UNKNOWN); // The word has moved on, and the register is in use again.
@@ -190,10 +226,7 @@ public final class VoteCell {
 
   private void finish(Vote vote) {
     known = vote;
-    Vote wanted = offered;
     step();
-    if (wanted == null || vote.tag() >= wanted.tag()) {
-      listener.accept(vote);
-    }
+    listener.accept(vote);
   }
 }

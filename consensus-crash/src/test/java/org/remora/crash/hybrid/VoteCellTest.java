@@ -44,11 +44,14 @@ class VoteCellTest {
 
     long word;
     long ids;
+    final int capacity;
+    final Map<Integer, Long> seats = new HashMap<>();
     @Nullable String wrong;
 
     World(long seed, HybridRules rules) {
       random = new SplittableRandom(seed);
       this.rules = rules;
+      capacity = random.nextBoolean() ? WRITERS : 100_000;
       for (int writer = 0; writer < WRITERS; writer++) {
         restart(writer);
       }
@@ -59,7 +62,7 @@ class VoteCellTest {
       cells[writer] =
           new VoteCell(
               memory(writer),
-              VoteCell.regions(0, WRITERS),
+              VoteRegions.of(0, capacity),
               writer + 1,
               rules,
               vote -> wrong = vote.equals(cast.get(vote.tag())) ? wrong : "never cast: " + vote);
@@ -101,18 +104,25 @@ class VoteCellTest {
           pending.put(
               writer,
               how -> {
+                if (region.registers() > 1) {
+                  long owner = seats.getOrDefault(register, 0L);
+                  seats.put(register, owner == old && takesEffect(how) ? next : owner);
+                  done.completed(how, how == Outcome.ACK ? owner : 0);
+                  return;
+                }
                 long before = word;
                 if (before == old && takesEffect(how)) {
                   word = next;
-                  wrong =
-                      cast.put(word >>> REGISTER_BITS, pointedTo()) == null
-                          ? wrong
-                          : "a second vote";
+                  wrong = cast.put(tag(), pointedTo()) == null ? wrong : "a second vote";
                 }
                 done.completed(how, how == Outcome.ACK ? before : 0);
               });
         }
       };
+    }
+
+    long tag() {
+      return (int) (word >>> REGISTER_BITS);
     }
 
     Vote pointedTo() {
@@ -125,18 +135,21 @@ class VoteCellTest {
         int kind = random.nextInt(20);
         if (kind == 0) {
           restart(writer);
+        } else if (kind == 1) {
+          cells[writer].refresh();
         } else if (kind < 6) {
           Entry previous = new Entry(0, 0, 0, Value.BOTTOM);
           cells[writer].offer(
               new Vote(
-                  previous,
+                  0,
+                  List.of(previous),
                   step / 8 + random.nextInt(3),
                   false,
                   new Entry(1, 0, ++ids, Value.EMPTY)));
         } else if (pending.containsKey(writer)) {
           pending.remove(writer).accept(kind < 9 ? Outcome.UNKNOWN : Outcome.ACK);
         }
-        if (word != 0 && !pointedTo().equals(cast.get(word >>> REGISTER_BITS))) {
+        if (word != 0 && !pointedTo().equals(cast.get(tag()))) {
           wrong = "the word has lost its vote";
         }
       }
@@ -164,6 +177,14 @@ class VoteCellTest {
               @Override
               public boolean replacesVote(long tagInCell, long offered) {
                 return offered != tagInCell;
+              }
+            }),
+        Named.of(
+            "share seats",
+            new HybridRules() {
+              @Override
+              public boolean keepsSeatsApart() {
+                return false;
               }
             }),
         Named.of(

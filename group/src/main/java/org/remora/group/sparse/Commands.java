@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.remora.crash.HybridSequence;
 import org.remora.crash.HybridSequence.Entry;
 import org.remora.group.GroupException;
@@ -29,8 +30,9 @@ final class Commands {
   static final int PLAN = 4;
   static final int CHANGE = 5;
   static final int KNOWS = 6;
+  static final int SALVAGE = 7;
 
-  private static final int ENTRIES_MAX = 512;
+  static final int ENTRIES_MAX = 512;
 
   private final SparseNode node;
   private final NodeDirectory directory;
@@ -73,6 +75,14 @@ final class Commands {
         yield once(id, () -> sequence.propose(value, id, after)).thenApply(entry -> entry.put(out));
       }
       case DECISIONS -> completedFuture(entriesAfter(in.takeLong(), out));
+      case SALVAGE -> {
+        long after = in.takeLong();
+        LongStream.rangeClosed(after + 1, after + ENTRIES_MAX)
+            .mapToObj(decisions::get)
+            .filter(Objects::nonNull)
+            .forEach(entry -> entry.put(out));
+        yield completedFuture(out);
+      }
       case PLAN -> completedFuture(out.putValue(node.cluster().encode()));
       case CHANGE -> {
         SparseCluster next = node.cluster().decode(in.takeValue());

@@ -23,9 +23,12 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.HybridSequence.Entry;
 import org.remora.crash.Neighbourhoods;
 import org.remora.group.GroupException;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 import org.remora.socket.Endpoint;
 import org.remora.topology.BadGraphException;
 import org.remora.topology.CompactGraph;
@@ -140,7 +143,36 @@ public record Deployment(Path plan) {
       }
     }
     Neighbourhoods graph = file == null ? now.graph() : neighbourhoods(file.graph());
-    return now.next(graph, processes, memories, replaced).from(names, now.files().orElseThrow());
+    return now.next(graph, processes, memories, replaced)
+        .from(names, now.files().orElseThrow(), now.inherited());
+  }
+
+  /**
+   * The file that {@link #inherit} writes: {@code plan.inherited}. If it exists, every node and
+   * client needs it.
+   */
+  public Path inherited() {
+    return beside(".inherited");
+  }
+
+  /**
+   * Lets the cluster of these files begin with the decisions of another one. Nodes of that cluster,
+   * and nodes without the file, cannot connect to it.
+   *
+   * @param decisions from {@link SparseClient#salvage}
+   * @throws GroupException if the files cannot be read, or a node has started from them
+   */
+  public void inherit(List<Entry> decisions) throws IOException {
+    for (int i = 0; i < decisions.size(); i++) {
+      if (decisions.get(i).index() != i + 1) {
+        throw new IllegalArgumentException("the list lacks decision " + (i + 1));
+      }
+    }
+    if (read().generation() > 0 || Files.exists(starts()) || Files.exists(directory())) {
+      throw new GroupException(
+          "the cluster of " + plan + " has run already; deploy a plan with a new name");
+    }
+    InheritedDecisions.write(inherited(), decisions);
   }
 
   /** The folder that notes the first starts of nodes on this machine. */
@@ -361,7 +393,11 @@ public record Deployment(Path plan) {
     }
   }
 
-  private SparseCluster cluster(GraphFiles.GraphFile graph, List<Addresses> nodes, byte[] key) {
+  private SparseCluster cluster(GraphFiles.GraphFile graph, List<Addresses> nodes, byte[] secret) {
+    // Safety: a node without the inherited decisions would decide their indices again.
+    InheritedDecisions inherited = InheritedDecisions.read(inherited());
+    byte[] key =
+        new ValueWriter().putBytes(Value.of(secret)).putBytes(inherited.hash()).toValue().toBytes();
     boolean rdma = nodes.get(0).process.startsWith(RDMA);
     for (Addresses node : nodes) {
       if (node.process.startsWith(RDMA) != rdma || node.memory.startsWith(RDMA) != rdma) {
@@ -376,7 +412,7 @@ public record Deployment(Path plan) {
           rdma
               ? SparseCluster.overRdma(shared, processes, memories, key)
               : SparseCluster.overSockets(shared, processes, memories, key);
-      return cluster.from(graph.labels(), new Deployment(plan.toAbsolutePath()));
+      return cluster.from(graph.labels(), new Deployment(plan.toAbsolutePath()), inherited);
     } catch (GroupException e) {
       throw new GroupException(addresses() + ": " + e.getMessage());
     }

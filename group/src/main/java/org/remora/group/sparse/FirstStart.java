@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tells the first start of a node from one after the loss of its directory. Its memory would then
- * vote a second time. There are two witnesses: a file beside the plan, and each running node that
- * has met it.
+ * vote a second time. A file beside the plan shows an earlier start, and so does each running
+ * {@linkplain SparseCluster#witnesses witness} that has met the node.
  */
 final class FirstStart {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(5);
@@ -30,7 +30,7 @@ final class FirstStart {
     }
     Optional<String> witness =
         file(cluster, number).filter(Files::exists).map(file -> file + " shows");
-    ProcessSet others = ProcessSet.all(cluster.nodes()).without(ProcessSet.of(number));
+    ProcessSet others = cluster.witnesses(number);
     if (witness.isEmpty() && !others.isEmpty()) {
       try (SparseClient client = cluster.client(others, ANSWER_MAX)) {
         List<Integer> knowing = client.knowing(number, cluster.since(number));

@@ -2,6 +2,7 @@ package org.remora.group.sparse;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -127,7 +128,10 @@ final class NodeProcess {
       throw new GroupException(
           "the cluster has decided another plan than the one that this node was started with");
     }
-    return plan.filter(next -> next.generation() > cluster.generation());
+    // Safety: the missing decisions may be only in memories that the next plan does not read.
+    boolean hasGap = decisions.complete() < decisions.last();
+    return plan.filter(next -> next.generation() > cluster.generation())
+        .filter(next -> !hasGap || !next.keptFrom(cluster).contains(node.self()));
   }
 
   /** Runs a task on the event loop. The future fails if the process has stopped. */
@@ -144,7 +148,7 @@ final class NodeProcess {
   }
 
   CompletableFuture<SparseNode.Reach> reach() {
-    return call(() -> new SparseNode.Reach(peers().memories().size(), peers().processes().size()));
+    return call(() -> new SparseNode.Reach(peers().memories().size(), sequence.view().processes()));
   }
 
   CompletableFuture<NodeStatus> status() {
@@ -152,8 +156,9 @@ final class NodeProcess {
   }
 
   private NodeStatus statusNow() {
-    int processes = peers().processes().size();
-    int voters = peers().voters().size();
+    HybridSequence.View view = sequence.view();
+    int processes = view.processes();
+    int voters = view.voters();
     int nodes = cluster.nodes();
     String reach =
         "it reaches %s of %s processes, and these reach %s memories"
@@ -165,10 +170,18 @@ final class NodeProcess {
       detail += "; a decision needs " + (nodes / 2 + 1);
     } else if (decisions.complete() < decisions.last()) {
       health = Health.BEHIND;
-      detail = "it lacks decision " + (decisions.complete() + 1) + ", and asks the others for it";
+      detail =
+          "it lacks decision "
+              + (decisions.complete() + 1)
+              + ", and asks the others for it. If its machines are lost, see 'remora cluster accept-loss'";
     } else if (decisions.plan(cluster.firstPlanId()) != cluster.planId()) {
       health = Health.BEHIND;
       detail = "its plan is not that of its last decision";
+    } else if (!view.hasRoom()) {
+      health = Health.CUT_OFF;
+      detail =
+          "the memories have no room for a further decision until %s processes have stored the earlier ones; %s"
+              .formatted(nodes / 2 + 1, reach);
     } else if (node.clock().now() - progressAt > STALL_NANOS) {
       health = Health.CUT_OFF;
       detail = "its proposals are not decided; " + reach;
@@ -200,7 +213,7 @@ final class NodeProcess {
   }
 
   private CompletableFuture<SparseCluster> offer(SparseCluster next, int ticksLeft) {
-    return call(() -> tryOffer(next, ticksLeft == 0))
+    return call(() -> tryOffer(next, ticksLeft))
         .thenCompose(
             isOffered ->
                 isOffered
@@ -210,21 +223,25 @@ final class NodeProcess {
                         .thenComposeAsync(left -> offer(next, left)));
   }
 
-  private boolean tryOffer(SparseCluster next, boolean isLastTry) {
+  private boolean tryOffer(SparseCluster next, int ticksLeft) {
     if (!next.follows(cluster)) {
       throw new GroupException(
           "the cluster has plan " + cluster.generation() + ", which the change is not based on");
     }
+    if (ticksLeft == OFFER_TICKS || ticksLeft == OFFER_TICKS / 2) {
+      peers().offer(next, ticksLeft < OFFER_TICKS);
+    }
+    Map<Integer, ProcessSet> stored = peers().stored(next);
+    ProcessSet reached = stored.values().stream().reduce(ProcessSet.none(), ProcessSet::union);
     ProcessSet kept = next.keptFrom(cluster);
     ProcessSet all = ProcessSet.all(next.nodes());
     ProcessSet absent = all.without(kept);
-    ProcessSet running = kept.without(kept.without(peers().processes()));
-    int voters = next.graph().spokenFor(running, absent.union(all.without(peers().voters())));
+    ProcessSet running = ProcessSet.of(kept.stream().filter(stored::containsKey).toArray());
+    int voters = next.graph().spokenFor(running, absent.union(all.without(reached)));
     // Otherwise a mistyped address would stop the cluster for good.
     if (2 * voters > next.nodes()) {
-      peers().offer(next);
       return true;
-    } else if (isLastTry) {
+    } else if (ticksLeft == 0) {
       throw new GroupException(
           "the running nodes that stay would vote for only %s of %s nodes, which is no majority: start more of them, or change the plan in smaller steps"
               .formatted(voters, next.nodes()));

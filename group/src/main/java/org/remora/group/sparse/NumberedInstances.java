@@ -5,10 +5,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.remora.crash.Consensus;
 import org.remora.crash.HybridInstance;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ForwardingProcess;
+import org.remora.memory.Links;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
@@ -63,8 +66,17 @@ final class NumberedInstances {
     boolean mayPropose = directory.join(instance);
     // The votes of an instance are in the memories of the first plan.
     boolean votes = cluster.generation() == 0;
+    AtomicBoolean isOver = new AtomicBoolean();
     ProcessContext run =
         new ForwardingProcess(process) {
+          @Override
+          public Links links(int channel, Function<Value, String> notation) {
+            Links all = super.links(channel, notation);
+            return decided.isPresent()
+                ? all
+                : new InstanceLinks(all, this, cluster.witnesses(self()), isOver::get);
+          }
+
           @Override
           public EarlierRuns earlierRuns() {
             return votes || decided.isPresent() ? EarlierRuns.NONE : EarlierRuns.SOME;
@@ -81,6 +93,7 @@ final class NumberedInstances {
               node -> parameters.regions(node).forEach(region -> process.define(node, region)));
     }
     Kept part = new Kept(instance, parameters.join(run), mayPropose);
+    var unusedEnd = part.decision().whenComplete((value, failure) -> isOver.set(true));
     if (votes && proposed.isPresent()) {
       var unused = part.propose(proposed.get());
     }

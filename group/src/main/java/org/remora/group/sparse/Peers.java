@@ -4,8 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.remora.memory.Links;
 import org.remora.memory.Node;
@@ -15,8 +13,8 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The messages between processes beside those of the algorithms: which machine each is, which
- * memories it reaches, and the plans that decisions name. Used on the event loop.
+ * The messages between processes beside those of the algorithms: which machine each is, and the
+ * plans that decisions name. Used on the event loop.
  */
 final class Peers {
   private static final int CHANNEL = 1;
@@ -28,15 +26,29 @@ final class Peers {
   private static final int PLAN = 3;
   private static final int WANT_PLAN = 4;
 
+  /**
+   * A plan that is about to be proposed. The answer has its id, and the memories that the sender
+   * reaches.
+   */
+  private static final int OFFER = 5;
+
+  private static final int STORED = 6;
+
+  /**
+   * Links lose messages, so a witness that has not answered is greeted again after so many ticks.
+   */
+  private static final int GREETING_TICKS = 150;
+
   private final SparseCluster cluster;
   private final Node process;
   private final NodeDirectory directory;
   private final Links links;
 
-  /** By process, the memories that it has last reported. */
-  private final Map<Integer, ProcessSet> reached = new HashMap<>();
+  /** By offered plan and by process that has stored it, the memories that this process reaches. */
+  private final Map<Long, Map<Integer, ProcessSet>> offers = new HashMap<>();
 
-  private ProcessSet reported = ProcessSet.none();
+  private ProcessSet ungreeted;
+  private long ticks;
   private int partner;
 
   Peers(SparseCluster cluster, Node process, NodeDirectory directory) {
@@ -44,90 +56,91 @@ final class Peers {
     this.process = process;
     this.directory = directory;
     links = process.links(CHANNEL, message -> "peers " + message.byteAt(0));
+    ungreeted = cluster.witnesses(process.self());
+    partner = process.self();
   }
 
   void start() {
     links.onReceive(this::received);
-    links.broadcast(report(HELLO));
   }
 
-  /** Reports changed connections to memories. */
   void tick() {
-    if (!memories().equals(reported)) {
-      reported = memories();
-      links.broadcast(report(REPORT));
+    if (ticks++ % GREETING_TICKS == 0) {
+      ungreeted.stream().forEach(witness -> links.send(witness, report(HELLO)));
     }
   }
 
   private Value report(int kind) {
-    ValueWriter out =
+    return withMemories(
         new ValueWriter()
             .putByte(kind)
             .putInt(cluster.since(process.self()))
-            .putLong(cluster.planId());
-    reported.stream().forEach(out::putInt);
-    return out.toValue();
+            .putLong(cluster.planId()));
   }
 
-  private static ProcessSet those(IntStream nodes, IntPredicate condition) {
-    return ProcessSet.of(nodes.filter(condition).toArray());
+  private Value withMemories(ValueWriter out) {
+    memories().stream().forEach(out::putInt);
+    return out.toValue();
   }
 
   /** The memories of its neighbourhood to which this process is connected. */
   ProcessSet memories() {
-    return those(
-        cluster.graph().set(process.self()).stream(), node -> process.memory(node).isReachable());
+    return ProcessSet.of(
+        cluster.graph().set(process.self()).stream()
+            .filter(node -> process.memory(node).isReachable())
+            .toArray());
   }
 
-  /** The processes to which this one is connected, itself included. */
-  ProcessSet processes() {
-    return those(
-        IntStream.rangeClosed(1, cluster.nodes()),
-        node -> node == process.self() || links.unreachableNanos(node) == 0);
+  /** Gives all processes a plan that is about to be proposed. {@code again} keeps their answers. */
+  void offer(SparseCluster next, boolean again) {
+    if (!again) {
+      offers.put(next.planId(), new HashMap<>());
+    }
+    links.broadcast(message(OFFER, next));
   }
 
-  /** The nodes whose memories those processes reach. */
-  ProcessSet voters() {
-    return processes().stream()
-        .mapToObj(node -> reached.getOrDefault(node, ProcessSet.none()))
-        .reduce(memories(), ProcessSet::union);
+  /** By process that has stored an offered plan, the memories that it reaches. */
+  Map<Integer, ProcessSet> stored(SparseCluster next) {
+    return offers.getOrDefault(next.planId(), Map.of());
   }
 
-  /** Gives all processes a plan that is about to be proposed. */
-  void offer(SparseCluster next) {
-    links.broadcast(new ValueWriter().putByte(PLAN).putValue(next.encode()).toValue());
+  private static Value message(int kind, SparseCluster plan) {
+    return new ValueWriter().putByte(kind).putValue(plan.encode()).toValue();
   }
 
   /** Asks the next process in turn for a plan. */
   void want(long plan) {
-    int[] all = processes().stream().toArray();
-    partner = (partner + 1) % all.length;
-    links.send(all[partner], new ValueWriter().putByte(WANT_PLAN).putLong(plan).toValue());
+    partner = partner % cluster.nodes() + 1;
+    links.send(partner, new ValueWriter().putByte(WANT_PLAN).putLong(plan).toValue());
   }
 
   private void received(int from, Value message) {
     ValueReader in = new ValueReader(message);
     int kind = in.takeByte();
     try {
-      if (kind == HELLO || kind == REPORT) {
+      if (kind == HELLO) {
         directory.know(from, in.takeInt());
-        boolean hasThisPlan = in.takeLong() == cluster.planId();
+        links.send(from, report(REPORT));
+      } else if (kind == REPORT) {
+        directory.know(from, in.takeInt());
+        ungreeted = ungreeted.without(ProcessSet.of(from));
+      } else if (kind == PLAN || kind == OFFER) {
+        SparseCluster plan = cluster.decode(in.takeValue());
+        directory.keepPlan(plan);
+        if (kind == OFFER) {
+          links.send(from, withMemories(new ValueWriter().putByte(STORED).putLong(plan.planId())));
+        }
+      } else if (kind == STORED) {
+        Map<Integer, ProcessSet> answers = offers.getOrDefault(in.takeLong(), new HashMap<>());
         IntStream.Builder memories = IntStream.builder();
-        while (hasThisPlan && !in.isAtEnd()) {
+        while (!in.isAtEnd()) {
           memories.add(in.takeInt());
         }
-        reached.put(from, ProcessSet.of(memories.build().toArray()));
-        if (kind == HELLO && from != process.self()) {
-          links.send(from, report(REPORT));
-        }
-      } else if (kind == PLAN) {
-        directory.keepPlan(cluster.decode(in.takeValue()));
+        answers.put(from, ProcessSet.of(memories.build().toArray()));
       } else if (kind == WANT_PLAN) {
-        Optional<SparseCluster> plan = directory.plan(cluster, in.takeLong());
-        plan.ifPresent(
-            known ->
-                links.send(
-                    from, new ValueWriter().putByte(PLAN).putValue(known.encode()).toValue()));
+        directory
+            .plan(cluster, in.takeLong())
+            .ifPresent(known -> links.send(from, message(PLAN, known)));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(String.valueOf(e.getMessage()), e);

@@ -29,7 +29,7 @@ import org.remora.verbs.channel.Transport;
  */
 final class RdmaBackend implements Backend {
   /**
-   * 13 buffers of 4 KiB for each other process. The pool grows on demand, and has room for all
+   * 13 buffers of 4 KiB for each connection. The pool grows on demand, and has room for all
    * processes and for the connections that are not authenticated yet.
    */
   private static final ChannelLinks.Settings LINKS =
@@ -67,6 +67,7 @@ final class RdmaBackend implements Backend {
         .onlyMemories(cluster.graph().set(number))
         .transport(Transport.tcp())
         .links(LINKS)
+        .linksOnDemand()
         .tuning(tuning(cluster))
         .start();
   }

@@ -30,6 +30,7 @@ final class SocketBackend implements Backend {
     return SocketProcess.of(number, group, cluster.security())
         .onlyMemories(cluster.graph().set(number))
         .epoch(cluster.epoch(number))
+        .linksOnDemand()
         .looks(0) // a decision is too rare to poll for
         .start();
   }

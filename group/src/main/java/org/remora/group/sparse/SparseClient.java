@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -14,6 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.remora.crash.HybridSequence.Entry;
 import org.remora.group.GroupException;
 import org.remora.memory.ProcessSet;
@@ -52,11 +54,10 @@ public final class SparseClient implements AutoCloseable {
     guest =
         SocketGuest.start(
             IntStream.rangeClosed(1, cluster.nodes()).mapToObj(cluster::commands).toList(),
+            asked,
             cluster.security(),
             null,
             false);
-    guest.execute(
-        () -> ProcessSet.all(cluster.nodes()).without(asked).stream().forEach(guest::disconnect));
   }
 
   /**
@@ -99,6 +100,43 @@ public final class SparseClient implements AutoCloseable {
     SortedMap<Integer, NodeStatus> all = new TreeMap<>();
     askAll(call(Commands.STATUS)).forEach((node, answer) -> all.put(node, NodeStatus.take(answer)));
     return all;
+  }
+
+  /**
+   * Collects all decisions that this client's nodes have, for {@link Deployment#inherit}. Each node
+   * must answer. An index that none has gets an entry that {@linkplain Entry#isLost is lost}.
+   * Decisions after the last known one are lost without an entry.
+   */
+  public List<Entry> salvage() throws InterruptedException, TimeoutException {
+    long last = 0;
+    for (ValueReader in : askEvery(call(Commands.STATUS))) {
+      last = Math.max(last, NodeStatus.take(in).decided());
+    }
+    Map<Long, Entry> found = new TreeMap<>();
+    for (long after = 0; after < last; after += Commands.ENTRIES_MAX) {
+      for (ValueReader in : askEvery(call(Commands.SALVAGE).putLong(after))) {
+        while (!in.isAtEnd()) {
+          Entry entry = Entry.take(in);
+          if (!found.computeIfAbsent(entry.index(), any -> entry).equals(entry)) {
+            throw new GroupException(
+                "decision " + entry.index() + " has two values; stop the nodes of one history");
+          }
+        }
+      }
+    }
+    return LongStream.rangeClosed(1, last)
+        .mapToObj(index -> found.getOrDefault(index, new Entry(index, 0, 0, Value.BOTTOM)))
+        .toList();
+  }
+
+  private Collection<ValueReader> askEvery(ValueWriter call)
+      throws InterruptedException, TimeoutException {
+    SortedMap<Integer, ValueReader> answers = askAll(call);
+    if (answers.size() < nodes.length) {
+      throw new TimeoutException(
+          "only " + answers.size() + " of " + nodes.length + " nodes answer");
+    }
+    return answers.values();
   }
 
   /** The nodes that answer within the timeout, and have met this machine of a node before. */

@@ -39,13 +39,14 @@ import org.remora.socket.Security;
 /**
  * Describes a sparse cluster: its graph, the addresses of its nodes, and its secret key. Each node
  * consists of a process and a memory. A process connects to the memories of its node and of its
- * neighbours only, but exchanges messages with all processes. Immutable.
+ * neighbours only. It exchanges messages with a few processes at a time, which may be any.
+ * Immutable.
  *
  * <p>The credentials of the nodes depend on the key and on the first graph. So a cluster gets
  * another plan only by {@link #next} and a decision.
  */
 public final class SparseCluster {
-  /** The most nodes. A process accepts a connection from each other one. */
+  /** The most nodes. The regions of existing memories admit no more processes. */
   public static final int NODES_MAX = 1_000;
 
   /**
@@ -64,12 +65,13 @@ public final class SparseCluster {
   /** A process waits 5 to 200 ms for the votes of slow memories. */
   private static final Instance.Timing TIMING = new Instance.Timing(1, 1, 5_000_000, 200_000_000);
 
-  /** A process repeats a request for votes after this time. */
+  /** See {@link HybridSequence.Plan#timeoutNanos}. */
   private static final long TIMEOUT_NANOS = 200_000_000;
 
   /** The epochs of later machines would not fit into a {@link Run}. */
   private static final int GENERATION_MAX = 10_000;
 
+  private static final int NEAR_WITNESSES = 8;
   private static final int PLAN_FORMAT = 1;
   static final int PLAN_BYTES_MAX = 900_000;
 
@@ -99,7 +101,8 @@ public final class SparseCluster {
    * @param founders the size of the first plan
    * @param files those from which it was read; null for none
    */
-  private record Origin(Value secret, int founders, @Nullable Deployment files) {}
+  private record Origin(
+      Value secret, int founders, @Nullable Deployment files, InheritedDecisions inherited) {}
 
   /**
    * The place of a plan among all.
@@ -162,7 +165,7 @@ public final class SparseCluster {
         processes,
         memories,
         rdma,
-        new Origin(Value.of(mac.doFinal()), nodes, null),
+        new Origin(Value.of(mac.doFinal()), nodes, null, InheritedDecisions.NONE),
         new History(0, 0, Collections.nCopies(nodes, 0)),
         Collections.nCopies(nodes, ""));
   }
@@ -195,8 +198,7 @@ public final class SparseCluster {
       throw new GroupException(
           String.format(
               Locale.ROOT,
-              "%,d nodes are too many to run: every node has a connection for messages to every"
-                  + " other, so at most %,d are possible",
+              "%,d nodes are too many to run: at most %,d are possible",
               nodes,
               NODES_MAX));
     }
@@ -324,13 +326,13 @@ public final class SparseCluster {
   }
 
   /** This cluster with the names of its plan's file, and the files from which it was read. */
-  SparseCluster from(List<String> labels, @Nullable Deployment files) {
+  SparseCluster from(List<String> labels, Deployment files, InheritedDecisions inherited) {
     return new SparseCluster(
         graph,
         processes,
         memories,
         rdma,
-        new Origin(origin.secret, origin.founders, files),
+        new Origin(origin.secret, origin.founders, files, inherited),
         history,
         labels);
   }
@@ -343,6 +345,10 @@ public final class SparseCluster {
     return Optional.ofNullable(origin.files);
   }
 
+  InheritedDecisions inherited() {
+    return origin.inherited;
+  }
+
   int founders() {
     return origin.founders;
   }
@@ -350,6 +356,15 @@ public final class SparseCluster {
   /** The generation of the plan that has brought a node's machine. */
   int since(int node) {
     return history.since.get(node - 1);
+  }
+
+  /** The nodes that remember a node's first start: its neighbours, and the 16 nearest numbers. */
+  ProcessSet witnesses(int node) {
+    int[] near =
+        IntStream.rangeClosed(-NEAR_WITNESSES, NEAR_WITNESSES)
+            .map(step -> 1 + Math.floorMod(node - 1 + step, nodes()))
+            .toArray();
+    return graph.set(node).union(ProcessSet.of(near)).without(ProcessSet.of(node));
   }
 
   long planId() {

@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
  * A running node of a {@link SparseCluster}: its process, its memory, or both. Thread-safe.
  *
  * <p>The cluster makes a sequence of decisions. A value that is {@linkplain #propose proposed} at
- * one node is enough, and every node learns the {@linkplain #decision decisions} in order. The
- * sequence goes on if and only if more than half of the nodes have a live memory, and a live
- * process of their own or at a neighbour.
+ * one node is enough, and every node learns the {@linkplain #decision decisions} in order. A
+ * decision survives the loss of any minority of the machines. {@link HybridSequence} states when
+ * the sequence goes on.
  *
  * <p>A node with its directory may restart at any time. One that has lost it is refused, until a
  * {@linkplain #change change of plan} replaces its machine. A process that hears of a decision that
@@ -51,6 +51,7 @@ public final class SparseNode implements AutoCloseable {
 
   private volatile @Nullable NodeProcess process;
   private volatile @Nullable Throwable failure;
+  private volatile boolean hasLeft;
 
   /** Guards the replacement of the process. */
   private final Object changing = new Object();
@@ -72,7 +73,7 @@ public final class SparseNode implements AutoCloseable {
    * The connections that a process has at one moment.
    *
    * @param memories to how many memories of its neighbourhood it is connected, its own included
-   * @param processes to how many processes it is connected, itself included
+   * @param processes how many processes it reaches, also through relays; itself included
    */
   public record Reach(int memories, int processes) {}
 
@@ -127,6 +128,11 @@ public final class SparseNode implements AutoCloseable {
     Parts own = parts();
     Optional<Entry> earlier = own.decisions.changeTo(next.planId());
     if (earlier.isPresent()) {
+      try {
+        directory.keepPlan(next); // The machines that had it may be lost.
+      } catch (IOException e) {
+        return CompletableFuture.failedFuture(e);
+      }
       return CompletableFuture.completedFuture(earlier.get());
     }
     NodeProcess now = process();
@@ -202,6 +208,13 @@ public final class SparseNode implements AutoCloseable {
         .or(() -> memory().flatMap(Host::failure));
   }
 
+  /**
+   * Whether the {@link #failure} is a change of plan that has removed, replaced or moved this node.
+   */
+  public boolean hasLeft() {
+    return hasLeft;
+  }
+
   private void openParts() throws IOException {
     LockFile lock = LockFile.claim(directory.lock());
     try {
@@ -213,6 +226,7 @@ public final class SparseNode implements AutoCloseable {
       HybridSequence sequence = new HybridSequence(cluster.firstPlanId(), decisions);
       parts =
           new Parts(lock, decisions, sequence, new Commands(this, directory, decisions, sequence));
+      cluster.inherited().addTo(decisions, cluster.firstPlanId());
       directory.guard(
           () -> {
             lock.keep();
@@ -259,6 +273,7 @@ public final class SparseNode implements AutoCloseable {
       try {
         directory.follow(next);
         if (!next.keptFrom(cluster).contains(number)) {
+          hasLeft = true;
           throw new GroupException(
               number > next.nodes() || next.since(number) != cluster.since(number)
                   ? "plan "
@@ -340,8 +355,8 @@ public final class SparseNode implements AutoCloseable {
 
     /**
      * Starts the node, under the newest plan of the cluster and the directory. It connects to the
-     * others in the background, in any order of their starts. Without a directory it first asks the
-     * running nodes whether it has run before, for a few seconds at most.
+     * others in the background, in any order of their starts. Without a directory it first asks
+     * some running nodes whether it has run before, for a few seconds at most.
      *
      * @throws IOException if it cannot listen at its addresses, or cannot use its directory
      * @throws GroupException if the directory is lost or that of another node or cluster, or if the

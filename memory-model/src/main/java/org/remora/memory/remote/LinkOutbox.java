@@ -147,4 +147,10 @@ public final class LinkOutbox {
     sent = first - 1;
     return true;
   }
+
+  /** Gives up all messages. The next handshake tells the receiver the new {@link #first}. */
+  void clear() {
+    everSent = first + messages.size() - 1;
+    var unused = acknowledged(everSent);
+  }
 }

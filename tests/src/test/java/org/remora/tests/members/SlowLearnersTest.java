@@ -125,7 +125,6 @@ class SlowLearnersTest {
       }
       cluster.runFor(Duration.ofMillis(pause + (pause == 0 || everywhere ? 50 : 1)));
     }
-    
 
     assertThat(allServe()).as("%s", said).isTrue();
     assertThat(applied() - before).isLessThan(20L * LEARNERS);

@@ -27,6 +27,7 @@ import org.remora.memory.Value;
 import org.remora.memory.platform.Threads;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.LinkChannels;
+import org.remora.memory.remote.LinkDemand;
 import org.remora.memory.remote.LinkInbox;
 import org.remora.memory.remote.LinkOutbox;
 import org.remora.memory.remote.LinkOwner;
@@ -212,6 +213,15 @@ public final class ChannelLinks implements AutoCloseable {
    */
   public void onPeerAddress(BiConsumer<Integer, InetAddress> listener) {
     sources = Objects.requireNonNull(listener);
+  }
+
+  /**
+   * Connects to another process only from a message to it until 10 s after the last one. Messages
+   * to a process that is unreachable for that time are lost, so the algorithm must repeat them.
+   * Call it before the start. It holds for the processes that the group has now.
+   */
+  public void connectOnDemand() {
+    Stream.of(peers).forEach(peer -> peer.demand = new LinkDemand(true, peer.outbox));
   }
 
   /**
@@ -406,7 +416,15 @@ public final class ChannelLinks implements AutoCloseable {
     protected void transmit(int to, int channel, Value message) {
       submit(
           () -> {
-            if (peers[to].outbox.add(channel, message)) {
+            LinkPeer peer = peers[to];
+            if (peer.demand != null
+                && peer.demand.sent(System.nanoTime())
+                && peer.connection == null) {
+              peer.retryAt = System.nanoTime();
+              peer.lostAt = peer.retryAt;
+              selector.wakeup();
+            }
+            if (peer.outbox.add(channel, message)) {
               flushTo(to);
             }
           });
@@ -491,6 +509,7 @@ public final class ChannelLinks implements AutoCloseable {
     }
     peer.inbox.admit(connection.run(), connection.incarnation(), proof.next());
     peer.connection = connection;
+    peer.heardAt = System.nanoTime();
     peer.attempt = null;
     peer.backoff.reset();
     peer.retryAt = System.nanoTime() + peer.backoff.next();
@@ -555,7 +574,19 @@ public final class ChannelLinks implements AutoCloseable {
           peer.hasMoved = false;
           Stream.of(peer.connection, peer.attempt).filter(Objects::nonNull).forEach(this::drop);
         }
-        if (to != self && !peer.isDisconnected && peer.connection == null && peer.attempt == null) {
+        if (peer.demand != null) {
+          millis = Math.min(millis, settings.greetingMillis());
+          if (peer.connection != null
+              && peer.demand.isIdle(now)
+              && now - peer.heardAt > LinkDemand.LINGER_NANOS) {
+            drop(peer.connection);
+          }
+        }
+        if (to != self
+            && !peer.isDisconnected
+            && peer.connection == null
+            && peer.attempt == null
+            && (peer.demand == null || peer.demand.connects(now, peer.lostAt))) {
           long wait = peer.retryAt - now;
           if (wait <= 0) {
             connect(to, peer, now);
@@ -591,7 +622,9 @@ public final class ChannelLinks implements AutoCloseable {
 
   /** Gives a peer with a higher number the time to make the connection itself. */
   private void leaveToPeer(LinkPeer peer, long now) {
-    peer.retryAt = deadline(now);
+    if (peer.demand == null) { // Otherwise the peer may have nothing to send.
+      peer.retryAt = deadline(now);
+    }
   }
 
   private long deadline(long now) {
@@ -605,6 +638,9 @@ public final class ChannelLinks implements AutoCloseable {
     lock.lock();
     try {
       String problem = connection.serve(deliveries);
+      if (!deliveries.isEmpty() && peers[connection.peer].demand != null) {
+        peers[connection.peer].heardAt = System.nanoTime();
+      }
       if (problem != null) {
         LOG.debug("process {} ends a connection to {}: {}", self, connection.peer, problem);
         drop(connection);

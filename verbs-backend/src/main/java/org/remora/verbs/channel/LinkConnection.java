@@ -17,6 +17,7 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.Backoff;
+import org.remora.memory.remote.LinkDemand;
 import org.remora.memory.remote.LinkInbox;
 import org.remora.memory.remote.LinkOutbox;
 import org.remora.memory.remote.LogThrottle;
@@ -391,6 +392,13 @@ final class LinkConnection {
     final LinkOutbox outbox;
     final LinkInbox inbox;
     final Backoff backoff;
+
+    /** Null for a standing link. */
+    @Nullable LinkDemand demand;
+
+    /** When the connection was made, or has last brought a message. */
+    long heardAt;
+
     volatile @Nullable LinkConnection connection;
 
     /** The connection attempt in progress, if this end makes the connection. */

@@ -223,7 +223,9 @@ public final class Core {
             process, 0, rules.release(), new FeatureProposer(context, executor.features, requests));
     pace = new Pace(context, history, disk, mark);
     timeout = new Timeout(context);
-reads = new Reads(context, history, executor, requests, failures, pace::limitNanos, timeout::explains);
+    reads =
+        new Reads(
+            context, history, executor, requests, failures, pace::limitNanos, timeout::explains);
     feed =
         new LearnerFeed(context, history, executor, checkpoints, disk, reads, answers, mark::shown);
     clients =

@@ -129,10 +129,15 @@ public final class Timeout {
     }
   }
 
-/** Whether round trips explain a delay. If not, they are measured anew: an idle log has no recent ones. */
-public boolean explains(long delayNanos) {
- boolean isExplained = delayNanos <= trips.explainedNanos();
- if (!isExplained) { trips.measure(); }
- return isExplained;
-}
+  /**
+   * Whether round trips explain a delay. If not, they are measured anew: an idle log has no recent
+   * ones.
+   */
+  public boolean explains(long delayNanos) {
+    boolean isExplained = delayNanos <= trips.explainedNanos();
+    if (!isExplained) {
+      trips.measure();
+    }
+    return isExplained;
+  }
 }

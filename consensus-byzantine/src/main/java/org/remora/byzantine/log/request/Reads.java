@@ -1,9 +1,9 @@
 package org.remora.byzantine.log.request;
 
-import java.util.function.LongPredicate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
@@ -44,7 +44,7 @@ public final class Reads {
   private final RequestPool requests;
   private final Failures failures;
   private final LongSupplier limit;
- private final LongPredicate isExplained;
+  private final LongPredicate isExplained;
   private final Detour detour = new Detour();
 
   /** Questions that arrived after the current round began. */
@@ -70,12 +70,13 @@ public final class Reads {
   /** The number of requests for rounds that are not applied yet. */
   private int placing;
 
- /** How many more of the recent looks were slow than not. */
- private int slowLooks;
+  /** How many more of the recent looks were slow than not. */
+  private int slowLooks;
 
   /**
    * The reads of one replica. It orders late ones through {@code requests}. {@code limit} supplies
-   * the nanoseconds in which a correct leader gets an entry decided. {@code isExplained} tests whether round trips to the memories explain a delay.
+   * the nanoseconds in which a correct leader gets an entry decided. {@code isExplained} tests
+   * whether round trips to the memories explain a delay.
    */
   public Reads(
       Context context,
@@ -83,8 +84,9 @@ public final class Reads {
       RequestExecutor executor,
       RequestPool requests,
       Failures failures,
-      LongSupplier limit, LongPredicate isExplained) {
- this.isExplained = isExplained;
+      LongSupplier limit,
+      LongPredicate isExplained) {
+    this.isExplained = isExplained;
     this.limit = limit;
     this.context = context;
     config = context.config();
@@ -190,9 +192,9 @@ public final class Reads {
    */
   private void judgeLook(long began) {
     long nanos = (clock.now() - began) / (status.isActive() ? 1 : 2);
-boolean isSlow = !status.leads() && nanos > limit.getAsLong() && !isExplained.test(nanos);
-slowLooks = Math.max(0, Math.min(2 * SLOW_LOOKS, slowLooks + (isSlow ? 1 : -1)));
-if (isSlow && slowLooks >= SLOW_LOOKS && rules.ordersLateReads()) {
+    boolean isSlow = !status.leads() && nanos > limit.getAsLong() && !isExplained.test(nanos);
+    slowLooks = Math.max(0, Math.min(2 * SLOW_LOOKS, slowLooks + (isSlow ? 1 : -1)));
+    if (isSlow && slowLooks >= SLOW_LOOKS && rules.ordersLateReads()) {
       detour.tried(false);
     }
   }
