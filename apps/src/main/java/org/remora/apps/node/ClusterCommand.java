@@ -355,6 +355,9 @@ public final class ClusterCommand implements Runnable {
               paramLabel = "NEW",
               description = "The plan of the new cluster, after 'remora plan deploy'.")
           Path next) {
+    if (node != null) {
+      throw new BadInputException("accept-loss must ask all nodes, so leave out --node");
+    }
     Deployment heir = new Deployment(next);
     var unused = heir.read();
     if (heir.key()
@@ -371,16 +374,21 @@ public final class ClusterCommand implements Runnable {
           try (SparseClient client = connect(cluster)) {
             all = client.statuses();
           }
-          if (all.values().stream().anyMatch(status -> status.health().serves())) {
-            throw new BadInputException(
-                "the cluster has all its decisions, and can go on; use 'change --replace' for lost machines");
-          }
+
           ProcessSet running =
               ProcessSet.of(all.keySet().stream().mapToInt(each -> each).toArray());
           try (SparseClient client = cluster.client(running, Duration.ofSeconds(timeout))) {
             List<Entry> entries = client.salvage();
-            heir.inherit(entries);
             long lost = entries.stream().filter(Entry::isLost).count();
+            if (all.values().stream().anyMatch(status -> status.health().serves())) {
+              throw new BadInputException(
+                  "the cluster has all its decisions, and can go on; use 'change --replace' for lost machines");
+            } else if (2 * all.size() <= cluster.nodes()
+                && all.values().stream().anyMatch(status -> 2 * status.voters() > status.nodes())) {
+              throw new BadInputException(
+                  "most memories run, so start their processes too: those may have further decisions");
+            }
+            heir.inherit(entries);
             return print(
                 object -> {
                   object.writeNumberField("nodes", all.size());

@@ -72,9 +72,6 @@ public final class NodeCommand implements Callable<Integer> {
   private static final Pattern RANGE = Pattern.compile("(\\d{1,9})(?:-(\\d{1,9}))?");
   private static final long REPORT_SECONDS = 10;
 
-  /** The processes that a node talks to beside its neighbours. An instance needs all. */
-  private static final int LINKS = 32;
-
   private static final int SECONDS_MAX = 999_999_999;
 
   /** A part of a node. */
@@ -250,14 +247,7 @@ public final class NodeCommand implements Callable<Integer> {
     for (int number : chosen) {
       int members = cluster.graph().size(number);
       files += only == Part.PROCESS || cluster.isOverRdma() ? 0 : members;
-      files +=
-          only == Part.MEMORY
-              ? 0
-              : members
-                  + 2L
-                      * Math.min(
-                          cluster.nodes() - 1,
-                          usesInstance() ? Integer.MAX_VALUE : members + LINKS);
+      files += only == Part.MEMORY ? 0 : members + 2L * (cluster.nodes() - 1);
     }
     OpenFiles.need(
         "these nodes",

@@ -313,6 +313,7 @@ class ClusterCommandTest {
     }
     awaitHealth(Health.DEGRADED, 1);
     refused("accept-loss " + heir.plan(), 2, "can go on");
+    refused("accept-loss --node 1 " + heir.plan(), 2, "leave out --node");
     refused("accept-loss " + files.plan(), 2, "another name");
     assertThat(decision(1, 5)).isEqualTo(Value.of("e"));
 
@@ -335,5 +336,19 @@ class ClusterCommandTest {
     assertThatThrownBy(() -> start(1)).hasMessageContaining("is damaged");
     Files.delete(heir.inherited());
     assertThatThrownBy(() -> start(1)).hasMessageContaining("another graph or key");
+  }
+
+  @Integration
+  @Test
+  void aChangeThatOnlyTheMemoriesHaveIsDecidedAgain() throws Exception {
+    start(1, 2, 3);
+    succeed("change --replace 5");
+    stop();
+    for (int node = 1; node <= 3; node++) { // As if a power cut had come before they learned of it.
+      Files.delete(files.directory().resolve("node-" + node + "/decisions"));
+      Files.deleteIfExists(files.directory().resolve("node-" + node + "/plan"));
+    }
+    start(1, 2, 3);
+    assertThat(succeed("propose red")).isEqualTo("decision 2: red");
   }
 }

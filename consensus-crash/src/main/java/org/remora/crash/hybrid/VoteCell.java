@@ -35,10 +35,10 @@ final class VoteCell {
   private static final int REGISTER_BITS = 15;
 
   /**
-   * Marks a word of this format. To a process of release 0.4 it is a high tag, so that one cannot
-   * overwrite a vote's tail.
+   * Marks a word of this format. To a process of release 0.4 it has a high tag, so that one cannot
+   * overwrite a vote's tail. It also has a register that does not exist, so that one stops reading.
    */
-  private static final long WITH_TAIL = 1L << 62;
+  private static final long WITH_TAIL = 1L << 62 | 1L << (REGISTER_BITS - 1);
 
   private static final long UNKNOWN = -1;
 
@@ -62,6 +62,9 @@ final class VoteCell {
 
   private boolean hasSeat;
 
+  /** Whether the memory has the registers. One of release 0.4 or of another machine refuses. */
+  private Outcome admission = Outcome.UNKNOWN;
+
   /** {@code listener} gets each vote that is found. */
   VoteCell(
       Memory memory, VoteRegions regions, int self, HybridRules rules, Consumer<Vote> listener) {
@@ -83,13 +86,22 @@ final class VoteCell {
   }
 
   boolean isReachable() {
-    return memory.isReachable();
+    return memory.isReachable() && admission != Outcome.NAK;
   }
 
   /** Looks for a vote that another process has cast. */
   void refresh() {
-    if (!isBusy) {
+    if (!isBusy && admission == Outcome.ACK) {
       readWord();
+    } else if (!isBusy) {
+      isBusy = true;
+      memory.read(
+          regions.votes(),
+          0,
+          (outcome, any) -> {
+            admission = outcome;
+            readWord();
+          });
     }
   }
 
@@ -117,7 +129,7 @@ final class VoteCell {
     } else if (word != 0 && known == null) {
       memory.read(
           hasTail() ? regions.votes() : Objects.requireNonNull(regions.earlier()),
-          register(word),
+          register(),
           this::read);
     } else {
       isBusy = false;
@@ -150,21 +162,21 @@ final class VoteCell {
   }
 
   private boolean hasTail() {
-    return (word & WITH_TAIL) != 0;
+    return (word & WITH_TAIL) == WITH_TAIL;
   }
 
   private long tag() {
     return (word & ~WITH_TAIL) >>> REGISTER_BITS;
   }
 
-  private static int register(long word) {
-    return (int) (word & ((1 << REGISTER_BITS) - 1));
+  private int register() {
+    return (int) ((hasTail() ? word & ~WITH_TAIL : word) & ((1 << REGISTER_BITS) - 1));
   }
 
   private void write(Vote vote) {
     int first = 2 * seat;
     int register =
-        word != 0 && register(word) == first && rules.alternatesRegisters() ? first + 1 : first;
+        word != 0 && register() == first && rules.alternatesRegisters() ? first + 1 : first;
     memory.write(
         regions.votes(),
         register,

@@ -126,7 +126,8 @@ class VoteCellTest {
     }
 
     Vote pointedTo() {
-      return Vote.take(new ValueReader(registers.get((int) (word & ((1 << REGISTER_BITS) - 1)))));
+      return Vote.take(
+          new ValueReader(registers.get((int) (word & ((1 << (REGISTER_BITS - 1)) - 1)))));
     }
 
     @Nullable String run() {

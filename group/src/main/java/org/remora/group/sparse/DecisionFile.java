@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  *
  * <p>The file has a line with its format, and then for each decision its length, its CRC32C and its
- * bytes. It ends at the first bad record. That is safe, because the node learns the later decisions
- * from the others again, and votes without any record.
+ * bytes. It ends at the first bad record. The node then counts as a lost machine for the later
+ * decisions, until it has learned them from the others again. It votes without any record.
  */
 final class DecisionFile implements HybridSequence.Store, AutoCloseable {
   private static final byte[] FORMAT = "remora decisions 1\n".getBytes(ISO_8859_1);

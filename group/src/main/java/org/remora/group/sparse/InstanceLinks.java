@@ -19,6 +19,8 @@ import org.remora.memory.Value;
 final class InstanceLinks implements Links {
   private static final long REPEAT_NANOS = 15_000_000_000L;
 
+  private static final long REPEAT_NANOS_MAX = 16 * REPEAT_NANOS;
+
   private final Links links;
   private final ProcessContext process;
   private final ProcessSet witnesses;
@@ -26,6 +28,8 @@ final class InstanceLinks implements Links {
 
   /** The question, and then the first vote. */
   private final List<Value> first = new ArrayList<>();
+
+  private long pause = REPEAT_NANOS;
 
   InstanceLinks(Links links, ProcessContext process, ProcessSet witnesses, BooleanSupplier isOver) {
     this.links = links;
@@ -56,8 +60,9 @@ final class InstanceLinks implements Links {
       links.send(1 + (int) process.coin().below(process.processes()), first.get(0));
     } else {
       first.forEach(links::broadcast);
+      pause = Math.min(REPEAT_NANOS_MAX, 2 * pause); // A node that has not joined keeps them all.
     }
-    process.clock().after(REPEAT_NANOS, this::repeat);
+    process.clock().after(pause, this::repeat);
   }
 
   @Override

@@ -150,6 +150,21 @@ final class NodeDirectory {
     return readPlan(cluster, path.resolve("plan")).map(cluster::newer).orElse(cluster);
   }
 
+  /**
+   * The plan under which a node starts. Safety: one that stays through a change keeps its plan
+   * until it has learned that decision. The decision may be only in the memories, and only the
+   * previous plan can make it again.
+   */
+  SparseCluster planAtStart(SparseCluster given, int number) throws IOException {
+    SparseCluster own = newest(given.underFirstPlan());
+    if (given.follows(own) && given.keptFrom(own).contains(number)) {
+      keepPlan(given);
+      return own;
+    }
+    follow(given.newer(own));
+    return given.newer(own);
+  }
+
   /** Notes that this node follows a plan that is decided. */
   void follow(SparseCluster cluster) throws IOException {
     if (cluster.generation() > 0) {

@@ -224,11 +224,13 @@ final class NodeProcess {
   }
 
   private boolean tryOffer(SparseCluster next, int ticksLeft) {
-    if (!next.follows(cluster)) {
+    if (next.generation() > cluster.generation() + 1 && ticksLeft > 0) {
+      return false; // This node may be about to follow the previous change.
+    } else if (!next.follows(cluster)) {
       throw new GroupException(
           "the cluster has plan " + cluster.generation() + ", which the change is not based on");
     }
-    if (ticksLeft == OFFER_TICKS || ticksLeft == OFFER_TICKS / 2) {
+    if (ticksLeft > 0 && ticksLeft % (OFFER_TICKS / 4) == 0) {
       peers().offer(next, ticksLeft < OFFER_TICKS);
     }
     Map<Integer, ProcessSet> stored = peers().stored(next);
@@ -237,10 +239,19 @@ final class NodeProcess {
     ProcessSet all = ProcessSet.all(next.nodes());
     ProcessSet absent = all.without(kept);
     ProcessSet running = ProcessSet.of(kept.stream().filter(stored::containsKey).toArray());
-    int voters = next.graph().spokenFor(running, absent.union(all.without(reached)));
+    // The next plan begins only once most of its processes have all decisions.
+    int voters =
+        Math.min(
+            running.size(), next.graph().spokenFor(running, absent.union(all.without(reached))));
+    // Safety: a decision names only the id, so the plan itself must survive a lost minority.
+    boolean isKept = 2 * stored.size() > cluster.nodes();
     // Otherwise a mistyped address would stop the cluster for good.
-    if (2 * voters > next.nodes()) {
+    if (isKept && 2 * voters > next.nodes()) {
       return true;
+    } else if (!isKept && ticksLeft == 0) {
+      throw new GroupException(
+          "only %s of %s processes answer, and a change of plan needs most of them"
+              .formatted(stored.size(), cluster.nodes()));
     } else if (ticksLeft == 0) {
       throw new GroupException(
           "the running nodes that stay would vote for only %s of %s nodes, which is no majority: start more of them, or change the plan in smaller steps"

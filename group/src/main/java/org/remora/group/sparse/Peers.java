@@ -127,7 +127,7 @@ final class Peers {
       } else if (kind == PLAN || kind == OFFER) {
         SparseCluster plan = cluster.decode(in.takeValue());
         directory.keepPlan(plan);
-        if (kind == OFFER) {
+        if (kind == OFFER && plan.follows(cluster)) {
           links.send(from, withMemories(new ValueWriter().putByte(STORED).putLong(plan.planId())));
         }
       } else if (kind == STORED) {

@@ -100,9 +100,14 @@ public final class SparseCluster {
    * @param secret depends on the key and on the first graph
    * @param founders the size of the first plan
    * @param files those from which it was read; null for none
+   * @param first the cluster under its first plan; null in that one
    */
   private record Origin(
-      Value secret, int founders, @Nullable Deployment files, InheritedDecisions inherited) {}
+      Value secret,
+      int founders,
+      @Nullable Deployment files,
+      InheritedDecisions inherited,
+      @Nullable SparseCluster first) {}
 
   /**
    * The place of a plan among all.
@@ -165,7 +170,7 @@ public final class SparseCluster {
         processes,
         memories,
         rdma,
-        new Origin(Value.of(mac.doFinal()), nodes, null, InheritedDecisions.NONE),
+        new Origin(Value.of(mac.doFinal()), nodes, null, InheritedDecisions.NONE, null),
         new History(0, 0, Collections.nCopies(nodes, 0)),
         Collections.nCopies(nodes, ""));
   }
@@ -320,7 +325,7 @@ public final class SparseCluster {
         ofProcesses,
         ofMemories,
         rdma,
-        origin,
+        laterOrigin(),
         new History(generation, planId, since),
         known);
   }
@@ -332,7 +337,7 @@ public final class SparseCluster {
         processes,
         memories,
         rdma,
-        new Origin(origin.secret, origin.founders, files, inherited),
+        new Origin(origin.secret, origin.founders, files, inherited, origin.first),
         history,
         labels);
   }
@@ -347,6 +352,16 @@ public final class SparseCluster {
 
   InheritedDecisions inherited() {
     return origin.inherited;
+  }
+
+  /** This cluster under its first plan. */
+  SparseCluster underFirstPlan() {
+    return origin.first == null ? this : origin.first;
+  }
+
+  private Origin laterOrigin() {
+    return new Origin(
+        origin.secret, origin.founders, origin.files, origin.inherited, underFirstPlan());
   }
 
   int founders() {
@@ -462,7 +477,7 @@ public final class SparseCluster {
       neighbours[i] = BitSet.valueOf(in.takeValue().toBytes()).stream().toArray();
     }
     return new SparseCluster(
-        Neighbourhoods.of(neighbours), ofProcesses, ofMemories, rdma, origin, read, labels);
+        Neighbourhoods.of(neighbours), ofProcesses, ofMemories, rdma, laterOrigin(), read, labels);
   }
 
   // The settings of a node's parts.

@@ -122,7 +122,8 @@ public final class SparseNode implements AutoCloseable {
    *
    * @param next from {@link SparseCluster#next} of the present plan
    * @return the decision; also if it was made before. Fails with a {@link GroupException} if the
-   *     cluster has another plan, or if the next one could not decide without new or stopped nodes
+   *     cluster has another plan, if half of its processes are down, or if the next one could not
+   *     decide without new or stopped nodes
    */
   public CompletableFuture<Entry> change(SparseCluster next) {
     Parts own = parts();
@@ -354,9 +355,9 @@ public final class SparseNode implements AutoCloseable {
     }
 
     /**
-     * Starts the node, under the newest plan of the cluster and the directory. It connects to the
-     * others in the background, in any order of their starts. Without a directory it first asks
-     * some running nodes whether it has run before, for a few seconds at most.
+     * Starts the node, which then follows the newest plan of the cluster and the directory. It
+     * connects to the others in the background, in any order of their starts. Without a directory
+     * it first asks some running nodes whether it has run before, for a few seconds at most.
      *
      * @throws IOException if it cannot listen at its addresses, or cannot use its directory
      * @throws GroupException if the directory is lost or that of another node or cluster, or if the
@@ -365,8 +366,7 @@ public final class SparseNode implements AutoCloseable {
     public SparseNode start() throws IOException {
       FirstStart.refuseLostDirectory(cluster, number, directory);
       NodeDirectory files = NodeDirectory.open(directory, cluster, number);
-      SparseCluster newest = files.newest(cluster);
-      files.follow(newest);
+      SparseCluster newest = files.planAtStart(cluster, number);
       FirstStart.record(newest, number);
       if (withMemory) {
         refuseLostMemory(files);

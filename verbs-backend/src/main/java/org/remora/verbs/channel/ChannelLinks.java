@@ -622,9 +622,12 @@ public final class ChannelLinks implements AutoCloseable {
 
   /** Gives a peer with a higher number the time to make the connection itself. */
   private void leaveToPeer(LinkPeer peer, long now) {
-    if (peer.demand == null) { // Otherwise the peer may have nothing to send.
-      peer.retryAt = deadline(now);
-    }
+    // On demand the peer may have nothing to send, so the pause only keeps both from calling at
+    // once.
+    peer.retryAt =
+        peer.demand == null
+            ? deadline(now)
+            : now + TimeUnit.MILLISECONDS.toNanos(settings.greetingMillis()) / 20;
   }
 
   private long deadline(long now) {
