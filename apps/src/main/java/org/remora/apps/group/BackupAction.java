@@ -21,8 +21,10 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.group.OfflineBackup;
+import org.remora.group.config.Credentials;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
+import org.remora.socket.ClientIdentity;
 import org.remora.store.KeyValueStore;
 import org.remora.store.backup.StoreBackup;
 import picocli.CommandLine.Command;
@@ -103,6 +105,9 @@ final class BackupAction implements Callable<Integer> {
         client.backup(to, progress);
       }
     } catch (AdminException e) {
+      if (Credentials.of(group).clientRole() != ClientIdentity.Role.ADMINISTRATOR) {
+        throw e; // Nothing is lost.
+      }
       throw new AdminException(
           e.getMessage()
               + (group.toleratesLies() || fromSurvivor

@@ -52,6 +52,9 @@ import picocli.CommandLine.Spec;
       "  remora cluster --plan plan.json decisions"
     })
 public final class ClusterCommand implements Runnable {
+  private static final String TWO_JVMS =
+      "        with --only memory and again with --only process, so that the memory outlives a crash";
+
   @Spec private CommandSpec spec;
 
   @Option(
@@ -326,6 +329,7 @@ public final class ClusterCommand implements Runnable {
                     + CommandLineText.quoted("" + all.plan())
                     + " --number N, for N in "
                     + list(arriving));
+            lines.add(TWO_JVMS);
           }
           return print(
               object -> {
@@ -397,13 +401,14 @@ public final class ClusterCommand implements Runnable {
                   object.writeStringField("file", "" + heir.inherited());
                 },
                 List.of(
-                    "%s of %s nodes have answered. Of the first %s decisions %s are lost, and so are any later ones."
+                    "%s of %s nodes have answered. Of the first %s decisions, %s are lost. If the other nodes had later ones, those are lost."
                         .formatted(all.size(), cluster.nodes(), entries.size(), lost),
                     "Stop all nodes of the old cluster for good. Then, for each node of the new one:",
                     toCopy(heir),
                     "  run:  remora node --plan "
                         + CommandLineText.quoted("" + next)
-                        + " --number N"));
+                        + " --number N",
+                    TWO_JVMS));
           }
         });
   }

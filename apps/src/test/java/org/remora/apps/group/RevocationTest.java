@@ -207,11 +207,26 @@ class RevocationTest {
                   + group.issue("bob", "--role writer")
                   + " backup "
                   + top.resolve("c"));
-      assertThat(bob.err()).contains("lacks the role administrator");
+      assertThat(bob.err()).contains("lacks the role administrator").doesNotContain("is lost");
       assertThat(logged.toString(UTF_8))
           .containsPattern(
               "replica 1: alice \\(administrator, \\w{8}\\) asks for GET /backup from ")
           .containsPattern("refuses a request: bob \\(writer, \\w{8}\\) lacks the role");
+    } finally {
+      System.setErr(before);
+    }
+  }
+
+  @Test
+  void theRemovalOfASigningClientIsLoggedWithItsNumber() throws Exception {
+    PrintStream before = System.err;
+    ByteArrayOutputStream logged = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(logged, true, UTF_8));
+    try (SecuredGroup group = new SecuredGroup(top, "--byzantine --clients 2", null)) {
+      succeeds(
+          "client --patience 60 --group " + group.home.resolve("group.yaml") + " remove-client 2");
+      assertThat(logged.toString(UTF_8))
+          .contains("asks for the removal of client 2, signed as client 1");
     } finally {
       System.setErr(before);
     }

@@ -3,6 +3,7 @@ package org.remora.byzantine.log;
 import java.util.ArrayList;
 import java.util.List;
 import org.remora.byzantine.log.format.Batch;
+import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Poll;
@@ -49,12 +50,27 @@ public record RequestContents(String order, List<Value> commands, List<Value> qu
           case QUESTION -> questions.add(operation.content());
           case END -> order = "the end of the log" + signer;
           case FETCH -> order = "a part of the final state" + signer;
-          case CLIENTS -> order = "the table of clients, or a change of it" + signer;
+          case CLIENTS -> order = describe(operation.content()) + signer;
           case LEAD -> order = "another leader" + signer;
           case SESSIONS, BATCH -> {}
         }
       }
     }
     return new RequestContents(order, commands, questions);
+  }
+
+  private static String describe(Value bytes) {
+    try {
+      ClientChange change = ClientChange.decode(bytes);
+      return switch (change.kind()) {
+        case ADD -> "a new client";
+        case REMOVE -> "the removal of client " + change.client();
+        case REKEY -> "a new key for client " + change.client();
+        case FREE -> "the end of the sessions of client " + change.client();
+        case LIST -> "the table of clients";
+      };
+    } catch (MalformedValueException garbage) {
+      return "a malformed change of the clients";
+    }
   }
 }

@@ -35,10 +35,10 @@ final class VoteCell {
   private static final int REGISTER_BITS = 15;
 
   /**
-   * Marks a word of this format. To a process of release 0.4 it has a high tag, so that one cannot
-   * overwrite a vote's tail. It also has a register that does not exist, so that one stops reading.
+   * Marks a word of this format. To a process of release 0.4 it is a high tag, so that one cannot
+   * overwrite a vote's tail.
    */
-  private static final long WITH_TAIL = 1L << 62 | 1L << (REGISTER_BITS - 1);
+  private static final long WITH_TAIL = 1L << 62;
 
   private static final long UNKNOWN = -1;
 
@@ -170,7 +170,7 @@ final class VoteCell {
   }
 
   private int register() {
-    return (int) ((hasTail() ? word & ~WITH_TAIL : word) & ((1 << REGISTER_BITS) - 1));
+    return (int) (word & ((1 << REGISTER_BITS) - 1));
   }
 
   private void write(Vote vote) {

@@ -126,8 +126,7 @@ class VoteCellTest {
     }
 
     Vote pointedTo() {
-      return Vote.take(
-          new ValueReader(registers.get((int) (word & ((1 << (REGISTER_BITS - 1)) - 1)))));
+      return Vote.take(new ValueReader(registers.get((int) (word & ((1 << REGISTER_BITS) - 1)))));
     }
 
     @Nullable String run() {
