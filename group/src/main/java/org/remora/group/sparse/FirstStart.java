@@ -43,7 +43,7 @@ final class FirstStart {
     // Its other part may have started meanwhile.
     if (witness.isPresent() && !NodeDirectory.exists(parent, number)) {
       throw new GroupException(
-          "node %s has run before, as %s, but %s lacks its directory. It could vote twice. Put the directory itself back, never a copy, or %s"
+          "node %s has run before, as %s, but %s lacks its directory. It could vote twice. Mount its disk, or %s"
               .formatted(number, witness.get(), parent, replacement(number)));
     }
   }
