@@ -319,8 +319,14 @@ class Group:
         tls.check_hostname = False
         tls.load_cert_chain(self.directory + "/clients/thief.crt", self.directory + "/clients/thief.key")
 
+        def code(short):
+            try:
+                return fetch(self.pod(short).address, 7400, "/status", tls)[0]
+            except ssl.SSLError as alert:  # The crash log refuses a revoked certificate in the handshake.
+                return 403 if alert.reason == "SSLV3_ALERT_CERTIFICATE_UNKNOWN" else alert
+
         def codes():
-            return {fetch(self.pod(short).address, 7400, "/status", tls)[0] for short in self.listed("replica")}
+            return set(map(code, self.listed("replica")))
 
         assert codes() == {200}
         self.manage("revoke", "thief", "--patience", "120")

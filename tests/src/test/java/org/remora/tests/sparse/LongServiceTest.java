@@ -116,8 +116,19 @@ class LongServiceTest {
     assertThat(certified).isGreaterThan(8);
     kill(1, certified);
     start(1, certified, "--only", "memory");
-    propose(20).get();
+    propose(10).get();
     assertLearned(certified + 1, 16);
+
+    // These exceed the room in the memories, and so wait for most processes.
+    Future<?> more = propose(10);
+    try (SparseClient client = files.read().client(ProcessSet.of(16), PATIENCE)) {
+      await("full memories")
+          .until(() -> client.statuses().toString(), status -> status.contains("no room"));
+    }
+    kill(1, certified);
+    start(1, certified);
+    more.get();
+    assertLearned(1, 16);
   }
 
   private interface Step {
