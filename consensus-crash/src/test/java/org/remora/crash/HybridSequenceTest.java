@@ -33,8 +33,10 @@ class HybridSequenceTest {
   @ParameterizedTest
   @ValueSource(ints = {3, 4, 6})
   void randomRunsAgreeAndGoOn(int size) {
-    Trial trial = SequenceProgram.trial(HybridRules.KEPT, size);
-    assertThat(trial.find(Seeds.SEED, Integer.getInteger("remora.runs", 50))).isEmpty();
+    for (HybridRules rules : List.of(HybridRules.KEPT, new ShortTail())) {
+      Trial trial = SequenceProgram.trial(rules, size);
+      assertThat(trial.find(Seeds.SEED, Integer.getInteger("remora.runs", 50))).isEmpty();
+    }
   }
 
   @Search
@@ -79,7 +81,7 @@ class HybridSequenceTest {
             }),
         Named.of(
             "propose across gaps",
-            new HybridRules() {
+            new ShortTail() {
               @Override
               public boolean proposesOnlyWithoutGaps() {
                 return false;

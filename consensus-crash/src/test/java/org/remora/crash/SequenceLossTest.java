@@ -45,7 +45,7 @@ class SequenceLossTest {
 
   private static void check(int runs) {
     for (long seed = Seeds.SEED; seed < Seeds.SEED + runs; seed++) {
-      Cluster cluster = new Cluster(seed, HybridRules.KEPT);
+      Cluster cluster = new Cluster(seed, seed % 2 == 0 ? HybridRules.KEPT : new ShortTail());
       assertThat(cluster.deliversAfterLosses()).as("delivery, seed %s", seed).isTrue();
       assertThat(cluster.longestWait())
           .as("fairness, seed %s", seed)
@@ -57,14 +57,14 @@ class SequenceLossTest {
   @Test
   void aBrokenRuleLosesDecisions() {
     HybridRules trustsOne =
-        new HybridRules() {
+        new ShortTail() {
           @Override
           public boolean isStable(int holders, int all) {
             return holders > 0;
           }
         };
     HybridRules ignoresGaps =
-        new HybridRules() {
+        new ShortTail() {
           @Override
           public boolean holdsOnlyWithoutGaps() {
             return false;
@@ -93,6 +93,17 @@ class SequenceLossTest {
     cluster.start(3, true);
     cluster.start(4, false);
     assertThat(cluster.pass(200, () -> cluster.answered.size() > 100)).isTrue();
+  }
+
+  @Test
+  void aProcessThatHasMissedAFewDecisionsGoesOnAlone() {
+    Cluster cluster = new Cluster(Seeds.SEED, HybridRules.KEPT, Neighbourhoods.complete(5));
+    List.of(1, 2, 3).forEach(node -> cluster.start(node, node == 1));
+    assertThat(cluster.pass(200, () -> cluster.answered.size() == 8)).isTrue();
+    List.of(1, 2, 3).forEach(cluster::stop);
+    cluster.start(4, true);
+    assertThat(cluster.pass(200, () -> cluster.answered.size() > 8 && cluster.allHaveAll()))
+        .isTrue();
   }
 
   private static final class Cluster {

@@ -308,28 +308,28 @@ class ClusterCommandTest {
     Deployment heir = new Deployment(ring("second.csv", 3));
     var unused = heir.write("unix:" + folder);
     start(1, 2, 3);
-    for (String value : List.of("a", "b", "c", "d", "e")) {
-      succeed("propose " + value);
+    for (int index = 1; index <= 15; index++) {
+      succeed("propose v" + index);
     }
     awaitHealth(Health.DEGRADED, 1);
     refused("accept-loss " + heir.plan(), 2, "can go on");
     refused("accept-loss --node 1 " + heir.plan(), 2, "leave out --node");
     refused("accept-loss " + files.plan(), 2, "another name");
-    assertThat(decision(1, 5)).isEqualTo(Value.of("e"));
+    assertThat(decision(1, 15)).isEqualTo(Value.of("v15"));
 
     // All stores are lost. One memory is left, with the last decisions.
     stop();
     Files.delete(files.directory().resolve("node-1/decisions"));
     start(1);
-    await("the memory's decisions").until(() -> nodes.get(1).status().get().decided() == 4);
+    await("the memory's decisions").until(() -> nodes.get(1).status().get().decided() == 14);
     assertThat(succeed("accept-loss " + heir.plan()))
-        .contains("1 of 5 nodes", "first 4 decisions", "second.inherited");
+        .contains("1 of 5 nodes", "first 14 decisions", "second.inherited");
 
     stop();
     files = heir;
     start(1, 2);
-    assertThat(succeed("propose f")).isEqualTo("decision 5: f");
-    assertThat(succeed("decisions")).contains("decision 1 is lost", "decision 4: d");
+    assertThat(succeed("propose f")).isEqualTo("decision 15: f");
+    assertThat(succeed("decisions")).contains("decision 1 is lost", "decision 14: v14");
     assertThatThrownBy(() -> heir.inherit(List.of())).hasMessageContaining("has run already");
     stop();
     Files.writeString(heir.inherited(), "x");

@@ -1,6 +1,7 @@
 package org.remora.crash.hybrid;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -103,18 +104,25 @@ final class DecisionExchange {
   /** The {@link Vote#tail} for the next index; empty if it is too long, or has a gap here. */
   List<Entry> tail() {
     List<Entry> tail = new ArrayList<>();
+    long stored = stable();
+    long first =
+        Math.max(
+            Math.min(1, last.index()),
+            Math.min(stored, last.index() - rules.recentDecisions()) + 1);
     int bytes = 0;
-    for (long index = Math.min(stable() + 1, last.index()); index <= last.index(); index++) {
+    for (long index = last.index(); index >= first; index--) {
       Entry entry = get(index);
-      if (entry == null) {
+      bytes +=
+          entry == null
+              ? 0
+              : Entry.BYTES_MAX - HybridSequence.VALUE_BYTES_MAX + entry.value().length();
+      if (entry != null && bytes <= HybridSequence.UNSTORED_BYTES_MAX) {
+        tail.add(entry);
+      } else if (index > stored) {
         return List.of();
       }
-      bytes += Entry.BYTES_MAX - HybridSequence.VALUE_BYTES_MAX + entry.value().length();
-      if (bytes > HybridSequence.UNSTORED_BYTES_MAX) {
-        return List.of();
-      }
-      tail.add(entry);
     }
+    Collections.reverse(tail);
     return tail;
   }
 

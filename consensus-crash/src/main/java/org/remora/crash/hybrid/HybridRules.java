@@ -165,4 +165,12 @@ public class HybridRules implements RightToVote.Rule {
   public boolean holdsOnlyWithoutGaps() {
     return true;
   }
+
+  /**
+   * How many decisions a vote carries even if they are stable; at least 1. A process that has
+   * missed them may be the only one that runs. Safety does not depend on it.
+   */
+  public int recentDecisions() {
+    return 8;
+  }
 }

@@ -74,7 +74,15 @@ final class SparseNodes implements AutoCloseable {
   void decide(int count, int... proposers) throws Exception {
     for (int i = 0; i < count; i++) {
       Value value = Value.of("%-1024d".formatted(decided.size()));
-      Entry entry = running.get(proposers[i % proposers.length]).propose(value).get(200, SECONDS);
+      Entry entry =
+          running
+              .get(proposers[i % proposers.length])
+              .propose(value)
+              .completeOnTimeout(null, 200, SECONDS)
+              .get();
+      assertThat(entry)
+          .as(() -> "" + running.values().stream().map(node -> node.status().join()).toList())
+          .isNotNull();
       decided.add(entry);
       assertThat(entry.value()).isEqualTo(value);
       assertThat(entry.index()).isEqualTo(decided.size());
