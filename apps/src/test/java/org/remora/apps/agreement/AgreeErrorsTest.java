@@ -117,7 +117,7 @@ class AgreeErrorsTest {
                 2,
                 "",
                 "remora: unknown command foo; known: init, up, client, replica, memory,"
-                    + " coordination, ordering, certificates, inspect, resolve, devices, qualify, plan, node, cluster, agree, check, campaign, table,"
+                    + " coordination, ordering, certificates, issue, revoke, inspect, resolve, devices, qualify, plan, node, cluster, agree, check, campaign, table,"
                     + " bench, completion\n"));
     assertThat(Ran.of()).isEqualTo(new Ran(2, "", "remora: no command was given; see --help\n"));
   }
