@@ -109,7 +109,7 @@ public final class SocketProcess implements Node {
       network.listen(listener, this);
     }
     coin =
-        new LocalCoin(
+        LocalCoin.of(
             settings.seed == null ? platform.coin() : new SplittableRandom(settings.seed), loop);
     Signer given = settings.signer;
     signer = given == null ? null : new CountingSigner(given, costs, loop);

@@ -167,7 +167,7 @@ final class VerbsProcess implements ProcessContext {
             queue,
             tuning.spinNanos());
     loop = waiter.loop;
-    coin = new LocalCoin(random, loop);
+    coin = LocalCoin.of(random, loop);
     this.signer = signer == null ? null : new CountingSigner(signer, costs, loop);
     transport = new VerbsTransport(this, hosts.size());
     memories =

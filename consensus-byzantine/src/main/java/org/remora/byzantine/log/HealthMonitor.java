@@ -20,6 +20,7 @@ import org.remora.log.LeadershipListener;
 import org.remora.log.LeadershipListener.Reason;
 import org.remora.log.LogStatus;
 import org.remora.log.LogStatus.Health;
+import org.remora.log.internal.HealthDetails;
 import org.remora.log.internal.LeadershipEvents;
 import org.remora.memory.Clock;
 import org.remora.memory.Names;
@@ -428,7 +429,12 @@ final class HealthMonitor {
   private Stream<String> relaxations() {
     long timeout = core.timeoutNanos();
     List<Integer> disputed = core.context.memories().disputed();
+    boolean isEpochDue =
+        core.context.memories().wantsChange()
+            && !core.context.memories().isDisputed()
+            && weakMemories().isEmpty();
     return Stream.of(
+            isEpochDue ? HealthDetails.EPOCH_IS_DUE : "",
             core.speed.relaxation(),
             timeout > config.patienceNanos()
                 ? "the machines were busy, so the timeout has grown to %d ms"

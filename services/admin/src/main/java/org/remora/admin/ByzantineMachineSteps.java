@@ -15,6 +15,7 @@ import org.remora.group.Location;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.Replacement;
 import org.remora.group.config.Successions;
+import org.remora.log.internal.HealthDetails;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.platform.Platform;
 
@@ -84,7 +85,13 @@ final class ByzantineMachineSteps extends MachineSteps {
         Confirmed now = Confirmed.by(statuses, group.removed()).orElse(new Confirmed(0, 0, 0));
         ProcessSet serving = serving(statuses);
         String why = "too few replicas serve";
-        if (now.leader() == replica) {
+        if (statuses.stream()
+                .flatMap(Optional::stream)
+                .filter(status -> status.contains(HealthDetails.EPOCH_IS_DUE))
+                .count()
+            > faults) {
+          why = HealthDetails.EPOCH_IS_DUE; // That would undo this command at once.
+        } else if (now.leader() == replica) {
           return !tried.isEmpty();
         } else if (!serving.contains(replica)) {
           why = "it does not serve" + admin.silence(replica).map(cause -> ": " + cause).orElse("");

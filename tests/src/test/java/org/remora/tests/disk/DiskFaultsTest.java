@@ -52,6 +52,8 @@ final class DiskFaultsTest {
         new Case("first start", 5, SmallFileScenarios::firstStart),
         new Case("sparse node", 20, SmallFileScenarios::sparseNode),
         new Case("sparse plan", 20, SmallFileScenarios::sparsePlan),
+        new Case("inherited decisions", 20, SmallFileScenarios::inheritedDecisions),
+        new Case("revocations", 20, SmallFileScenarios::revocations),
         new Case("decisions", 20, SmallFileScenarios::decisions),
         new Case("damaged decisions", 20, SmallFileScenarios::damagedDecisions),
         new Case("orderer's key", 20, SmallFileScenarios::ordererKey),

@@ -24,7 +24,9 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.MachineList;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.MemorySettings;
+import org.remora.group.config.Revocations;
 import org.remora.group.config.SettingSource;
+import org.remora.group.sparse.Deployment;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.memory.Value;
 import org.remora.memory.disk.IdentityFile;
@@ -239,14 +241,44 @@ final class SmallFileScenarios {
         disk -> call("group.sparse.NodeDirectory", "writePlan", cluster, disk.path("/plan")),
         absentOr("/plan", isWhole),
         isWhole);
-    Object deployed = call(cluster, "from", List.of("1"), trial.disk.path("/a/started"));
+    Object deployed =
+        call(
+            cluster,
+            "from",
+            List.of("1"),
+            new Deployment(trial.disk.path("/a/plan")),
+            call(cluster, "inherited"));
     call("group.sparse.FirstStart", "record", deployed, 1);
     trial.afterCuts(
         disk -> {
-          try (Stream<Path> starts = Files.list(disk.path("/a/started"))) {
+          try (Stream<Path> starts = Files.list(disk.path("/a/plan.started"))) {
             assertThat(starts.count()).isOne();
           }
         });
+  }
+
+  static void revocations(Trial trial) throws Exception {
+    Revocations list = new Revocations();
+    list.add(new Revocations.Entry("0".repeat(16), "thief", "-"));
+    Trial.Action isWhole =
+        disk ->
+            assertThat(Files.readString(disk.path("/revoked")))
+                .isEqualTo(Revocations.text(list.entries()));
+    trial.complete(
+        disk -> list.save(disk.path("/revoked")), absentOr("/revoked", isWhole), isWhole);
+  }
+
+  static void inheritedDecisions(Trial trial) throws Exception {
+    String type = "group.sparse.InheritedDecisions";
+    var entries = List.of(new HybridSequence.Entry(1, 0, 1, Value.of("red")));
+    Trial.Action isWhole =
+        disk ->
+            assertThat(call(call(type, "read", disk.path("/inherited")), "entries"))
+                .isEqualTo(entries);
+    trial.complete(
+        disk -> call(type, "write", disk.path("/inherited"), entries),
+        absentOr("/inherited", isWhole),
+        isWhole);
   }
 
   private static Trial.Action onDecisions(Consumer<HybridSequence.Store> action) {

@@ -26,9 +26,11 @@ import org.remora.sim.cluster.SimCluster;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreCommand;
+import org.remora.tests.support.OneThread;
 import org.remora.tests.support.Seeds;
 
 /** Three new learners of four Byzantine machines, in the simulator. */
+@OneThread
 class SlowLearnersTest {
   private static final int REPLICAS = 4;
   private static final int LEARNERS = 3;

@@ -54,10 +54,10 @@ class RoundTrips {
           .isLessThan(READS / 4);
 
       PlayedCard.delay(TRIP_NANOS);
-      takes(1, "a command at the leader", () -> leader.append(COMMAND).get());
-      takes(1, "a read at the leader", () -> leader.read(COMMAND).get());
-      takes(2, "a command at a follower", () -> follower.append(COMMAND).get());
-      takes(2, "a read at a follower", () -> follower.read(COMMAND).get());
+      takes(leader, 1, "a command at the leader", () -> leader.append(COMMAND).get());
+      takes(leader, 1, "a read at the leader", () -> leader.read(COMMAND).get());
+      takes(leader, 2, "a command at a follower", () -> follower.append(COMMAND).get());
+      takes(leader, 2, "a read at a follower", () -> follower.read(COMMAND).get());
     } finally {
       PlayedCard.delay(0);
     }
@@ -101,10 +101,12 @@ class RoundTrips {
         + yaml.substring(at).replaceFirst(Pair.address(), Pair.address(replica));
   }
 
-  private static void takes(int trips, String what, Callable<?> call) throws Exception {
+  private static void takes(Log leader, int trips, String what, Callable<?> call) throws Exception {
     double fewest = Double.MAX_VALUE;
     for (int attempt = 0; attempt < ATTEMPTS_MAX && fewest >= trips + 0.5; attempt++) {
-      TimeUnit.NANOSECONDS.sleep(3 * TRIP_NANOS); // The packets of the last call arrive.
+      for (int trip = 0; trip < 3; trip++) {
+        leader.read(COMMAND).get(); // The packets of the last call arrive meanwhile.
+      }
       long began = System.nanoTime();
       call.call();
       fewest = Math.min(fewest, (double) (System.nanoTime() - began) / TRIP_NANOS);

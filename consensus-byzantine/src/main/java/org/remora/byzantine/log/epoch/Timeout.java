@@ -33,6 +33,9 @@ public final class Timeout {
 
   final RoundTrips trips;
 
+  /** Apart from the others, so that a read does not change how leaders and signers are judged. */
+  private final RoundTrips tripsOfReads;
+
   private final long configured;
   private final Clock clock;
   private final long round;
@@ -58,6 +61,7 @@ public final class Timeout {
     pauses = new Pauses(clock);
     round = context.sets().round();
     trips = new RoundTrips(context, this::answered);
+    tripsOfReads = new RoundTrips(context, nanos -> {});
   }
 
   /** The timeout, in nanoseconds. */
@@ -130,13 +134,13 @@ public final class Timeout {
   }
 
   /**
-   * Whether round trips explain a delay. If not, they are measured anew: an idle log has no recent
-   * ones.
+   * Whether round trips explain the delay of a read. If not, they are measured anew: an idle log
+   * has no recent ones.
    */
   public boolean explains(long delayNanos) {
-    boolean isExplained = delayNanos <= trips.explainedNanos();
+    boolean isExplained = delayNanos <= tripsOfReads.explainedNanos();
     if (!isExplained) {
-      trips.measure();
+      tripsOfReads.measure();
     }
     return isExplained;
   }
