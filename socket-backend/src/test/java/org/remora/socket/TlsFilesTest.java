@@ -74,7 +74,8 @@ class TlsFilesTest extends SocketScene {
   @Test
   void aDirectoryWithoutTheMemberNamesBothForms() {
     assertThatThrownBy(() -> TlsSecurity.ofDirectory(OPENSSL, "memory-2", NONE))
-        .hasMessageEndingWith("memory-2.p12: no such file, and no memory-2.crt beside it");
+        .hasMessageContaining("memory-2.crt: no such file, and no memory-2.p12")
+        .hasMessageContaining("lacks the certificate of memory-2");
   }
 
   private SocketProcess start(TlsSecurity security) throws Exception {
