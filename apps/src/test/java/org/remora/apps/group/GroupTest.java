@@ -210,7 +210,7 @@ class GroupTest {
     assertThat(asMember.code()).isEqualTo(2);
     assertThat(asMember.err()).contains("client.p12", "remora:client");
     Files.delete(directory.resolve("client.p12"));
-    assertThat(client(group, "get colour").err()).contains("client.p12: no such file");
+    assertThat(client(group, "get colour").err()).contains("no such file, and no client.p12");
   }
 
   /** Each is empty after its restart, so the next may only follow when it has everything again. */

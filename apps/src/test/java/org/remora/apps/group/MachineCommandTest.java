@@ -149,7 +149,8 @@ class MachineCommandTest {
     refused("restore " + file() + " --on 1,1", 2, "each machine once");
     refused("restore " + file() + " --on 4", 2, "only 1..3");
     refused("backup " + directory + "/backup --from-stores", 2, "no store can be used");
-    assertThat(directory.toFile().list()).containsExactlyInAnyOrder("group.yaml", "group.key");
+    assertThat(directory.toFile().list())
+        .containsExactlyInAnyOrder("group.yaml", "group.key", "clients");
     Files.writeString(directory.resolve("group.machines"), "remora-machines 1\n");
     refused("status", 2, "group.machines: the list of machines is damaged");
   }
