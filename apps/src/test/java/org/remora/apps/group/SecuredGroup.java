@@ -136,7 +136,7 @@ final class SecuredGroup implements AutoCloseable {
 
     /** The status and the beginning of the body. {@code headers} has names and values in turn. */
     String ask(String line, String... headers) throws InterruptedException {
-      String[] words = line.split(" ");
+      String[] words = line.split(" ", -1);
       URI uri = URI.create(access.scheme() + "://127.0.0.1:" + at.getPort() + words[1]);
       HttpRequest.Builder request =
           HttpRequest.newBuilder(uri).method(words[0], HttpRequest.BodyPublishers.noBody());

@@ -45,12 +45,12 @@ class MonitoringTest {
 
   @ParameterizedTest
   @CsvSource({
-    // The last column has the metrics that such a replica lacks.
-    "store, --members 1, certificate_.*|log_liars",
+    // The last column has the metrics that such a replica lacks. These crash logs use no TLS.
+    "store, --members 1, certificate_.*|log_liars|tls_.*",
     "store, --byzantine, certificate_.*",
-    "coordination, --members 3, certificate_.*|log_liars",
+    "coordination, --members 3, certificate_.*|log_liars|tls_.*",
     "coordination, --byzantine, certificate_.*",
-    "ordering, --members 1, state_.*|log_liars"
+    "ordering, --members 1, state_.*|log_liars|tls_.*"
   })
   void everyNamedMetricIsServed(String service, String options, String lacks) throws Exception {
     assertThat(Ran.remora("init --service " + service + " " + options, directory.toString()).code())
@@ -95,7 +95,7 @@ class MonitoringTest {
             name + "-learner",
             http,
             request("http", ofLearner),
-            "(certificate|disk|snapshot_(write|bytes)|log_(liars|terms|memories)).*",
+            lacks + "|(certificate|disk|snapshot_(write|bytes)|log_(liars|terms|memories)).*",
             "healthy");
       }
     }
