@@ -1,6 +1,7 @@
 package org.remora.tests.verbs;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -49,10 +50,11 @@ class CardCampaign {
       group.startAll();
       group.awaitAnswers();
       for (int round = 0; round < ROUNDS; round++) {
+        List<Fault> faults = List.of(Fault.values());
         Fault last = machines == 3 ? Fault.POWER_CUT : Fault.WRONG_CHECKSUMS;
         group.awaitWhole();
         PlayedCard.delay(random.nextBoolean() ? 0 : random.nextLong(2_000_000));
-        inflict(Fault.values()[random.nextInt(last.ordinal() + 1)], group, random);
+        inflict(faults.get(random.nextInt(faults.indexOf(last) + 1)), group, random);
         if (!isFast && random.nextInt(4) == 0) {
           say("all are killed");
           group.killAll();
@@ -73,7 +75,8 @@ class CardCampaign {
   private static void inflict(Fault fault, ArchiveGroup group, SplittableRandom random)
       throws Exception {
     int machine = 1 + random.nextInt(group.machines);
-    Liar liar = Liar.values()[random.nextInt(Liar.values().length)];
+    List<Liar> liars = List.of(Liar.values());
+    Liar liar = liars.get(random.nextInt(liars.size()));
     say((fault == Fault.LIAR ? liar : fault) + " at machine " + machine);
     PlayedCard.plug(machine, fault != Fault.CABLE && fault != Fault.POWER_CUT);
     PlayedCard.garble(fault == Fault.WRONG_CHECKSUMS ? machine : 0);
