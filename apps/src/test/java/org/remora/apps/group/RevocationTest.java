@@ -245,7 +245,7 @@ class RevocationTest {
         "revoke DIR client|still in use"
       })
   void aMistakeChangesNothing(String lineAndError) throws Exception {
-    String[] parts = lineAndError.split("\\|");
+    String[] parts = lineAndError.split("\\|", -1);
     succeeds("init --tls " + top);
     Ran ran = Ran.remora(parts[0].replace("DIR", top.toString()));
     assertThat(ran.code()).isEqualTo(2);
