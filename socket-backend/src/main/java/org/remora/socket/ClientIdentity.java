@@ -91,7 +91,7 @@ public record ClientIdentity(String name, Role role, String prefix, String id) {
 
   /**
    * The client that a trusted certificate names by its {@link #uri}. A certificate that names no
-   * client counts as {@link #shared}: whoever has accepted it has decided that.
+   * client counts as {@link #shared}. The caller must have checked that it is trusted.
    *
    * @return empty if it names several clients, or one in a wrong form
    */

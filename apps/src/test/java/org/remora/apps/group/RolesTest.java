@@ -109,7 +109,7 @@ class RolesTest {
     List<String> requests = requests(group.ports.get(1));
     assertThat(requests).contains("GET /backup", "POST /revoke/x").hasSizeGreaterThan(15);
     for (String request : requests) {
-      // The Byzantine store refuses unsigned requests for keys, whoever sends them.
+      // The Byzantine store refuses unsigned requests for keys from every role.
       Role least =
           isSigned && request.contains("/keys")
               ? Role.MONITOR

@@ -12,7 +12,7 @@ import org.remora.memory.ValueWriter;
  * A vote in one phase of one decision of a {@link SequenceProcess}, or the proposal of such a vote.
  *
  * @param stable most processes of the plan have stored all decisions up to this index
- * @param tail the later decisions, and some recent ones; in any case the one before this. They
+ * @param tail the later decisions, and some recent ones, always including the previous one. They
  *     outlive the votes that this one overwrites
  * @param phase 2(k − 1) for phase R of round k, and the next number for phase P
  * @param confirmed in phase P, whether the entry had a majority in phase R. Otherwise the vote is
