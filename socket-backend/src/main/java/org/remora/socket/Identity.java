@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param number its number, from 1
  */
 public record Identity(Kind kind, int number) {
-  /** The largest number. It bounds the sets of processes on the wire. */
-  public static final int NUMBER_MAX = 4_095;
+  /** The largest number. A permission that a process sends can name only 1 to 4,095. */
+  public static final int NUMBER_MAX = 100_000;
 
   private static final String URI = "remora:";
 

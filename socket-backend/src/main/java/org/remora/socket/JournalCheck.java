@@ -110,7 +110,7 @@ public final class JournalCheck {
 
   private void take(int type, int id, Value value, Writes writes) {
     if (type == Journal.DEFINE || type == Journal.DEFINE_FENCED) {
-      regions.put(id, Wire.decodeRegion(value));
+      regions.put(id, Wire.decodeStoredRegion(value));
     } else if (type == Journal.RUN && id == 0) {
       log = Run.decode(value).session();
     } else if (type == Journal.INCOMPLETE || type == Journal.COMPLETE) {

@@ -101,7 +101,9 @@ final class Network implements Waiter {
     ticking.add(something);
   }
 
-  void remove(LinkReceiver receiver) {
+  void forget(Ticking something) { ticking.remove(something); }
+
+ void remove(LinkReceiver receiver) {
     accepted.remove(receiver);
     proven(receiver);
   }

@@ -1,5 +1,7 @@
 package org.remora.socket;
 
+import java.util.Map;
+import java.util.TreeMap;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -37,16 +39,27 @@ public final class SocketGuest extends ForwardingProcess implements Node {
   public static final int ANSWER_BYTES_MAX = 1 << 20;
 
   private final SocketProcess own;
-  private final List<GuestCaller> callers = new ArrayList<>();
+  private final List<Endpoint> processes;
+private final ProcessSet called;
+
+/** By the number of the process. */
+private final Map<Integer, GuestCaller> callers = new TreeMap<>();
 
   private SocketGuest(SocketProcess own, List<Endpoint> processes, ProcessSet called) {
     super(own);
     this.own = own;
-    for (Endpoint endpoint : processes) {
-      callers.add(new GuestCaller(own, callers.size() + 1, endpoint));
-    }
-    own.execute(() -> called.stream().forEach(number -> callers.get(number - 1).start()));
-  }
+    this.processes = List.copyOf(processes);
+this.called = called;
+called.stream().forEach(number -> callers.put(number, new GuestCaller(own, number, processes.get(number - 1))));
+own.execute(() -> callers.values().forEach(GuestCaller::start));
+}
+
+private GuestCaller connect(int number, Endpoint endpoint) {
+ GuestCaller caller = new GuestCaller(own, number, endpoint);
+ callers.put(number, caller);
+ caller.start();
+ return caller;
+}
 
   /**
    * Starts a guest. It connects by itself, and again whenever a connection breaks.
@@ -62,7 +75,7 @@ public final class SocketGuest extends ForwardingProcess implements Node {
     return start(processes, ProcessSet.all(processes.size()), security, signer, callerRuns);
   }
 
-  /** As above, for a guest that connects only to those of the processes with these numbers. */
+  /** As above, for a guest that connects only to those of the processes with these numbers. It connects to another one from the first {@link #ask} until {@link #disconnect}. */
   public static SocketGuest start(
       List<Endpoint> processes,
       ProcessSet called,
@@ -89,7 +102,8 @@ public final class SocketGuest extends ForwardingProcess implements Node {
    */
   public void ask(int number, Value request, Consumer<Value> answer) {
     own.loop().check();
-    callers.get(number - 1).call(request, answer);
+    GuestCaller known = callers.get(number);
+(known == null ? connect(number, processes.get(number - 1)) : known).call(request, answer);
   }
 
   /**
@@ -149,18 +163,18 @@ public final class SocketGuest extends ForwardingProcess implements Node {
   /** Whether a call to a process would be sent now. On the event loop only. */
   public boolean isConnected(int number) {
     own.loop().check();
-    return callers.get(number - 1).isOpen();
+    GuestCaller caller = callers.get(number); return caller != null && caller.isOpen();
   }
 
   /** Whether a process is not connected after a failed attempt. On the event loop only. */
   public boolean hasFailed(int number) {
-    return !isConnected(number) && callers.get(number - 1).hasFailed();
+    GuestCaller caller = isConnected(number) ? null : callers.get(number); return caller != null && caller.hasFailed();
   }
 
   /** Says for each process that cannot be called now why that is so. On the event loop only. */
   public List<String> troubles() {
     own.loop().check();
-    return callers.stream().map(GuestCaller::trouble).filter(why -> !why.isEmpty()).toList();
+    return callers.values().stream().map(GuestCaller::trouble).filter(why -> !why.isEmpty()).toList();
   }
 
   /** A guest uses only the address of the process. */
@@ -172,18 +186,16 @@ public final class SocketGuest extends ForwardingProcess implements Node {
       return;
     }
     Endpoint endpoint = Endpoint.tcp(process.getHostString(), process.getPort());
-    if (machine == callers.size() + 1) {
-      callers.add(new GuestCaller(own, machine, endpoint));
-      callers.get(machine - 1).start();
-    } else {
-      callers.get(machine - 1).relocate(endpoint);
-    }
+    GuestCaller known = callers.get(machine); if (known == null) { var unused = connect(machine, endpoint); } else { known.relocate(endpoint); }
   }
 
   @Override
   public void disconnect(int machine) {
     own.loop().check();
-    callers.get(machine - 1).relocate(null);
+    GuestCaller known = callers.get(machine);
+if (known == null) { return; }
+known.relocate(null);
+if (machine <= processes.size() && !called.contains(machine)) { callers.remove(machine); own.network().forget(known); }
   }
 
   @Override

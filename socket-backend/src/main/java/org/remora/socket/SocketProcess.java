@@ -80,10 +80,10 @@ public final class SocketProcess implements Node {
   private final RemoteMemories memories;
   final LogCheck logCheck;
 
-  /** The sender to each process; null for this process itself. */
+  /** The sender to each process; null for this process itself, and before a link on demand is used. */
   final List<@Nullable LinkSender> senders = new ArrayList<>();
 
-  final List<LinkReceiver.Peer> peers = new ArrayList<>();
+  final List<LinkReceiver.@Nullable Peer> peers = new ArrayList<>();
   private final LinkChannels channels;
   private final LinkRefusals refusals;
   private final Coin coin;
@@ -99,7 +99,7 @@ public final class SocketProcess implements Node {
     this.settings = settings;
     self = settings.self;
     Group group = settings.group;
-    transport = new SocketTransport(this, group);
+    transport = new SocketTransport(this, group, settings.used);
     logCheck = new LogCheck(this, transport, settings.identity);
     network = new Network(self, settings.looks, transport::awaitsAnswer);
     loop = new EventLoop("remora-process-" + self, this::failed, network);
@@ -123,9 +123,7 @@ public final class SocketProcess implements Node {
     channels = new LinkSender.Channels(this);
     refusals = new LinkRefusals(group.processes().size());
     for (int process = 1; process <= group.processes().size(); process++) {
-      peers.add(new LinkReceiver.Peer(process));
-      senders.add(
-          process == self
+      peers.add(null); senders.add( process == self || linksOnDemand()
               ? null
               : new LinkSender(this, process, group.processes().get(process - 1)));
     }
@@ -483,11 +481,19 @@ public final class SocketProcess implements Node {
   }
 
   LinkSender sender(int to) {
-    return Objects.requireNonNull(senders.get(to - 1));
+    if (senders.get(to - 1) == null && to != self) {
+ // Links on demand begin here, so that a process has no work for most of a large group.
+ LinkSender made = new LinkSender(this, to, transport.group.processes().get(to - 1));
+ senders.set(to - 1, made);
+ if (memories.hasBegun() && hasLinks()) { made.start(); }
+}
+return Objects.requireNonNull(senders.get(to - 1));
   }
 
   LinkReceiver.Peer peer(int number) {
-    return peers.get(number - 1);
+    LinkReceiver.Peer known = peers.get(number - 1);
+if (known == null) { known = new LinkReceiver.Peer(number); peers.set(number - 1, known); }
+return known;
   }
 
   LinkChannels channels() {

@@ -1,5 +1,9 @@
 package org.remora.socket;
 
+import java.util.Map;
+import java.util.HashMap;
+import java.util.Objects;
+import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -34,17 +38,18 @@ final class SocketTransport implements Transport, Network.Ticking {
   /** The connections to memories, established or in progress. */
   private final List<MemoryConnection> connections = new ArrayList<>();
 
-  private final List<Destination> hosts;
+  private final Map<Integer, Destination> hosts = new HashMap<>();
   private String trouble = "";
 
-  SocketTransport(SocketProcess process, SocketProcess.Group group) {
+  SocketTransport(SocketProcess process, SocketProcess.Group group, ProcessSet used) {
     this.group = group;
     this.process = process;
-    hosts =
-        group.memories().stream()
-            .map(at -> new Destination(at, MemoryConnection.SILENCE_NANOS))
-            .collect(Collectors.toCollection(ArrayList::new));
-  }
+    used.stream().forEach(memory -> locate(memory, group.memories().get(memory - 1)));
+}
+
+private void locate(int memory, Endpoint at) { hosts.put(memory, new Destination(at, MemoryConnection.SILENCE_NANOS)); }
+
+private Destination host(int memory) { return Objects.requireNonNull(hosts.get(memory)); }
 
   /** As {@link org.remora.memory.Node#relocate}. */
   void relocate(
@@ -58,7 +63,7 @@ final class SocketTransport implements Transport, Network.Ticking {
       group =
           new SocketProcess.Group(
               group.processes(), put(new ArrayList<>(group.memories()), machine, host));
-      put(hosts, machine, new Destination(host, MemoryConnection.SILENCE_NANOS));
+      locate(machine, host);
       process.remotes().relocate(machine);
     }
   }
@@ -146,14 +151,14 @@ final class SocketTransport implements Transport, Network.Ticking {
 
   @Override
   public String address(int memory) {
-    return hosts.get(memory - 1).toString();
+    return host(memory).toString();
   }
 
   @Override
   public @Nullable RemoteConnection connect(RemoteMemory client) {
     try {
       MemoryConnection made =
-          new MemoryConnection(process, this, client, hosts.get(client.number() - 1));
+          new MemoryConnection(process, this, client, host(client.number()));
       connections.add(made);
       made.begin();
       return made;
@@ -170,7 +175,7 @@ final class SocketTransport implements Transport, Network.Ticking {
 
   @Override
   public void authenticated(int memory) {
-    hosts.get(memory - 1).reached();
+    host(memory).reached();
   }
 
   /** Another process has authenticated a connection from this address. */
@@ -178,7 +183,7 @@ final class SocketTransport implements Transport, Network.Ticking {
     process.sender(other).destination.learn(source);
     NamedAddress.memoriesBeside(
             other, group.processes(), group.memories(), at -> String.valueOf(at.host()))
-        .forEach(memory -> hosts.get(memory - 1).learn(source));
+        .filter(hosts::containsKey).forEach(memory -> host(memory).learn(source));
   }
 
   /** Whether an operation is in flight to any memory. */

@@ -1,5 +1,6 @@
 package org.remora.socket;
 
+import org.remora.memory.remote.RegionCodec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,7 +29,7 @@ final class WireTest {
     Arbitrary<Set<Integer>> members =
         Arbitraries.oneOf(
                 Arbitraries.integers().between(1, 70),
-                Arbitraries.integers().between(1, Identity.NUMBER_MAX))
+                Arbitraries.integers().between(1, RegionCodec.PROCESSES_MAX))
             .set()
             .ofMaxSize(20);
     return Combinators.combine(members, members, members)
@@ -50,7 +51,7 @@ final class WireTest {
         Arbitraries.of(
             LegalChange.NEVER,
             new LegalChange.SoleWriterForOneself(3),
-            new LegalChange.SoleWriterForOneself(Identity.NUMBER_MAX),
+            new LegalChange.SoleWriterForOneself(RegionCodec.PROCESSES_MAX),
             new LegalChange.RevokeOnly(5),
             new LegalChange.Fenced(1, 0));
     return Combinators.combine(
@@ -92,9 +93,9 @@ final class WireTest {
 
   @Test
   void fencesComeBack() {
-    Region region = Region.fenced(1, "fenced", Identity.NUMBER_MAX, 2_047, 3, 8);
+    Region region = Region.fenced(1, "fenced", RegionCodec.PROCESSES_MAX, 2_047, 3, 8);
     Region back = Wire.decodeRegion(Wire.encode(region));
-    assertThat(back.legalChange()).isEqualTo(new LegalChange.Fenced(Identity.NUMBER_MAX, 2_047));
+    assertThat(back.legalChange()).isEqualTo(new LegalChange.Fenced(RegionCodec.PROCESSES_MAX, 2_047));
   }
 
   /** Cut, lengthened or changed in a byte, an encoding is refused or means what it says. */
@@ -130,7 +131,7 @@ final class WireTest {
     assertThatThrownBy(() -> Wire.encode(Region.of(0, "r", 1, 1, Permission.open(1), own)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("policy");
-    assertThatThrownBy(() -> Wire.encode(Permission.open(Identity.NUMBER_MAX + 1)))
+    assertThatThrownBy(() -> Wire.encode(Permission.open(RegionCodec.PROCESSES_MAX + 1)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("4096");
     assertThatThrownBy(
@@ -183,4 +184,11 @@ final class WireTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("16");
   }
+
+@Test void onlyAHostMayAdmitAMillionProcesses() {
+ Permission all = Permission.open(1_000_000);
+ Value bytes = Wire.encode(all);
+ assertThat(bytes.length()).isEqualTo(3);
+ assertThat(Wire.decodeStoredPermission(bytes)).isEqualTo(all);
+ assertThatThrownBy(() -> Wire.decodePermission(bytes)).isInstanceOf(MalformedValueException.class); }
 }

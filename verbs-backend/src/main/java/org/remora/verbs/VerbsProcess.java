@@ -108,7 +108,7 @@ final class VerbsProcess implements ProcessContext {
   /** The memories that this process connects to. */
   private final ProcessSet used;
 
-  private final List<NamedAddress> hosts;
+  private final List<@Nullable NamedAddress> hosts;
 
   private final CardWaiter waiter;
   private final EventLoop loop;
@@ -148,7 +148,9 @@ final class VerbsProcess implements ProcessContext {
     this.address = address;
     this.channels = channels;
     this.authentication = authentication;
-    this.hosts = new CopyOnWriteArrayList<>(hosts.stream().map(NamedAddress::of).toList());
+    // Only the names of the used memories are looked up.
+this.hosts = new CopyOnWriteArrayList<>(new NamedAddress[hosts.size()]);
+used.stream().forEach(memory -> this.hosts.set(memory - 1, NamedAddress.of(hosts.get(memory - 1))));
     this.used = used;
     Card card = connections.cardAt(address);
     this.tuning = tuning.on(card);
@@ -198,10 +200,12 @@ final class VerbsProcess implements ProcessContext {
     processes = Math.max(processes, process);
   }
 
-  // Called by VerbsTransport.
+  boolean uses(int memory) { return hosts.get(memory - 1) != null; }
+
+// Called by VerbsTransport.
 
   NamedAddress host(int memory) {
-    return hosts.get(memory - 1);
+    return Objects.requireNonNull(hosts.get(memory - 1));
   }
 
   OperationBuffers buffers() {

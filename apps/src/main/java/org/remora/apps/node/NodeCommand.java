@@ -72,7 +72,10 @@ public final class NodeCommand implements Callable<Integer> {
   private static final Pattern RANGE = Pattern.compile("(\\d{1,9})(?:-(\\d{1,9}))?");
   private static final long REPORT_SECONDS = 10;
 
-  private static final int SECONDS_MAX = 999_999_999;
+  /** About so many processes exchange messages with one that starts. */
+private static final int PEERS = 48;
+
+private static final int SECONDS_MAX = 999_999_999;
 
   /** A part of a node. */
   enum Part {
@@ -243,11 +246,14 @@ public final class NodeCommand implements Callable<Integer> {
 
   private void start(SparseCluster cluster, Path state) throws IOException {
     NavigableSet<Integer> chosen = numbers(cluster.nodes());
+if (usesInstance() && cluster.generation() == 0 && !cluster.hasInstances()) {
+throw new BadInputException("--propose, --instance, --timeout and --linger need a cluster of at most 1,000 nodes; use 'remora cluster propose'"); }
     long files = 0;
+int peers = usesInstance() ? cluster.nodes() - 1 : Math.min(cluster.nodes() - 1, PEERS);
     for (int number : chosen) {
       int members = cluster.graph().size(number);
       files += only == Part.PROCESS || cluster.isOverRdma() ? 0 : members;
-      files += only == Part.MEMORY ? 0 : members + 2L * (cluster.nodes() - 1);
+      files += only == Part.MEMORY ? 0 : members + 2L * peers;
     }
     OpenFiles.need(
         "these nodes",
@@ -261,7 +267,7 @@ public final class NodeCommand implements Callable<Integer> {
       nodes.add(settings.start());
     }
     for (SparseNode node : nodes) {
-      boolean joins = only != Part.MEMORY && (usesInstance() || node.cluster().generation() == 0);
+      boolean joins = only != Part.MEMORY && (usesInstance() || node.cluster().hasInstances());
       Consensus part = joins ? node.join(instance()) : null;
       printStart(node.cluster(), node.number());
       if (part != null) {

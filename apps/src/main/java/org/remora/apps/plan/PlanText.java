@@ -149,7 +149,7 @@ final class PlanText {
       line(
           out,
           "warning: this plan cannot be deployed: it has %,d nodes, and a running cluster has at"
-              + " most %,d, because every node exchanges messages with every other",
+              + " most %,d",
           plan.graph().nodes(),
           SparseCluster.NODES_MAX);
     }

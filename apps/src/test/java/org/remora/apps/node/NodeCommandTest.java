@@ -303,9 +303,9 @@ class NodeCommandTest {
       path.append(node).append(',').append(node + 1).append('\n');
     }
     Files.writeString(files.plan(), path);
-    assertRefused(deploy("tcp:host:7400"), "1,001 nodes are too many", "at most 1,000");
-    assertRefused(deploy("rdma:host:7400"), "at most 1,000");
-    assertRefused(node("--number 1"), "1,001 nodes are too many");
+    assertRefused(deploy("tcp:host:7400"), "100,001 nodes are too many", "at most 100,000");
+    assertRefused(deploy("rdma:host:7400"), "at most 100,000");
+    assertRefused(node("--number 1"), "100,001 nodes are too many");
   }
 
   private static void assertRefused(Ran ran, String... words) {

@@ -96,8 +96,8 @@ class PlanCountsTest {
     int nodes = SparseCluster.NODES_MAX + 1;
     Ran ran = Ran.remora("plan --degree 2 --nodes " + nodes + QUICK + " --output", file("p.json"));
     assertThat(ran.code()).isZero();
-    assertThat(ran.out()).contains("warning: this plan cannot be deployed: it has 1,001 nodes");
+    assertThat(ran.out()).contains("warning: this plan cannot be deployed: it has 100,001 nodes");
     assertThat(Ran.remora("plan verify --json", file("p.json")).out())
-        .contains("\"deployable\":false,\"deployableNodesMax\":1000");
+        .contains("\"deployable\":false,\"deployableNodesMax\":100000");
   }
 }

@@ -21,8 +21,8 @@ import org.remora.memory.ValueWriter;
  * 0, or with 1 and the text of a refusal. Each call may be repeated, also at another node.
  */
 final class Commands {
-  /** A plan is the largest content of a call. */
-  static final int CALL_BYTES_MAX = SparseCluster.PLAN_BYTES_MAX + 64;
+  /** A part of a plan is the largest content of a call. */
+  static final int CALL_BYTES_MAX = PlanParts.BYTES_MAX + 64;
 
   static final int STATUS = 1;
   static final int PROPOSE = 2;
@@ -38,6 +38,7 @@ final class Commands {
   private final NodeDirectory directory;
   private final DecisionFile decisions;
   private final HybridSequence sequence;
+private final PlanParts parts = new PlanParts();
 
   /** By id, the proposals and changes that wait, so that a repeated call adds none. */
   private final Map<Long, CompletableFuture<Entry>> waiting = new ConcurrentHashMap<>();
@@ -83,18 +84,27 @@ final class Commands {
             .forEach(entry -> entry.put(out));
         yield completedFuture(out);
       }
-      case PLAN -> completedFuture(out.putValue(node.cluster().encode()));
-      case CHANGE -> {
-        SparseCluster next = node.cluster().decode(in.takeValue());
-        yield once(next.planId(), () -> node.change(next)).thenApply(entry -> entry.put(out));
-      }
+      case PLAN -> {
+ SparseCluster plan = node.cluster();
+ boolean goesOn = !in.isAtEnd() && in.takeLong() == plan.planId();
+ yield completedFuture(PlanParts.Part.of(plan, goesOn ? in.takeInt() : 0).put(out));
+}
+case CHANGE -> change(PlanParts.Part.take(in), out);
       case KNOWS ->
           completedFuture(out.putByte(directory.knows(in.takeInt(), in.takeInt()) ? 1 : 0));
       default -> throw new GroupException("this node's release does not know the command");
     };
   }
 
-  private CompletableFuture<Entry> once(long id, Supplier<CompletableFuture<Entry>> proposal) {
+  /** The answer to the last part has the decision. */
+private CompletableFuture<ValueWriter> change(PlanParts.Part part, ValueWriter out) {
+ if (part.offset() > parts.missing(part.plan())) {
+  return CompletableFuture.failedFuture(new IllegalStateException("the node that has the earlier parts answers"));
+ }
+ return parts.add(part).map(node.cluster()::decode).map(next -> once(next.planId(), () -> node.change(next)).thenApply(entry -> entry.put(out))).orElse(completedFuture(out));
+}
+
+private CompletableFuture<Entry> once(long id, Supplier<CompletableFuture<Entry>> proposal) {
     CompletableFuture<Entry> decided = waiting.computeIfAbsent(id, any -> proposal.get());
     return decided.whenComplete((entry, failure) -> waiting.remove(id));
   }

@@ -1,5 +1,6 @@
 package org.remora.group.sparse;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.IOException;
@@ -61,6 +62,9 @@ final class NodeDirectory {
   private final Set<String> known = new ConcurrentSkipListSet<>();
 
   private int knownOnDisk;
+
+/** The plan that was last stored or read. A large one takes a second to decode. */
+private volatile @Nullable SparseCluster recent;
 
   private NodeDirectory(Path path) {
     this.path = path;
@@ -128,7 +132,7 @@ final class NodeDirectory {
   /** Writes lost files again from now on, until {@link #notes} is closed. For the process only. */
   void guard(KeptNotes.Repair others) throws IOException {
     try (Stream<Path> files = Files.list(path)) {
-      files.filter(file -> NOTE.matcher("" + file.getFileName()).matches()).forEach(notes::keep);
+      for (Path file : files.filter(file -> NOTE.matcher("" + file.getFileName()).matches()).toList()) { keepNote(file); }
     }
     // Also if the memory runs apart: without this file, an emptied memory could vote twice.
     notes.keep(incarnation());
@@ -175,15 +179,24 @@ final class NodeDirectory {
   }
 
   Optional<SparseCluster> plan(SparseCluster cluster, long id) throws IOException {
-    return readPlan(cluster, planFile(id));
+    SparseCluster known = recent;
+if (known != null && known.planId() == id) { return Optional.of(known); }
+Optional<SparseCluster> read = readPlan(cluster, planFile(id));
+read.ifPresent(plan -> recent = plan);
+return read;
   }
 
   void keepPlan(SparseCluster cluster) throws IOException {
     writePlan(cluster, planFile(cluster.planId()));
-    notes.keep(planFile(cluster.planId()));
+    keepNote(planFile(cluster.planId())); recent = cluster;
   }
 
-  private Path planFile(long id) {
+  /** The heap has a copy of each kept note. So of the large plans, only the followed one is kept. */
+private void keepNote(Path file) throws IOException {
+ if (file.endsWith("plan") || Files.size(file) <= PlanParts.BYTES_MAX) { notes.keep(file); }
+}
+
+private Path planFile(long id) {
     return path.resolve("plan-" + HEX.toHexDigits(id));
   }
 

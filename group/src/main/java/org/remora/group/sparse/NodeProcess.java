@@ -21,7 +21,7 @@ import org.remora.memory.ProcessSet;
 final class NodeProcess {
   private static final long TICK_NANOS = 200_000_000;
 
-  /** A change waits 4 s for its majority, because nodes that have just started still connect. */
+  /** A change waits at least 4 s for its majority, because nodes that have just started still connect. */
   private static final int OFFER_TICKS = (int) (4_000_000_000L / TICK_NANOS);
 
   /** Proposals that wait so long without any decision show that the cluster does not work. */
@@ -207,7 +207,7 @@ final class NodeProcess {
         voters);
   }
 
-  /** Checks a change of plan, and gives the plan to the others. */
+  /** Checks a change to a plan that is in the directory, and gives the plan to the others. */
   CompletableFuture<SparseCluster> offer(SparseCluster next) {
     return offer(next, OFFER_TICKS);
   }
@@ -230,15 +230,13 @@ final class NodeProcess {
       throw new GroupException(
           "the cluster has plan " + cluster.generation() + ", which the change is not based on");
     }
-    if (ticksLeft > 0 && ticksLeft % (OFFER_TICKS / 4) == 0) {
-      peers().offer(next, ticksLeft < OFFER_TICKS);
-    }
-    Map<Integer, ProcessSet> stored = peers().stored(next);
-    ProcessSet reached = stored.values().stream().reduce(ProcessSet.none(), ProcessSet::union);
+    PlanOffers.Report report = peers().offers.offer(next.planId());
+ProcessSet stored = report.stored();
+ProcessSet reached = report.reached();
     ProcessSet kept = next.keptFrom(cluster);
     ProcessSet all = ProcessSet.all(next.nodes());
     ProcessSet absent = all.without(kept);
-    ProcessSet running = ProcessSet.of(kept.stream().filter(stored::containsKey).toArray());
+    ProcessSet running = ProcessSet.of(kept.stream().filter(stored::contains).toArray());
     // The next plan begins only once most of its processes have all decisions.
     int voters =
         Math.min(
@@ -246,18 +244,17 @@ final class NodeProcess {
     // Safety: a decision names only the id, so the plan itself must survive a lost minority.
     boolean isKept = 2 * stored.size() > cluster.nodes();
     // Otherwise a mistyped address would stop the cluster for good.
-    if (isKept && 2 * voters > next.nodes()) {
-      return true;
-    } else if (!isKept && ticksLeft == 0) {
+    boolean canDecide = 2 * voters > next.nodes();
+if (!(isKept && canDecide) && (ticksLeft > 0 || report.isOpen())) { return false; }
+peers().offers.end(next.planId());
+if (!isKept) {
       throw new GroupException(
           "only %s of %s processes answer, and a change of plan needs most of them"
               .formatted(stored.size(), cluster.nodes()));
-    } else if (ticksLeft == 0) {
+    } else if (!canDecide) {
       throw new GroupException(
           "the running nodes that stay would vote for only %s of %s nodes, which is no majority: start more of them, or change the plan in smaller steps"
-              .formatted(voters, next.nodes()));
-    }
-    return false;
+              .formatted(voters, next.nodes())); } return true;
   }
 
   /** Stops the process, and frees its addresses. */

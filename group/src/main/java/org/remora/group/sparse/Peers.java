@@ -1,5 +1,6 @@
 package org.remora.group.sparse;
 
+import java.util.Optional;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
@@ -16,7 +17,7 @@ import org.remora.memory.ValueWriter;
  * The messages between processes beside those of the algorithms: which machine each is, and the
  * plans that decisions name. Used on the event loop.
  */
-final class Peers {
+final class Peers implements PlanOffers.Local {
   private static final int CHANNEL = 1;
 
   /** The sender's machine and the memories that it reaches. The first one asks for the same. */
@@ -26,13 +27,8 @@ final class Peers {
   private static final int PLAN = 3;
   private static final int WANT_PLAN = 4;
 
-  /**
-   * A plan that is about to be proposed. The answer has its id, and the memories that the sender
-   * reaches.
-   */
-  private static final int OFFER = 5;
-
-  private static final int STORED = 6;
+  /** A part of a plan is asked for again after so many ticks. */
+private static final int PART_TICKS = 10;
 
   /**
    * Links lose messages, so a witness that has not answered is greeted again after so many ticks.
@@ -44,11 +40,12 @@ final class Peers {
   private final NodeDirectory directory;
   private final Links links;
 
-  /** By offered plan and by process that has stored it, the memories that this process reaches. */
-  private final Map<Long, Map<Integer, ProcessSet>> offers = new HashMap<>();
+  private final PlanParts parts = new PlanParts();
+final PlanOffers offers;
 
   private ProcessSet ungreeted;
   private long ticks;
+private long fetchAt;
   private int partner;
 
   Peers(SparseCluster cluster, Node process, NodeDirectory directory) {
@@ -57,62 +54,59 @@ final class Peers {
     this.directory = directory;
     links = process.links(CHANNEL, message -> "peers " + message.byteAt(0));
     ungreeted = cluster.witnesses(process.self());
-    partner = process.self();
+    partner = process.self(); offers = new PlanOffers(process.self(), cluster.nodes(), links, this);
   }
 
   void start() {
     links.onReceive(this::received);
   }
 
-  void tick() {
+  void tick() { offers.tick();
     if (ticks++ % GREETING_TICKS == 0) {
       ungreeted.stream().forEach(witness -> links.send(witness, report(HELLO)));
     }
   }
 
   private Value report(int kind) {
-    return withMemories(
-        new ValueWriter()
-            .putByte(kind)
-            .putInt(cluster.since(process.self()))
-            .putLong(cluster.planId()));
-  }
-
-  private Value withMemories(ValueWriter out) {
+    ValueWriter out = new ValueWriter().putByte(kind).putInt(cluster.since(process.self())).putLong(cluster.planId());
     memories().stream().forEach(out::putInt);
     return out.toValue();
   }
 
   /** The memories of its neighbourhood to which this process is connected. */
-  ProcessSet memories() {
+  @Override public ProcessSet memories() {
     return ProcessSet.of(
         cluster.graph().set(process.self()).stream()
             .filter(node -> process.memory(node).isReachable())
             .toArray());
   }
 
-  /** Gives all processes a plan that is about to be proposed. {@code again} keeps their answers. */
-  void offer(SparseCluster next, boolean again) {
-    if (!again) {
-      offers.put(next.planId(), new HashMap<>());
-    }
-    links.broadcast(message(OFFER, next));
-  }
+  @Override public PlanOffers.State offered(long plan, int source) {
+ Optional<SparseCluster> stored = stored(plan);
+ if (stored.isPresent()) { return stored.get().follows(cluster) ? PlanOffers.State.STORED : PlanOffers.State.UNFIT; }
+ if (ticks >= fetchAt) { fetch(plan, source, PART_TICKS); }
+ return PlanOffers.State.MISSING;
+}
 
-  /** By process that has stored an offered plan, the memories that it reaches. */
-  Map<Integer, ProcessSet> stored(SparseCluster next) {
-    return offers.getOrDefault(next.planId(), Map.of());
-  }
+/** Asks the next process in turn for a plan, unless its parts are arriving. */
+void want(long plan) {
+ if (ticks >= fetchAt) { partner = partner % cluster.nodes() + 1; fetch(plan, partner, 1); }
+}
 
-  private static Value message(int kind, SparseCluster plan) {
-    return new ValueWriter().putByte(kind).putValue(plan.encode()).toValue();
-  }
+private void fetch(long plan, int source, int pauseTicks) {
+ fetchAt = ticks + pauseTicks;
+ links.send(source, new ValueWriter().putByte(WANT_PLAN).putLong(plan).putInt(parts.missing(plan)).toValue());
+}
 
-  /** Asks the next process in turn for a plan. */
-  void want(long plan) {
-    partner = partner % cluster.nodes() + 1;
-    links.send(partner, new ValueWriter().putByte(WANT_PLAN).putLong(plan).toValue());
-  }
+private Optional<SparseCluster> stored(long plan) {
+ try { return directory.plan(cluster, plan); } catch (IOException e) { throw new UncheckedIOException(String.valueOf(e.getMessage()), e); }
+}
+
+private void arrived(int from, PlanParts.Part part) throws IOException {
+ if (part.offset() != parts.missing(part.plan()) || stored(part.plan()).isPresent()) { return; }
+ Optional<Value> whole = parts.add(part);
+ if (whole.isPresent()) { directory.keepPlan(cluster.decode(whole.get())); fetchAt = 0; } else { fetch(part.plan(), from, PART_TICKS); }
+}
 
   private void received(int from, Value message) {
     ValueReader in = new ValueReader(message);
@@ -124,24 +118,10 @@ final class Peers {
       } else if (kind == REPORT) {
         directory.know(from, in.takeInt());
         ungreeted = ungreeted.without(ProcessSet.of(from));
-      } else if (kind == PLAN || kind == OFFER) {
-        SparseCluster plan = cluster.decode(in.takeValue());
-        directory.keepPlan(plan);
-        if (kind == OFFER && plan.follows(cluster)) {
-          links.send(from, withMemories(new ValueWriter().putByte(STORED).putLong(plan.planId())));
-        }
-      } else if (kind == STORED) {
-        Map<Integer, ProcessSet> answers = offers.getOrDefault(in.takeLong(), new HashMap<>());
-        IntStream.Builder memories = IntStream.builder();
-        while (!in.isAtEnd()) {
-          memories.add(in.takeInt());
-        }
-        answers.put(from, ProcessSet.of(memories.build().toArray()));
-      } else if (kind == WANT_PLAN) {
-        directory
-            .plan(cluster, in.takeLong())
-            .ifPresent(known -> links.send(from, message(PLAN, known)));
-      }
+      } else if (kind == PLAN) { arrived(from, PlanParts.Part.take(in));
+} else if (kind == PlanOffers.OFFER || kind == PlanOffers.STORED) { offers.received(from, kind, in);
+} else if (kind == WANT_PLAN) {
+ stored(in.takeLong()).map(plan -> PlanParts.Part.of(plan, in.isAtEnd() ? 0 : in.takeInt())).ifPresent(part -> links.send(from, part.put(new ValueWriter().putByte(PLAN)).toValue())); }
     } catch (IOException e) {
       throw new UncheckedIOException(String.valueOf(e.getMessage()), e);
     }

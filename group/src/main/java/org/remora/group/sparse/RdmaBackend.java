@@ -45,7 +45,7 @@ final class RdmaBackend implements Backend {
     return MemoryHost.of(number, cluster.founders(), resolved(cluster.memories().get(number - 1)))
         .authentication(authentication(cluster, cluster.founders() + number))
         .tuning(tuning(cluster))
-        .growsTo(SparseCluster.NODES_MAX)
+        .growsTo(cluster.capacity())
         .expectsProcesses(cluster.graph().size(number))
         .definers(cluster.definers(number))
         .regions(cluster.sequence().regions(number))
@@ -78,7 +78,7 @@ final class RdmaBackend implements Backend {
       throws IOException {
     return SocketGuest.Port.open(
             process,
-            cluster.commands(process.self()),
+            cluster.commands().get(process.self() - 1),
             cluster.security(),
             Commands.CALL_BYTES_MAX,
             answers)

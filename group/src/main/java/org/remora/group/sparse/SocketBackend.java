@@ -18,7 +18,7 @@ final class SocketBackend implements Backend {
     return MemoryHost.of(number, cluster.memories().get(number - 1), cluster.security())
         .definers(cluster.definers(number))
         .regions(cluster.sequence().regions(number))
-        .connectionsMax(SparseCluster.NODES_MAX)
+        .connectionsMax(SparseCluster.SMALL_NODES_MAX)
         .durable(new Durability(directory.journal(), Durability.Policy.EACH))
         .incarnationFile(directory.incarnation())
         .start();

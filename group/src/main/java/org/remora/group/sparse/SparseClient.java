@@ -1,5 +1,12 @@
 package org.remora.group.sparse;
 
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.LongSummaryStatistics;
+import java.util.function.Consumer;
+import java.util.function.BiConsumer;
+import java.io.UncheckedIOException;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -34,7 +41,9 @@ import org.remora.socket.SocketGuest;
  */
 public final class SparseClient implements AutoCloseable {
   private static final long POLL_NANOS = 10_000_000;
-  private static final long TURN_NANOS = 1_000_000_000;
+  
+/** A question to all nodes has at most so many connections at a time. */
+private static final int WAVE = 1_000;
 
   private final SparseCluster cluster;
   private final SocketGuest guest;
@@ -44,21 +53,15 @@ public final class SparseClient implements AutoCloseable {
   /** The nodes that may be asked. */
   private final int[] nodes;
 
-  /** The place in {@link #nodes} of the node that is asked first. */
-  private volatile int preferred;
+  private final Contacts contacts;
 
   SparseClient(SparseCluster cluster, ProcessSet asked, Duration timeout) throws IOException {
     this.cluster = cluster;
     nodes = asked.stream().toArray();
     timeoutNanos = timeout.toNanos();
-    guest =
-        SocketGuest.start(
-            IntStream.rangeClosed(1, cluster.nodes()).mapToObj(cluster::commands).toList(),
-            asked,
-            cluster.security(),
-            null,
-            false);
-  }
+    guest = connect(ProcessSet.none()); contacts = new Contacts(guest, asked); }
+
+private SocketGuest connect(ProcessSet called) throws IOException { return SocketGuest.start(cluster.commands(), called, cluster.security(), null, false); }
 
   /**
    * Lets the cluster decide a value, once. After a timeout it may still be decided.
@@ -86,19 +89,27 @@ public final class SparseClient implements AutoCloseable {
 
   /** The cluster under the newest plan of this client and one node. */
   public SparseCluster cluster() throws InterruptedException, TimeoutException {
-    Value plan = ask(call(Commands.PLAN)).takeValue();
-    return plan.length() == 0 ? cluster : cluster.newer(cluster.decode(plan));
+    PlanParts parts = new PlanParts();
+for (long id = 0; ; ) {
+ PlanParts.Part part = PlanParts.Part.take(ask(call(Commands.PLAN).putLong(id).putInt(parts.missing(id))));
+ id = part.plan();
+ if (part.length() == 0 || id == cluster.planId()) { return cluster; }
+ Optional<Value> plan = parts.add(part);
+ if (plan.isPresent()) { return cluster.newer(cluster.decode(plan.get())); }
+}
   }
 
   /** As {@link SparseNode#change}. After a timeout, call it again with an equal plan. */
   public Entry change(SparseCluster next) throws InterruptedException, TimeoutException {
-    return Entry.take(ask(call(Commands.CHANGE).putValue(next.encode())));
+    for (int offset = 0; ; offset += PlanParts.BYTES_MAX) {
+ ValueReader answer = ask(PlanParts.Part.of(next, offset).put(call(Commands.CHANGE)));
+ if (!answer.isAtEnd()) { return Entry.take(answer); }
+}
   }
 
-  /** By number, the status of each node that answers within the timeout. */
-  public SortedMap<Integer, NodeStatus> statuses() throws InterruptedException {
+  /** By number, the status of each node that answers within the timeout. It asks 1,000 at a time. */ public SortedMap<Integer, NodeStatus> statuses() throws InterruptedException {
     SortedMap<Integer, NodeStatus> all = new TreeMap<>();
-    askAll(call(Commands.STATUS)).forEach((node, answer) -> all.put(node, NodeStatus.take(answer)));
+    askAll(call(Commands.STATUS), (node, answer) -> all.put(node, NodeStatus.take(answer)));
     return all;
   }
 
@@ -108,43 +119,30 @@ public final class SparseClient implements AutoCloseable {
    * Decisions after the last known one are lost without an entry.
    */
   public List<Entry> salvage() throws InterruptedException, TimeoutException {
-    long last = 0;
-    for (ValueReader in : askEvery(call(Commands.STATUS))) {
-      last = Math.max(last, NodeStatus.take(in).decided());
-    }
+    LongSummaryStatistics decided = new LongSummaryStatistics(); askEvery(call(Commands.STATUS), in -> decided.accept(NodeStatus.take(in).decided())); long last = decided.getMax();
     Map<Long, Entry> found = new TreeMap<>();
     for (long after = 0; after < last; after += Commands.ENTRIES_MAX) {
-      for (ValueReader in : askEvery(call(Commands.SALVAGE).putLong(after))) {
+      askEvery(call(Commands.SALVAGE).putLong(after), in -> {
         while (!in.isAtEnd()) {
           Entry entry = Entry.take(in);
           if (!found.computeIfAbsent(entry.index(), any -> entry).equals(entry)) {
             throw new GroupException(
-                "decision " + entry.index() + " has two values; stop the nodes of one history");
-          }
-        }
-      }
+                "decision " + entry.index() + " has two values; stop the nodes of one history"); } } });
     }
     return LongStream.rangeClosed(1, last)
         .mapToObj(index -> found.getOrDefault(index, new Entry(index, 0, 0, Value.BOTTOM)))
         .toList();
   }
 
-  private Collection<ValueReader> askEvery(ValueWriter call)
-      throws InterruptedException, TimeoutException {
-    SortedMap<Integer, ValueReader> answers = askAll(call);
-    if (answers.size() < nodes.length) {
-      throw new TimeoutException(
-          "only " + answers.size() + " of " + nodes.length + " nodes answer");
-    }
-    return answers.values();
-  }
+  private void askEvery(ValueWriter call, Consumer<ValueReader> reader) throws InterruptedException, TimeoutException {
+int answers = askAll(call, (node, answer) -> reader.accept(answer));
+if (answers < nodes.length) { throw new TimeoutException("only " + answers + " of " + nodes.length + " nodes answer"); } }
 
   /** The nodes that answer within the timeout, and have met this machine of a node before. */
   List<Integer> knowing(int node, int since) throws InterruptedException {
-    return askAll(call(Commands.KNOWS).putInt(node).putInt(since)).entrySet().stream()
-        .filter(answer -> answer.getValue().takeByte() == 1)
-        .map(Map.Entry::getKey)
-        .toList();
+    List<Integer> knowing = new ArrayList<>();
+askAll(call(Commands.KNOWS).putInt(node).putInt(since), (witness, answer) -> { if (answer.takeByte() == 1) { knowing.add(witness); } });
+return knowing;
   }
 
   private static ValueWriter call(int kind) {
@@ -154,7 +152,7 @@ public final class SparseClient implements AutoCloseable {
   private ValueReader ask(ValueWriter call) throws InterruptedException, TimeoutException {
     CompletableFuture<Value> answer = new CompletableFuture<>();
     Value bytes = call.toValue();
-    guest.execute(() -> askInTurn(bytes, preferred, answer));
+    guest.execute(() -> contacts.ask(bytes, answer));
     try {
       return accepted(answer.get(timeoutNanos, TimeUnit.NANOSECONDS));
     } catch (ExecutionException | TimeoutException e) {
@@ -165,47 +163,36 @@ public final class SparseClient implements AutoCloseable {
     }
   }
 
-  private void askInTurn(Value call, int first, CompletableFuture<Value> answer) {
-    for (int turn = 0; turn < nodes.length && !answer.isDone(); turn++) {
-      int place = (first + turn) % nodes.length;
-      if (guest.isConnected(nodes[place])) {
-        guest.ask(
-            nodes[place], call, bytes -> preferred = answer.complete(bytes) ? place : preferred);
-        guest.clock().after(TURN_NANOS, () -> askInTurn(call, place + 1, answer));
-        return;
-      }
-    }
-    if (!answer.isDone()) {
-      guest.clock().after(POLL_NANOS, () -> askInTurn(call, first, answer));
-    }
-  }
+  /** Waits until each node has answered or has refused the connection, or for the timeout. Returns the number of answers. */
+private int askAll(ValueWriter call, BiConsumer<Integer, ValueReader> reader) throws InterruptedException {
+ int count = 0;
+ Value bytes = call.toValue();
+ for (int first = 0; first < nodes.length; first += WAVE) {
+  ProcessSet some = ProcessSet.of(Arrays.copyOfRange(nodes, first, Math.min(nodes.length, first + WAVE)));
+  Map<Integer, Value> answers = new ConcurrentSkipListMap<>();
+  CompletableFuture<Boolean> done = new CompletableFuture<>();
+  try (SocketGuest caller = connect(some)) {
+   caller.execute(() -> new Wave(caller, some, bytes, answers, done).askEach(ProcessSet.none()));
+   done.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS).get();
+  } catch (IOException e) { throw new UncheckedIOException(e);
+  } catch (ExecutionException impossible) { throw new IllegalStateException(impossible); }
+  answers.forEach((node, answer) -> reader.accept(node, accepted(answer)));
+  count += answers.size();
+ }
+ return count;
+}
 
-  /** Waits until each node has answered or has refused the connection, or for the timeout. */
-  private SortedMap<Integer, ValueReader> askAll(ValueWriter call) throws InterruptedException {
-    Map<Integer, Value> answers = new ConcurrentHashMap<>();
-    CompletableFuture<Boolean> done = new CompletableFuture<>();
-    guest.execute(() -> askEach(call.toValue(), ProcessSet.none(), answers, done));
-    try {
-      done.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS).get();
-    } catch (ExecutionException impossible) {
-      throw new IllegalStateException(impossible);
-    }
-    SortedMap<Integer, ValueReader> all = new TreeMap<>();
-    answers.forEach((node, answer) -> all.put(node, accepted(answer)));
-    return all;
-  }
-
-  private void askEach(
-      Value call, ProcessSet asked, Map<Integer, Value> answers, CompletableFuture<Boolean> done) {
-    ProcessSet connected = ProcessSet.of(IntStream.of(nodes).filter(guest::isConnected).toArray());
-    connected.without(asked).stream()
-        .forEach(node -> guest.ask(node, call, answer -> answers.put(node, answer)));
-    if (IntStream.of(nodes).allMatch(node -> answers.containsKey(node) || guest.hasFailed(node))) {
+private record Wave(SocketGuest guest, ProcessSet nodes, Value call, Map<Integer, Value> answers, CompletableFuture<Boolean> done) {
+ void askEach(ProcessSet asked) {
+    ProcessSet connected = ProcessSet.of(nodes.stream().filter(guest::isConnected).toArray());
+    connected.without(asked).stream().forEach(node -> guest.ask(node, call, answer -> answers.put(node, answer)));
+    if (nodes.stream().allMatch(node -> answers.containsKey(node) || guest.hasFailed(node))) {
       done.complete(true);
     } else if (!done.isDone()) {
-      guest.clock().after(POLL_NANOS, () -> askEach(call, connected, answers, done));
+      guest.clock().after(POLL_NANOS, () -> askEach(connected));
     }
-  }
+ }
+}
 
   private static ValueReader accepted(Value answer) {
     ValueReader in = new ValueReader(answer);

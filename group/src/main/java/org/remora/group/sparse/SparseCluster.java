@@ -46,13 +46,19 @@ import org.remora.socket.Security;
  * another plan only by {@link #next} and a decision.
  */
 public final class SparseCluster {
-  /** The most nodes. The regions of existing memories admit no more processes. */
-  public static final int NODES_MAX = 1_000;
+  /** The most nodes; over RDMA 65,535. A cluster whose first plan has at most 1,000 can grow only to that size. */
+public static final int NODES_MAX = 100_000;
+
+/** Clusters up to this size have the regions of release 0.4, which admit no more processes. */
+static final int SMALL_NODES_MAX = 1_000;
+
+/** A card's completion names its process in 16 bits. */
+private static final int RDMA_NODES_MAX = 65_535;
 
   /**
    * The most nodes that earlier releases ran over RDMA.
    *
-   * @deprecated {@link #NODES_MAX} holds for both transports
+   * @deprecated see {@link #NODES_MAX}
    */
   @Deprecated public static final int NODES_MAX_OVER_RDMA = 500;
 
@@ -72,8 +78,11 @@ public final class SparseCluster {
   private static final int GENERATION_MAX = 10_000;
 
   private static final int NEAR_WITNESSES = 8;
-  private static final int PLAN_FORMAT = 1;
-  static final int PLAN_BYTES_MAX = 900_000;
+  /** The format of a small cluster's plans has each node's neighbours as bits. */
+private static final int PLAN_OF_BITS = 1;
+
+private static final int PLAN_OF_LISTS = 2;
+static final int PLAN_BYTES_MAX = 64 << 20;
 
   static final String NO_INSTANCES =
       "numbered instances end with the first change of plan: propose to the sequence of decisions instead";
@@ -133,8 +142,9 @@ public final class SparseCluster {
     this.origin = origin;
     this.history = history;
     this.names = List.copyOf(names);
-    checkSize(graph.processes());
-    checkAddresses();
+    if (nodes() > capacity()) {
+ throw new GroupException(tooMany(nodes(), capacity()) + (isSmall() ? " in a cluster that began with no more" : rdma ? " over RDMA" : "")); }
+checkAddresses();
     encoded = history.generation == 0 ? Value.EMPTY : write();
     planId =
         history.generation == 0
@@ -162,7 +172,7 @@ public final class SparseCluster {
     for (int node = 1; node <= graph.processes(); node++) {
       ByteBuffer row = ByteBuffer.allocate(Integer.BYTES * (1 + graph.size(node)));
       row.putInt(graph.size(node));
-      graph.set(node).stream().forEach(row::putInt);
+      members(graph, node).forEach(row::putInt);
       mac.update(row.flip());
     }
     return new SparseCluster(
@@ -200,14 +210,17 @@ public final class SparseCluster {
 
   static void checkSize(int nodes) {
     if (nodes > NODES_MAX) {
-      throw new GroupException(
-          String.format(
-              Locale.ROOT,
-              "%,d nodes are too many to run: at most %,d are possible",
-              nodes,
-              NODES_MAX));
-    }
-  }
+      throw new GroupException(tooMany(nodes, NODES_MAX)); } }
+
+private static String tooMany(int nodes, int most) { return String.format(Locale.ROOT, "%,d nodes are too many to run: at most %,d are possible", nodes, most); }
+
+private boolean isSmall() { return origin.founders <= SMALL_NODES_MAX; }
+
+/** The most nodes of any plan of this cluster. */
+int capacity() { return isSmall() ? SMALL_NODES_MAX : rdma ? RDMA_NODES_MAX : NODES_MAX; }
+
+/** A node and its neighbours. Their {@link ProcessSet} would take a bit for each node. */
+private static IntStream members(Neighbourhoods graph, int node) { return IntStream.range(0, graph.size(node)).map(i -> graph.member(node, i)); }
 
   private void checkAddresses() {
     if (processes.size() != nodes() || memories.size() != nodes()) {
@@ -251,7 +264,10 @@ public final class SparseCluster {
     return memories;
   }
 
-  /** Whether the addresses are those of RDMA cards. */
+  /** Whether its nodes vote in {@linkplain SparseNode#join numbered instances}: only under a first plan of at most 1,000 nodes. */
+public boolean hasInstances() { return generation() == 0 && isSmall(); }
+
+/** Whether the addresses are those of RDMA cards. */
   public boolean isOverRdma() {
     return rdma;
   }
@@ -270,7 +286,7 @@ public final class SparseCluster {
   }
 
   /**
-   * Connects a client to all nodes.
+   * A client that may ask any node. It keeps at most 16 connections.
    *
    * @param timeout of each call
    * @throws IOException if the system has no file descriptor left
@@ -421,16 +437,14 @@ public final class SparseCluster {
   }
 
   private Value write() {
-    ValueWriter out = new ValueWriter().putInt(PLAN_FORMAT).putLong(firstPlanId());
+    ValueWriter out = new ValueWriter().putInt(planFormat()).putLong(firstPlanId());
     out.putInt(history.generation).putLong(history.before).putInt(nodes());
     for (int node = 1; node <= nodes(); node++) {
-      BitSet neighbours = new BitSet();
-      graph.set(node).stream().forEach(neighbours::set);
-      neighbours.clear(node);
+      
       out.putInt(since(node)).putValue(Value.of(names.get(node - 1)));
       out.putValue(Value.of(processes.get(node - 1).toString()));
       out.putValue(Value.of(memories.get(node - 1).toString()));
-      out.putValue(Value.of(neighbours.toByteArray()));
+      out.putValue(neighboursOf(node));
     }
     Value plan = out.putLong(checksum(out.toValue())).toValue();
     if (plan.length() > PLAN_BYTES_MAX) {
@@ -440,7 +454,21 @@ public final class SparseCluster {
     return plan;
   }
 
-  private static long checksum(Value bytes) {
+  private int planFormat() { return isSmall() ? PLAN_OF_BITS : PLAN_OF_LISTS; }
+
+private Value neighboursOf(int node) {
+ IntStream others = members(graph, node).filter(other -> other != node);
+ if (isSmall()) { return Value.of(others.collect(BitSet::new, BitSet::set, BitSet::or).toByteArray()); }
+ ValueWriter out = new ValueWriter();
+ others.forEach(out::putInt);
+ return out.toValue();
+}
+
+private int[] neighboursIn(Value bytes) {
+ return (isSmall() ? BitSet.valueOf(bytes.toBytes()).stream() : IntStream.generate(new ValueReader(bytes)::takeInt).limit(bytes.length() / Integer.BYTES)).toArray();
+}
+
+private static long checksum(Value bytes) {
     CRC32C sum = new CRC32C();
     sum.update(bytes.asBuffer());
     return sum.getValue();
@@ -459,7 +487,7 @@ public final class SparseCluster {
       throw new GroupException("the plan is damaged");
     }
     ValueReader in = new ValueReader(plan);
-    if (in.takeInt() != PLAN_FORMAT) {
+    if (in.takeInt() > PLAN_OF_LISTS) {
       throw new GroupException("the plan has the format of a later release");
     } else if (in.takeLong() != firstPlanId()) {
       throw new GroupException("the plan belongs to a cluster with another first graph or key");
@@ -474,7 +502,7 @@ public final class SparseCluster {
       labels.add(in.takeValue().asText());
       ofProcesses.add(Endpoint.parse(in.takeValue().asText()));
       ofMemories.add(Endpoint.parse(in.takeValue().asText()));
-      neighbours[i] = BitSet.valueOf(in.takeValue().toBytes()).stream().toArray();
+      neighbours[i] = neighboursIn(in.takeValue());
     }
     return new SparseCluster(
         Neighbourhoods.of(neighbours), ofProcesses, ofMemories, rdma, laterOrigin(), read, labels);
@@ -485,7 +513,7 @@ public final class SparseCluster {
   /** The plan, as the algorithm sees it. Outsiders cannot predict its coin. */
   HybridSequence.Plan sequence() {
     long coin = ByteBuffer.wrap(derived("coin of the sequence")).getLong();
-    return new HybridSequence.Plan(planId, graph, NODES_MAX, this::since, coin, TIMEOUT_NANOS);
+    return new HybridSequence.Plan(planId, graph, capacity(), this::since, coin, TIMEOUT_NANOS);
   }
 
   /**
@@ -493,7 +521,7 @@ public final class SparseCluster {
    * machine must not serve those, or it would vote in the place of the earlier one.
    */
   ProcessSet definers(int node) {
-    return generation() == 0 ? graph.set(node) : ProcessSet.none();
+    return hasInstances() ? graph.set(node) : ProcessSet.none();
   }
 
   /** The epoch of a new run of a process. No run of a replaced machine can outbid it. */
@@ -501,9 +529,8 @@ public final class SparseCluster {
     return Run.firstEpochOf(since(node)) + System.currentTimeMillis();
   }
 
-  /** The socket at which a process answers clients. A card leaves the memory's TCP port free. */
-  Endpoint commands(int node) {
-    return (rdma ? memories : processes).get(node - 1);
+  /** The sockets at which the processes answer clients. A card leaves the memory's TCP port free. */
+  List<Endpoint> commands() { return rdma ? memories : processes;
   }
 
   /** The credentials for sockets. */
@@ -515,9 +542,8 @@ public final class SparseCluster {
   HybridInstance instance(int number) {
     if (number < 1 || number > INSTANCES_MAX) {
       throw new IllegalArgumentException(
-          "the number of an instance must be 1 to " + INSTANCES_MAX + ", not " + number);
-    }
-    return HybridInstance.of(new Instance(number, VALUE_BYTES_MAX, TIMING), graph)
+          "the number of an instance must be 1 to " + INSTANCES_MAX + ", not " + number); } else if (!isSmall()) {
+throw new GroupException("a cluster of more than 1,000 nodes has no numbered instances, because each costs n² messages: propose to the sequence of decisions instead"); } return HybridInstance.of(new Instance(number, VALUE_BYTES_MAX, TIMING), graph)
         .withResending()
         .with(HybridCoin.shared(ByteBuffer.wrap(derived("coin " + number)).getLong()));
   }

@@ -127,14 +127,11 @@ public final class SparseNode implements AutoCloseable {
    */
   public CompletableFuture<Entry> change(SparseCluster next) {
     Parts own = parts();
-    Optional<Entry> earlier = own.decisions.changeTo(next.planId());
-    if (earlier.isPresent()) {
-      try {
-        directory.keepPlan(next); // The machines that had it may be lost.
-      } catch (IOException e) {
-        return CompletableFuture.failedFuture(e);
-      }
-      return CompletableFuture.completedFuture(earlier.get());
+    try {
+ directory.keepPlan(next); // Also if it is decided: the machines that had it may be lost.
+} catch (IOException e) { return CompletableFuture.failedFuture(e); }
+Optional<Entry> earlier = own.decisions.changeTo(next.planId());
+if (earlier.isPresent()) { return CompletableFuture.completedFuture(earlier.get());
     }
     NodeProcess now = process();
     return now.offer(next)
@@ -164,6 +161,7 @@ public final class SparseNode implements AutoCloseable {
    * @param instance 1 to {@value SparseCluster#INSTANCES_MAX}
    * @return the same object for every call with one instance, until the plan changes
    * @throws IOException if the node's directory cannot be read or written
+   * @throws GroupException if the cluster began with more than 1,000 nodes
    */
   public Consensus join(int instance) throws IOException {
     return process().instances.join(instance);

@@ -40,6 +40,8 @@ import org.remora.memory.ValueWriter;
  * #PROCESSES_MAX}: the single number -n. A list of 1024 or more processes does not fit in a
  * message, so earlier releases could not send these sets at all. The short form therefore does not
  * break compatibility.
+ *
+ * <p>BITS has a short form for the set of all processes 1 to 1,000,000, which the regions of a large sparse cluster admit: the single byte 255.
  */
 public enum RegionCodec {
   /** The layout of messages over sockets, and of journals. */
@@ -54,6 +56,9 @@ public enum RegionCodec {
 
   /** The smallest set that {@link #LISTS} encodes as a range. */
   private static final int RANGE_MIN = 1_024;
+
+  private static final int EVERYONE_MARK = 255;
+  private static final int EVERYONE = 1_000_000;
 
   private static final int NEVER = 0;
   private static final int SOLE_WRITER_FOR_ONESELF = 1;
@@ -200,7 +205,9 @@ public enum RegionCodec {
       set.stream().forEach(writer::putInt);
       return;
     }
-    long[] words = new long[words(set)];
+    if (set.contains(EVERYONE) && set.equals(ProcessSet.all(EVERYONE))) {
+ writer.putByte(EVERYONE_MARK); return; }
+long[] words = new long[words(set)];
     set.stream().forEach(process -> words[process / Long.SIZE] |= 1L << process);
     writer.putByte(words.length);
     for (long word : words) {
@@ -222,7 +229,9 @@ public enum RegionCodec {
   }
 
   private ProcessSet takeSet(ValueReader reader, int processesMax) {
-    int[] processes = this == BITS ? takeBits(reader) : takeList(reader, processesMax);
+    int words = this == BITS ? reader.takeByte() : 0;
+if (words == EVERYONE_MARK && processesMax >= EVERYONE) { return ProcessSet.all(EVERYONE); }
+int[] processes = this == BITS ? takeBits(reader, words) : takeList(reader, processesMax);
     for (int process : processes) {
       if (process < 1 || process > processesMax) {
         throw new MalformedValueException(
@@ -247,8 +256,7 @@ public enum RegionCodec {
     return processes;
   }
 
-  private static int[] takeBits(ValueReader reader) {
-    int count = reader.takeByte();
+  private static int[] takeBits(ValueReader reader, int count) {
     if (count > (PROCESSES_MAX + Long.SIZE) / Long.SIZE) {
       throw new MalformedValueException(
           "the bitmap of a set of processes is too long: " + count + " 64-bit words");

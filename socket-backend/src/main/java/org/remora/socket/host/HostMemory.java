@@ -142,7 +142,7 @@ public final class HostMemory {
     try {
       switch (type) {
         case Journal.DEFINE, Journal.DEFINE_FENCED -> {
-          defineInMemory(Wire.decodeRegion(value), register == SPARSE);
+          defineInMemory(Wire.decodeStoredRegion(value), register == SPARSE);
           written.putIfAbsent(region, new BitSet()); // Each checkpoint repeats the definition.
         }
         case Journal.WRITE -> {
@@ -158,7 +158,7 @@ public final class HostMemory {
         case Journal.INCOMPLETE, Journal.COMPLETE -> incomplete = type == Journal.INCOMPLETE;
         case Journal.RUN -> runs.put(region, Run.decode(value));
         case Journal.WISH -> table.wish(register, region, value.word());
-        case Journal.PERMISSION -> table.restore(region, Wire.decodePermission(value));
+        case Journal.PERMISSION -> table.restore(region, Wire.decodeStoredPermission(value));
         default -> throw new IOException("the journal has a record of unknown type " + type);
       }
     } catch (MalformedValueException | IllegalArgumentException | FullException e) {
@@ -196,7 +196,7 @@ public final class HostMemory {
   }
 
   synchronized List<Region> regions() {
-    return descriptors.values().stream().map(Wire::decodeRegion).toList();
+    return descriptors.values().stream().map(Wire::decodeStoredRegion).toList();
   }
 
   /**
@@ -316,7 +316,7 @@ public final class HostMemory {
     for (Map.Entry<Integer, BitSet> region : written.entrySet()) {
       int id = region.getKey();
       Value descriptor = Objects.requireNonNull(descriptors.get(id));
-      LegalChange policy = Wire.decodeRegion(descriptor).legalChange();
+      LegalChange policy = Wire.decodeStoredRegion(descriptor).legalChange();
       copy.append(definition(policy), id, sparseMark(id), descriptor);
       if (policy instanceof LegalChange.Fenced fence) {
         for (int process = 1; process <= fence.processes(); process++) {
@@ -352,7 +352,7 @@ public final class HostMemory {
   synchronized boolean mayAcquire(int process, int region) {
     Value descriptor = descriptors.get(region);
     return descriptor != null
-        && Wire.decodeRegion(descriptor).legalChange()
+        && Wire.decodeStoredRegion(descriptor).legalChange()
             instanceof LegalChange.SoleWriterForOneself policy
         && process <= policy.processes();
   }

@@ -51,7 +51,7 @@ public final class Handshake {
   public static final int CALLS = 3;
 
   /** The identity that every guest claims. It selects the key, and is in no certificate. */
-  public static final Identity GUEST = Identity.process(Identity.NUMBER_MAX);
+  public static final Identity GUEST = Identity.process(4_095);
 
   /** The {@link Hello#first} of a guest that proves the clients' secret, and not the group's. */
   public static final long AS_CLIENT = 1;

@@ -141,9 +141,14 @@ public final class Wire {
     return RegionCodec.BITS.encode(permission);
   }
 
-  /** Decodes a permission that names no process beyond {@link Identity#NUMBER_MAX}. */
+  /** Decodes a permission that a process has sent. */
   public static Permission decodePermission(Value bytes) {
-    return RegionCodec.BITS.decodePermission(bytes, Identity.NUMBER_MAX);
+    return RegionCodec.BITS.decodePermission(bytes, RegionCodec.PROCESSES_MAX);
+  }
+
+  /** Decodes a permission that a host has stored. It may name more processes than a message may. */
+  public static Permission decodeStoredPermission(Value bytes) {
+    return RegionCodec.BITS.decodePermission(bytes, Integer.MAX_VALUE);
   }
 
   /**
@@ -155,9 +160,14 @@ public final class Wire {
     return RegionCodec.BITS.encode(region);
   }
 
-  /** Decodes a descriptor that names no process beyond {@link Identity#NUMBER_MAX}. */
+  /** Decodes a descriptor that a process has sent. */
   public static Region decodeRegion(Value bytes) {
-    return RegionCodec.BITS.decodeRegion(bytes, Identity.NUMBER_MAX);
+    return RegionCodec.BITS.decodeRegion(bytes, RegionCodec.PROCESSES_MAX);
+  }
+
+  /** As {@link #decodeStoredPermission}, for a descriptor. */
+  public static Region decodeStoredRegion(Value bytes) {
+    return RegionCodec.BITS.decodeRegion(bytes, Integer.MAX_VALUE);
   }
 
   /** The region in {@code bytes}; null if they are malformed. */

@@ -1,5 +1,7 @@
 package org.remora.verbs.channel;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -124,7 +126,12 @@ public final class ChannelLinks implements AutoCloseable {
   private volatile LinkPeer[] peers;
   private final LinkRefusals refusals;
   private final Set<LinkConnection> pending = new LinkedHashSet<>();
-  private List<NamedAddress> addresses = List.of();
+  
+/** The addresses of the start. */
+private List<InetSocketAddress> given = List.of();
+
+/** By number, the peers that the thread looks after. On demand, only those that were in use. */
+private final Map<Integer, NamedAddress> addresses = new ConcurrentSkipListMap<>();
 
   /** This run of the process; set by {@link #start}, as is what to do when it is replaced. */
   private Run run = Run.UNNUMBERED;
@@ -282,10 +289,13 @@ public final class ChannelLinks implements AutoCloseable {
     }
     lock.lock();
     try {
-      if (!addresses.isEmpty()) {
-        throw new IllegalStateException("the links were already started");
+      if (!given.isEmpty()) { throw new IllegalStateException("the links were already started");
       }
-      addresses = new ArrayList<>(all.stream().map(NamedAddress::of).toList());
+      given = List.copyOf(all);
+for (int to = 1; to <= processes; to++) {
+ LinkDemand demand = peers[to].demand;
+ if (demand == null || !demand.isIdle(System.nanoTime())) { var unused = address(to); }
+}
       this.run = Objects.requireNonNull(run);
       this.replaced = Objects.requireNonNull(replaced);
       long now = System.nanoTime();
@@ -316,7 +326,9 @@ public final class ChannelLinks implements AutoCloseable {
     selector.wakeup();
   }
 
-  private void move(int number, @Nullable InetSocketAddress address) {
+  private NamedAddress address(int peer) { return addresses.computeIfAbsent(peer, any -> NamedAddress.of(given.get(peer - 1))); }
+
+private void move(int number, @Nullable InetSocketAddress address) {
     if (number == processes + 1) {
       LinkPeer[] more = Arrays.copyOf(peers, number + 1);
       more[number] = new LinkPeer(self, number, settings);
@@ -324,11 +336,7 @@ public final class ChannelLinks implements AutoCloseable {
       processes = number;
       refusals.growTo(number);
     }
-    if (address != null && number <= addresses.size()) {
-      addresses.set(number - 1, NamedAddress.of(address));
-    } else if (address != null && !addresses.isEmpty()) {
-      addresses.add(NamedAddress.of(address));
-    }
+    if (address != null && !given.isEmpty()) { addresses.put(number, NamedAddress.of(address)); }
     peers[number].isDisconnected = address == null;
     peers[number].hasMoved = true;
   }
@@ -421,8 +429,7 @@ public final class ChannelLinks implements AutoCloseable {
                 && peer.demand.sent(System.nanoTime())
                 && peer.connection == null) {
               peer.retryAt = System.nanoTime();
-              peer.lostAt = peer.retryAt;
-              selector.wakeup();
+              peer.lostAt = peer.retryAt; if (!given.isEmpty()) { var unused = address(to); } selector.wakeup();
             }
             if (peer.outbox.add(channel, message)) {
               flushTo(to);
@@ -502,9 +509,9 @@ public final class ChannelLinks implements AutoCloseable {
     refusals.admittedBy(connection.peer);
     InetSocketAddress source = connection.channel.remoteAddress();
     if (peer.attempt == connection) {
-      addresses.get(connection.peer - 1).reached();
+      address(connection.peer).reached();
     } else if (source != null) {
-      addresses.get(connection.peer - 1).learn(source.getAddress());
+      address(connection.peer).learn(source.getAddress());
       sources.accept(connection.peer, source.getAddress());
     }
     peer.inbox.admit(connection.run(), connection.incarnation(), proof.next());
@@ -568,9 +575,7 @@ public final class ChannelLinks implements AutoCloseable {
     try {
       millis = pending.isEmpty() ? Long.MAX_VALUE : settings.greetingMillis();
       long now = System.nanoTime();
-      for (int to = 1; to <= processes; to++) {
-        LinkPeer peer = peers[to];
-        if (peer.hasMoved) {
+      for (int to : addresses.keySet()) { LinkPeer peer = peers[to]; if (peer.hasMoved) {
           peer.hasMoved = false;
           Stream.of(peer.connection, peer.attempt).filter(Objects::nonNull).forEach(this::drop);
         }
@@ -611,7 +616,7 @@ public final class ChannelLinks implements AutoCloseable {
     channel.key().attach(connection);
     channel.key().interestOps(RdmaSelectionKey.OP_CONNECT);
     try {
-      channel.connect(addresses.get(to - 1).get());
+      channel.connect(address(to).get());
       peer.attempt = connection;
       pending.add(connection);
     } catch (IOException e) {
