@@ -36,7 +36,7 @@ import org.remora.testing.Plan;
  * A consensus algorithm that {@code remora agree} and {@code remora check} can run, for crash
  * faults or for Byzantine faults.
  */
-public sealed interface AgreeAlgorithm {
+public sealed interface AgreeAlgorithm permits AgreeAlgorithm.Crash, AgreeAlgorithm.Hybrid, AgreeAlgorithm.Byzantine, PbftAlgorithm {
   /** The name on the command line. */
   String commandName();
 
@@ -150,14 +150,14 @@ public sealed interface AgreeAlgorithm {
     Stream.of(CrashAlgorithm.values()).map(CrashAlgorithm::commandName).forEach(names::add);
     names.add(Hybrid.NAME);
     Stream.of(ByzantineAlgorithm.values()).map(ByzantineAlgorithm::commandName).forEach(names::add);
-    return names;
+    names.add(PbftAlgorithm.NAME); return names;
   }
 
   /**
    * The algorithm with this name, for {@code processes} processes. Hybrid Ben-Or is not available
    * here, because it needs a graph instead of a leader.
    */
-  static AgreeAlgorithm led(String name, int processes) {
+  static AgreeAlgorithm led(String name, int processes) { if (name.equals(PbftAlgorithm.NAME)) { return PbftAlgorithm.SIMULATED; }
     return Stream.<AgreeAlgorithm>concat(
             Stream.of(CrashAlgorithm.values()).map(Crash::new),
             Stream.of(ByzantineAlgorithm.values())
@@ -176,8 +176,7 @@ public sealed interface AgreeAlgorithm {
           AgreementSettings.COIN,
           AgreementSettings.PATIENCE
         }
-        : isByzantine(name)
-            ? new String[] {AgreementSettings.TOLERATED, AgreementSettings.PATIENCE}
+        : smallest(name) instanceof Byzantine ? new String[] {AgreementSettings.TOLERATED, AgreementSettings.PATIENCE}
             : new String[0];
   }
 
@@ -190,7 +189,7 @@ public sealed interface AgreeAlgorithm {
 
   /** Whether the algorithm with this name tolerates Byzantine faults. */
   static boolean isByzantine(String name) {
-    return Stream.of(ByzantineAlgorithm.values()).anyMatch(a -> a.commandName().equals(name));
+    return name.equals(PbftAlgorithm.NAME) || Stream.of(ByzantineAlgorithm.values()).anyMatch(a -> a.commandName().equals(name));
   }
 
   /**
@@ -202,7 +201,7 @@ public sealed interface AgreeAlgorithm {
     if (name.equals(Hybrid.NAME)) {
       return Hybrid.of(plan);
     }
-    if (isByzantine(name)) {
+    if (smallest(name) instanceof Byzantine) {
       return Byzantine.of(name, plan);
     }
     AgreeAlgorithm algorithm = led(name, plan.processes());

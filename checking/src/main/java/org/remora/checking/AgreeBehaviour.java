@@ -92,9 +92,7 @@ public sealed interface AgreeBehaviour extends org.remora.testing.Behaviour {
 
     @Override
     public void start(Target target) {
-      AgreeAlgorithm.Byzantine attacked = target.attacked();
-      behaviour.start(
-          target.process(), attacked.algorithm().regions(attacked.instance()), List.of());
+      behaviour.start(target.process(), target.algorithm().regions(target.process().processes()), List.of());
     }
   }
 
@@ -107,16 +105,15 @@ public sealed interface AgreeBehaviour extends org.remora.testing.Behaviour {
 
     @Override
     public void start(Target target) {
-      AgreeAlgorithm.Byzantine attacked = target.attacked();
       // The value that it tries to have decided: its proposal, or another value if it has none.
       Value other = Value.of("lie" + target.process().self());
-      behaviour.start(
-          new Attack(
+      Value input = target.input().isBottom() ? other : target.input();
+if (target.algorithm() instanceof PbftAlgorithm pbft) { pbft.attack(behaviour, target, input, other); return; }
+AgreeAlgorithm.Byzantine attacked = target.attacked(); behaviour.start( new Attack(
               attacked.algorithm(),
               attacked.instance(),
               target.process(),
-              target.omega(),
-              target.input().isBottom() ? other : target.input(),
+              target.omega(), input,
               other,
               target.accomplices()));
     }

@@ -97,10 +97,10 @@ public record AgreePlan(
     faulty.putAll(processCrashes);
     int crashes = faulty.size();
     boolean majority = algorithm.countsProcesses() && !algorithm.mixesAgents();
-    String consequence;
+    boolean isPbft = algorithm instanceof PbftAlgorithm; String consequence;
     if (processes < crashes + 1) {
       consequence = "no process is left to decide";
-    } else if (majority && processes < 2 * crashes + 1) {
+    } else if (isPbft && processes < 3 * crashes + 1) { consequence = "two quorums need not share a correct process"; } else if (majority && processes < 2 * crashes + 1) {
       consequence = "the remaining processes are not a majority";
     } else {
       return "";
@@ -108,7 +108,7 @@ public record AgreePlan(
     return String.format(
         "%s needs n >= %s processes to tolerate f faults: if %d of %d processes %s, %s",
         algorithm.commandName(),
-        majority ? "2f+1" : "f+1",
+        isPbft ? "3f+1" : majority ? "2f+1" : "f+1",
         crashes,
         processes,
         byzantine.isEmpty() ? "crash" : "are faulty",

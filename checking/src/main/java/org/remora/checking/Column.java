@@ -127,7 +127,7 @@ public record Column(
   public static List<Column> of(List<Measurement> rows, Laboratory lab) {
     return List.of(
         of("shared memory", rows, "disk-paxos", "robust-backup", lab),
-        of("message passing", rows, "paxos", null, lab),
+        of("message passing", rows, "paxos", PbftAlgorithm.NAME, lab),
         of("RDMA, full", rows, "protected-memory-paxos", "fast-and-robust", lab),
         of("RDMA, sparse", rows, AgreeAlgorithm.Hybrid.NAME, null, lab));
   }

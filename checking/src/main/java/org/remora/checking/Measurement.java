@@ -1,5 +1,6 @@
 package org.remora.checking;
 
+import java.util.stream.Collectors;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -160,11 +161,17 @@ public record Measurement(
                           n,
                           n - 1,
                           runs(),
-                          f ->
-                              List.of(
-                                  check() + world(n, memoriesOf(n)) + " --faulty-processes " + f)))
-              .toList());
-    }
+                          f -> faulty(n, f))).toList()); }
+
+/** Against PBFT also the two attacks that set its bound, which a few random runs may miss. */
+private List<String> faulty(int n, int f) {
+String world = check() + world(n, memoriesOf(n));
+List<String> lines = new ArrayList<>(List.of(world + " --faulty-processes " + f));
+if (claim.byzantine() && !claim.usesMemories() && f > 0) {
+ for (String liar : List.of("equivocate", "silent")) {
+  lines.add(world + " --adversarial 0 --latency constant" + IntStream.rangeClosed(1, f).mapToObj(p -> " --byzantine " + p + ":" + liar).collect(Collectors.joining()));
+ } }
+return lines; }
 
     Bound memories() {
       int[] counts =
@@ -264,8 +271,8 @@ public record Measurement(
       if (claim.isOverGraph()) {
         return forced(" --processes 4", "decide-on-half", "|N[S]| = n/2");
       } else if (claim.byzantine()) {
-        // There is no such bound if one correct process is enough.
-        return claim.processFactor() == 1
+        // There is no such bound if one correct process is enough, or a third may lie.
+return claim.processFactor() != 2
             ? null
             : forced(" --processes 2 --memories 1", "too-few-processes", "n = 2f");
       } else if (!claim.usesMemories()) {
@@ -292,8 +299,7 @@ public record Measurement(
         }
         return all;
       }
-      for (int n : PROCESS_COUNTS) {
-        int[] memories = claim.usesMemories() ? new int[] {1, MEMORIES, 5} : new int[] {0};
+      for (int n : claim.processFactor() > 2 ? new int[] {4, 7} : PROCESS_COUNTS) { int[] memories = claim.usesMemories() ? new int[] {1, MEMORIES, 5} : new int[] {0};
         for (int m : memories) {
           all.add(lab.agree(agree + world(n, m)));
         }

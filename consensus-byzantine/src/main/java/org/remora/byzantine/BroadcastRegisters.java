@@ -1,5 +1,6 @@
 package org.remora.byzantine;
 
+import org.remora.byzantine.broadcast.BroadcastNotation;
 import org.remora.byzantine.broadcast.HistoryMessage;
 import org.remora.byzantine.common.Sizes;
 import org.remora.memory.LegalChange;
@@ -47,7 +48,7 @@ public final class BroadcastRegisters {
         Math.multiplyExact(PER_BROADCAST * n, instance.broadcastsMax()),
         Math.max(Sizes.signedBytes(bytes), Sizes.certificateBytes(bytes, n)),
         Permission.soleWriter(owner, n),
-        LegalChange.NEVER);
+        LegalChange.NEVER).withNotation(BroadcastNotation::of);
   }
 
   /** The Value register of the {@code k}-th broadcast of {@code sender}, k from 1. */

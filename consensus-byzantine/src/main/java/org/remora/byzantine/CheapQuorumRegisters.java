@@ -1,5 +1,6 @@
 package org.remora.byzantine;
 
+import org.remora.memory.Value;
 import org.remora.byzantine.common.Sizes;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
@@ -46,7 +47,7 @@ public final class CheapQuorumRegisters {
         1,
         Sizes.signedBytes(instance.valueBytes()),
         Permission.soleWriter(LEADER, n),
-        new LegalChange.RevokeOnly(n));
+        new LegalChange.RevokeOnly(n)).withNotation(CheapQuorumRegisters::signedText);
   }
 
   /** The region of {@code owner}. */
@@ -60,6 +61,16 @@ public final class CheapQuorumRegisters {
             Sizes.signedBytes(Sizes.signedBytes(instance.valueBytes())),
             Sizes.certificateBytes(instance.valueBytes(), n)),
         Permission.soleWriter(owner, n),
-        LegalChange.NEVER);
+        LegalChange.NEVER).withNotation(CheapQuorumRegisters::ownText);
   }
+
+private static String signedText(Value register) {
+Signed signed = Signed.decode(register, Integer.MAX_VALUE);
+return (signed == null ? register : signed.content()).toString(); }
+
+private static String ownText(Value register) {
+Signed copy = Signed.decode(register, Integer.MAX_VALUE);
+Certificate proof = Certificate.decode(register, Integer.MAX_VALUE, Integer.MAX_VALUE);
+if (copy != null) { return "copy of " + signedText(copy.content()); } else if (proof != null) { return proof.signatures().size() + " signed " + proof.content(); }
+return register.length() == 1 ? "panic" : register.toString(); }
 }

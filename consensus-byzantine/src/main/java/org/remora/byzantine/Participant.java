@@ -84,7 +84,7 @@ abstract class Participant implements ByzantineConsensus {
         instance,
         rules,
         new Signatures(process.self(), process.signer(), instance.number(), domain, rules),
-        new Findings(),
+        new Findings(process),
         region -> new MajorityReader(process, region, instance.timing(), rules, refused));
   }
 

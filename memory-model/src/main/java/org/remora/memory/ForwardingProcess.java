@@ -59,8 +59,9 @@ public class ForwardingProcess implements ProcessContext {
     return process.links(channel, notation);
   }
 
-  @Override
-  public Clock clock() {
+  @Override public void mark(String text) { process.mark(text); }
+
+@Override public Clock clock() {
     return process.clock();
   }
 

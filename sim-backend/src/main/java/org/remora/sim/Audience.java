@@ -1,5 +1,8 @@
 package org.remora.sim;
 
+import java.util.function.BiConsumer;
+import java.util.Objects;
+import org.remora.memory.Value;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
@@ -22,7 +25,9 @@ public final class Audience {
   private final BitSet heard = new BitSet();
   private final Map<Integer, Throwable> thrown = new HashMap<>();
 
-  Audience(ProcessSet byzantine) {
+  private BiConsumer<Value, Boolean> listener = (message, hasReacted) -> {};
+
+Audience(ProcessSet byzantine) {
     this.byzantine = byzantine;
   }
 
@@ -44,7 +49,16 @@ public final class Audience {
     thrown.putIfAbsent(process, failure);
   }
 
-  boolean heard() {
+  /**
+ * Reports each later message of a Byzantine process, after a correct one has handled it. The flag says whether that one has then sent, used a memory, set a timer or task, or made a mark. Replaces the previous listener.
+ */
+public void onReceived(BiConsumer<Value, Boolean> newListener) { listener = Objects.requireNonNull(newListener); }
+
+void handled(int from, int to, Value message, boolean hasReacted) {
+ if (byzantine.contains(from) && !byzantine.contains(to)) { listener.accept(message, hasReacted); }
+}
+
+boolean heard() {
     return !heard.isEmpty();
   }
 

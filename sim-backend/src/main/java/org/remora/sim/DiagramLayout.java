@@ -34,7 +34,7 @@ final class DiagramLayout {
   private static final double STEP = 13;
   private static final double ARROW_MIN = 28;
   private static final double CHARACTER = 6.1;
-  private static final int SUBMITTED_MAX = 30;
+  private static final int SUBMITTED_MAX = 40;
   private static final int ENDED_MAX = 22;
 
   private static final Pattern HEXADECIMAL = Pattern.compile("0x[0-9a-f]{9,}(…\\(\\d+ bytes\\))?");

@@ -1,5 +1,6 @@
 package org.remora.sim;
 
+import java.util.function.Consumer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -62,8 +63,10 @@ final class SimMemory {
 
   void define(Region region) {
     table.define(region);
-    regions.add(region);
-  }
+    regions.add(region); onPage(registers -> registers.define(number, region)); }
+
+/** No event of a trace has the regions, or the contents after a restart. */
+private void onPage(Consumer<RegisterChanges> change) { if (world.settings().trace instanceof RunPage page) { change.accept(page.registers); } }
 
   void crash() {
     if (!crashed) {
@@ -114,7 +117,7 @@ final class SimMemory {
     reborn.regions.addAll(regions);
     reborn.table = copyOf(source == null ? new RegionTable() : source.table);
     reborn.log = source == null ? 0 : source.log;
-    next = reborn;
+    next = reborn; onPage(registers -> registers.replace(number, reborn.table));
   }
 
   /** Notes a write that has taken effect. */
@@ -133,7 +136,7 @@ final class SimMemory {
   /** Restarts from a copy. Returns the run that made the last undone write; null if none is. */
   @Nullable SimProcess restore(Copy copy) {
     table = copyOf(copy.table);
-    restarts++;
+    restarts++; onPage(registers -> registers.replace(number, table));
     return writes == copy.writes ? null : lastWriter;
   }
 

@@ -113,8 +113,9 @@ public final class SimProcess implements ProcessContext {
     return clock;
   }
 
-  @Override
-  public Coin coin() {
+  @Override public void mark(String text) { if (!crashed()) { world.mark(self, text); } }
+
+@Override public Coin coin() {
     return coin;
   }
 

@@ -51,6 +51,7 @@ public final class SimWorld implements Machine {
   int active;
 
   private long lastId;
+private long marks;
 
   private SimWorld(Settings settings) {
     this.settings = settings;
@@ -240,8 +241,7 @@ public final class SimWorld implements Machine {
   }
 
   /** Marks a moment in the trace, such as a decision of {@code process}. */
-  public void mark(int process, String text) {
-    if (traces()) {
+  public void mark(int process, String text) { marks++; if (traces()) {
       trace(TraceEvent.Kind.MARK, process, 0, 0, text, "");
     }
   }
@@ -329,8 +329,10 @@ public final class SimWorld implements Machine {
   }
 
   long nextId() {
-    return ++lastId;
-  }
+    return ++lastId; }
+
+/** Grows with all that a process does. */
+long actions() { return scheduled + lastId + marks; }
 
   boolean oneEventPerBroadcast() {
     return oneEventPerBroadcast;

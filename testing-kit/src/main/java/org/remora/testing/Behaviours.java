@@ -86,7 +86,7 @@ public final class Behaviours {
    * work together with those of the other colluding liars. In a plan without splits, the correct
    * processes alternate between two sides. After [Bano et al. 2021, Twins].
    *
-   * <p>This behaviour and the five after it are the <em>colluding</em> ones. With any of them in
+   * <p>This behaviour and the six after it are the <em>colluding</em> ones. With any of them in
    * its worlds, a trial {@linkplain Trial#search searches} for splits that break the algorithm.
    */
   public static final Behaviour TWINS = new Colluder(Colluder.Trick.TWINS);
@@ -101,7 +101,7 @@ public final class Behaviours {
    * Like {@link #TWINS}, and also runs the algorithm under the numbers of correct processes. It
    * sends and writes what they would, with its own key and permissions. These copies run on a
    * second {@link Program} object. Leave this behaviour out if your program gives a process a
-   * secret by its number, such as the key of a trusted counter.
+   * secret by its number, such as a key. The kit's {@link TrustedCounter} is safe from it.
    */
   public static final Behaviour IMPOSTOR = new Colluder(Colluder.Trick.IMPOSTOR);
 
@@ -128,11 +128,16 @@ public final class Behaviours {
    */
   public static final Behaviour ENDLESS = new Colluder(Colluder.Trick.ENDLESS);
 
-  private Behaviours() {}
+  /**
+ * Like {@link #TWINS}, but holds back and reorders its own steps: some messages and writes leave late or never, and one copy sleeps for a while. It tells each side the other's story later, and moves valid contents to other registers. If the algorithm uses a {@link TrustedCounter}, it also edits single messages and certifies them.
+ */
+public static final Behaviour REORDERS = new Colluder(Colluder.Trick.REORDERS);
+
+private Behaviours() {}
 
   /** The behaviours that collude and follow the splits of a plan, the simplest first. */
   public static List<Behaviour> colluding() {
-    return List.of(TWINS, REPEATS, IMPOSTOR, TWEAKS, EDITS, ENDLESS);
+    return List.of(TWINS, REPEATS, IMPOSTOR, TWEAKS, EDITS, ENDLESS, REORDERS);
   }
 
   /** A behaviour that knows nothing of the algorithm. */

@@ -85,7 +85,7 @@ public final class Plans {
               faults.addAll(
                   worlds.emptiesMemories(started) ? comingBack(memoryCrashes) : memoryCrashes);
               Plan plan = new Plan(n, m, seed, flights, order, faults, liars);
-              return new PlanGenerator(worlds, new SplittableRandom(seed)).scripted(plan);
+              return PropertyRuns.current().generated(worlds, new PlanGenerator(worlds, new SplittableRandom(seed)).scripted(plan));
             });
   }
 

@@ -161,8 +161,7 @@ public final class Run {
 
   private void execute(Watchdog watchdog) {
     try {
-      install();
-      proceed(watchdog);
+      var unused = forgery.counters.during(() -> { install(); proceed(watchdog); return end; });
     } catch (SimulationException e) {
       thrown = e.getCause() == null ? e : e.getCause();
     } catch (Error e) {

@@ -397,7 +397,7 @@ public final class Trial {
           : Counterexample.found(this, run, "nothing throws", thrown.toString(), thrown);
     }
     for (Requirement requirement : requirements) {
-      String wrong = Run.<@Nullable String>withPlan(run.plan(), () -> requirement.broken(run));
+      String wrong = Run.<@Nullable String>withPlan(run.plan(), () -> run.forgery().counters.<@Nullable String>during(() -> requirement.broken(run)));
       if (wrong != null) {
         return Counterexample.found(this, run, requirement.name(), wrong, null);
       }
@@ -406,12 +406,15 @@ public final class Trial {
   }
 
   /**
-   * Runs a plan and throws if the run fails; for jqwik properties.
+   * Runs a plan and throws if the run fails; for jqwik properties. If the system property {@code remora.plan} or {@code remora.seed} is set, runs that plan in its place.
    *
    * @throws CounterexampleError if the run breaks a requirement; its counterexample is not shrunk
    */
   public void check(Plan plan) {
-    Counterexample found = count(run(plan), MinimalCounterexample.tally());
+    PropertyRuns property = PropertyRuns.current();
+Plan chosen = Trials.of(1, 1).replayed(this).orElse(plan);
+Coverage coverage = property.takeCoverage(chosen);
+Counterexample found = count(coverage == null ? run(chosen) : covered(chosen, coverage), property.tally);
     if (found != null) {
       throw new CounterexampleError(found);
     }
@@ -454,13 +457,18 @@ public final class Trial {
     return new Result(tally.seen(), Optional.ofNullable(found));
   }
 
-  /** Judges and counts a run, and repeats it if it has failed. */
+  private Run covered(Plan plan, Coverage coverage) {
+Run run = Run.of(this, plan, null, null, coverage);
+coverage.usesCounters = run.forgery().counters.areUsed();
+return run; }
+
+/** Judges and counts a run, and repeats it if it has failed. */
   private @Nullable Counterexample count(Run run, Tally tally) {
     Counterexample found = judge(run);
     return Run.<@Nullable Counterexample>withPlan(
         run.plan(),
         () -> {
-          tally.add(run, requirements, worlds.asksForLiars(), run.wasActive());
+          tally.add(run, requirements, worlds.asksForLiars(), run.wasActive()); tally.addEdits(run.forgery().arrived(), run.forgery().ignored());
           return found == null ? null : found.repeated();
         });
   }
@@ -471,7 +479,7 @@ public final class Trial {
    * same arguments give the same runs, and a longer search begins with those of a shorter one.
    *
    * @param plans generates a plan with colluding liars from a seed. The search replaces its splits.
-   *     It may also change its seed, give a liar the colluding behaviour of another plan, and add
+   *     It may also change its seed, give a liar the colluding behaviour of another plan or the worlds' {@link Behaviours#REORDERS}, and add
    *     jitter if plans differ in their latencies
    * @param progress gets the number of runs after each
    */
@@ -489,14 +497,12 @@ public final class Trial {
       LongFunction<Plan> plans,
       LongConsumer progress,
       Tally tally) {
-    SplittableRandom random = new SplittableRandom(seed);
-    Search search =
-        new Search(random, scaled.splits(random), plans, worlds.givenByzantine.keySet());
+    Search search = scaled.search(seed, plans);
     Counterexample found = null;
     for (long i = 0; i < runs && found == null; i++) {
       Plan plan = search.next();
       Coverage coverage = new Coverage(plan);
-      Run run = Run.of(this, plan, null, null, coverage);
+      Run run = covered(plan, coverage);
       search.learn(plan, coverage);
       found = count(run, tally);
       progress.accept(i + 1);

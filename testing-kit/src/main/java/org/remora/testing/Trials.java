@@ -15,8 +15,8 @@ import org.remora.testing.run.Tally;
  * is replayed.
  */
 public final class Trials {
-  private final long from;
-  private final long runs;
+  final long from;
+final long runs;
   private final @Nullable String plan;
   private final @Nullable Path diagram;
   private final String name;
@@ -44,7 +44,7 @@ public final class Trials {
 
   /**
    * Consecutive seeds for a test that cannot be a {@link TrialTest}, such as a parameterized one.
-   * The same system properties override them. A diagram is named {@code counterexample.svg}.
+   * The same system properties override them. A diagram is named {@code counterexample.svg}, and the page beside it {@code counterexample.html}.
    */
   public static Trials of(long from, long runs) {
     return configured(from, runs, 0, "", "trial", "counterexample");
@@ -61,7 +61,7 @@ public final class Trials {
         only != 0 ? 1 : Long.getLong("remora.runs", runs),
         only != 0,
         plan.isEmpty() ? null : plan,
-        folder.isEmpty() ? null : Path.of(folder, file + ".svg"),
+        folder.isEmpty() ? null : Path.of(folder, file),
         name);
   }
 
@@ -77,37 +77,27 @@ public final class Trials {
    * @throws UncheckedIOException if the diagram cannot be written
    */
   public void check(Trial trial) {
-    String given = plan;
     Optional<Counterexample> found;
-    if (given != null) {
-      found = trial.counterexample(trial.parse(given)).map(Counterexample::repeated);
-    } else if (replays) {
-      found = trial.counterexample(trial.worlds().draw(from)).map(Counterexample::shrunk);
-    } else {
-      Tally tally = new Tally();
-      found = trial.search(from, runs, tally).counterexample().map(Counterexample::shrunk);
-      if (found.isEmpty()) {
-        tally.report(name);
-      }
-    }
-    if (found.isPresent()) {
-      draw(found.get());
-      throw new CounterexampleError(
-          found.get(), diagram == null ? "" : "\n  picture: " + diagram.toAbsolutePath());
-    }
-  }
+if (isReplay()) { found = replayed(trial).flatMap(trial::counterexample); } else {
+Tally tally = new Tally();
+found = trial.search(from, runs, tally).counterexample();
+if (found.isEmpty()) { tally.report(name); } }
+if (found.isPresent()) { throw failure(found.get()); } }
 
-  private void draw(Counterexample found) {
-    Path file = diagram;
-    if (file == null) {
-      return;
-    }
-    try {
-      Path folder = file.getParent();
-      if (folder != null) {
-        Files.createDirectories(folder);
-      }
-      Files.writeString(file, found.diagram());
+boolean isReplay() { return plan != null || replays; }
+
+/** The one plan to run; empty unless this is a replay. */
+Optional<Plan> replayed(Trial trial) { return plan != null ? Optional.of(trial.parse(plan)) : replays ? Optional.of(trial.worlds().draw(from)) : Optional.empty(); }
+
+/** Shrinks and draws a counterexample. */
+CounterexampleError failure(Counterexample first) {
+Counterexample found = plan == null ? first.shrunk() : first.repeated();
+return new CounterexampleError(found, diagram == null ? "" : "\n  picture: " + write(diagram + ".svg", found.diagram()) + "\n  step by step: " + write(diagram + ".html", found.page()));
+}
+
+private static Path write(String name, String text) {
+Path file = Path.of(name).toAbsolutePath();
+try { Files.createDirectories(file.resolveSibling("")); return Files.writeString(file, text);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,5 +1,7 @@
 package org.remora.testing;
 
+import org.remora.testing.search.Search;
+import java.util.function.LongFunction;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
@@ -475,7 +477,10 @@ public final class Worlds {
         random, delaysLinks(), adversarialMax > 0 || troubledWays, scale().splitNanos());
   }
 
-  private boolean delaysLinks() {
+  /** A search for splits, which begins with these plans. */
+Search search(long seed, LongFunction<Plan> plans) { return new Search(seed, this::splits, plans, givenByzantine.keySet(), behaviours.contains(Behaviours.REORDERS)); }
+
+private boolean delaysLinks() {
     return adversarialMax > 0 || troubledLinks;
   }
 

@@ -1,5 +1,7 @@
 package org.remora.apps.agreement;
 
+import org.remora.checking.PbftAlgorithm;
+import java.util.concurrent.TimeUnit;
 import static org.remora.apps.agreement.WorldOptions.check;
 
 import java.io.IOException;
@@ -120,7 +122,8 @@ public final class AgreeCommand implements Callable<Integer> {
       paramLabel = "FILE",
       description =
           "Writes the events of a simulated run to FILE. If the name ends in .svg, the file is a"
-              + " space-time diagram. If it ends in .jsonl, it has one JSON object per event.")
+              + " space-time diagram. If it ends in .html, it is a page to step through the run."
++ " If it ends in .jsonl, it has one JSON object per event.")
   private @Nullable Path trace;
 
   @Option(names = "--json", description = "Prints the report as one JSON object.")
@@ -199,14 +202,14 @@ public final class AgreeCommand implements Callable<Integer> {
     String algorithm = world.algorithm();
     boolean simulated = backend == SIM;
     check(
-        !world.anyByzantine() || world.smallest() instanceof AgreeAlgorithm.Byzantine,
+        !world.anyByzantine() || AgreeAlgorithm.isByzantine(algorithm),
         String.format(
             "--byzantine: %s tolerates crashes only, so no process can be Byzantine", algorithm));
     @Nullable Neighbourhoods given = world.graph(simulated);
     @Nullable ConsensusObjects objects = world.objects();
     @Nullable Boolean sharedCoin = world.sharedCoin();
     @Nullable Integer wanted = world.processes(simulated);
-    int count = given != null ? given.processes() : wanted != null ? wanted : PROCESSES_DEFAULT;
+    int count = given != null ? given.processes() : wanted != null ? wanted : Math.max(PROCESSES_DEFAULT, world.smallest().bounds().processFactor() + 1);
     @Nullable Long givenSeed = world.seed();
     // Small, so that it is easy to type.
     long seed = givenSeed == null ? new SplittableRandom().nextInt(1_000_000) : givenSeed;
@@ -221,8 +224,7 @@ public final class AgreeCommand implements Callable<Integer> {
     if (backend == AgreePlan.Backend.VERBS && runs instanceof AgreeAlgorithm.Byzantine byzantine) {
       runs = byzantine.onCard();
     } else if (backend == AgreePlan.Backend.VERBS && runs instanceof AgreeAlgorithm.Hybrid hybrid) {
-      runs = hybrid.onCard(seed);
-    }
+      runs = hybrid.onCard(seed); } else if (!simulated && runs instanceof PbftAlgorithm) { runs = new PbftAlgorithm(TimeUnit.SECONDS.toNanos(1)); }
     @Nullable Integer givenMemories = world.memories(count);
     int memories =
         givenMemories != null ? givenMemories : runs.usesMemories() ? MEMORIES_DEFAULT : 0;

@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
           + " executions, one per seed; with --exhaustive, tries all executions of a small"
           + " system. Settings that are not given are chosen at random.",
       "--algorithm accepts the names listed below, and also 'log' for the replicated log, and"
-          + " 'byzantine-log', 'pbft' and 'hybster', which are always checked as with --collude.",
+          + " 'byzantine-log' and 'hybster', which are always checked as with --collude. So is the log" + " of 'pbft'; with --processes, one of its decisions is checked.",
       ""
     },
     sortOptions = false,
@@ -92,7 +92,7 @@ public final class CheckCommand implements Callable<Integer> {
       description =
           "For algorithms that tolerate Byzantine faults: the Byzantine processes collude. They"
               + " tell each side of a changing partition its own story, repeat themselves, play"
-              + " other processes, or change one small thing. Executions that reach something new"
+              + " other processes, or edit and reorder. Executions that reach something new"
               + " are varied further, on one core.")
   private boolean collude;
 
@@ -161,8 +161,8 @@ public final class CheckCommand implements Callable<Integer> {
 
   @Option(
       names = "--trace",
-      paramLabel = "FILE.svg",
-      description = "Draws the violation, or the execution of --replay, as a space-time diagram.")
+      paramLabel = "FILE",
+      description = "Draws the violation, or the execution of --replay, as a space-time diagram (FILE.svg) or as a page to step through (FILE.html).")
   private @Nullable Path trace;
 
   @Option(names = "--json", description = "Prints the report as one JSON object.")
@@ -173,11 +173,11 @@ public final class CheckCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     check(
-        trace == null || trace.toString().endsWith(".svg"),
-        "--trace: the name " + trace + " does not end in .svg");
+        trace == null || Picture.isNamedBy(trace),
+        "--trace: the name " + trace + " does not end in .svg or .html");
     List<String> known = new ArrayList<>(AgreeAlgorithm.names());
     known.add(LogHunt.NAME);
-    known.addAll(ByzantineLogHunt.names());
+    ByzantineLogHunt.names().stream().filter(name -> !known.contains(name)).forEach(known::add);
     String algorithm = options.world().algorithm(known);
     if (options.world().isByzantineLog()) {
       refuseAllBut(LOG_OPTIONS, "--algorithm " + algorithm);

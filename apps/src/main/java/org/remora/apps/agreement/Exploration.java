@@ -62,7 +62,7 @@ record Exploration(
       print(report);
     }
     if (violation.isPresent()) {
-      draw(violation.get());
+      draw(explorer, violation.get());
     }
     // If an expected event never happened in an exhausted world, the exploration proves nothing.
     boolean vacuous = report.exhausted() && !report.neverSeen().isEmpty();
@@ -94,7 +94,7 @@ record Exploration(
       out.println(holds ? "no violation" : again.property() + " is violated");
       print(again);
     }
-    draw(again);
+    draw(explorer, again);
     return holds ? ExitCode.HOLDS : ExitCode.FAILS;
   }
 
@@ -167,11 +167,9 @@ record Exploration(
         });
   }
 
-  private void draw(Counterexample example) {
+  private void draw(Explorer explorer, Counterexample example) {
     if (trace != null) {
-      trace.write(
-          SpaceTimeDiagram.fitted(
-              example.property(), processes, memories, byzantine, example.trace()));
+      Picture picture = new Picture(trace.path(), processes, memories, byzantine); explorer.regions().forEach(picture::defineEverywhere); example.trace().forEach(picture.trace()); trace.write(picture.text(example.property(), example.property().isEmpty() ? "" : example.property() + " is violated"));
     }
   }
 }

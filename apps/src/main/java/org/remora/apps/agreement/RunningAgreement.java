@@ -107,7 +107,7 @@ final class RunningAgreement {
     int processes = plan.processes();
     int memories = plan.memories();
     @Nullable IntFunction<Signer> signers =
-        plan.algorithm() instanceof AgreeAlgorithm.Byzantine ? signers(processes) : null;
+        AgreeAlgorithm.isByzantine(plan.algorithm().commandName()) ? signers(processes) : null;
     @Nullable Neighbourhoods graph = plan.algorithm().graph();
     IntFunction<ProcessSet> used = graph == null ? p -> ProcessSet.all(memories) : graph::set;
     switch (plan.backend()) {

@@ -166,14 +166,6 @@ final class Sampling {
 
   /** Runs a plan again, and draws it. */
   private void draw(Plan plan, OutputFile file) {
-    List<TraceEvent> events = new ArrayList<>();
-    hunt.trace(plan, events::add);
-    file.write(
-        SpaceTimeDiagram.fitted(
-            hunt.algorithm() + ", seed " + plan.seed(),
-            plan.processes(),
-            plan.memories(),
-            plan.liars(),
-            events));
+    Picture picture = new Picture(file.path(), plan.processes(), plan.memories(), plan.liars()); hunt.trace(plan, picture.trace()); file.write(picture.text(hunt.algorithm() + ", seed " + plan.seed(), hunt.violation(plan)));
   }
 }

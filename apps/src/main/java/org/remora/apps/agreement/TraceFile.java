@@ -34,10 +34,10 @@ final class TraceFile {
   /** Opens a file before the run, so that the run does not start if its trace cannot be written. */
   static TraceFile open(Path file) {
     String name = file.toString();
-    boolean picture = name.endsWith(".svg");
+    boolean picture = Picture.isNamedBy(file);
     if (!picture && !name.endsWith(".jsonl")) {
       throw new BadInputException(
-          "--trace: the name " + name + " ends neither in .svg nor in .jsonl");
+          "--trace: the name " + name + " does not end in .svg, .html or .jsonl");
     }
     try {
       return new TraceFile(name, picture, new BufferedOutputStream(Files.newOutputStream(file)));
@@ -66,12 +66,10 @@ final class TraceFile {
 
   private AgreeReport draw(String title, AgreePlan plan, Traced run) throws IOException {
     try (out) {
-      List<TraceEvent> events = new ArrayList<>();
-      AgreeReport report = run.run(events::add);
+      
       ProcessSet liars =
           ProcessSet.of(plan.byzantine().keySet().stream().mapToInt(p -> p).toArray());
-      String svg = SpaceTimeDiagram.fitted(title, plan.processes(), plan.memories(), liars, events);
-      out.write(svg.getBytes(StandardCharsets.UTF_8));
+      Picture drawn = new Picture(Path.of(name), plan.processes(), plan.memories(), liars); AgreeReport report = run.run(drawn.trace()); out.write(drawn.text(title, report.holds() ? "" : report.reason()).getBytes(StandardCharsets.UTF_8));
       return report;
     }
   }

@@ -88,7 +88,9 @@ final class WorldOptions {
         "                          the highest priorities.",
         "  cheap-quorum            decides in one round trip, or aborts.",
         "  fast-and-robust         decides in one round trip, or falls back to",
-        "                          preferential-paxos."
+        "                          preferential-paxos.",
+"Without memories, f Byzantine processes need more of them:",
+"  pbft                    n >= 3f+1, over messages"
       })
   private @Nullable String algorithm;
 
@@ -96,7 +98,7 @@ final class WorldOptions {
       names = "--processes",
       paramLabel = "N",
       description =
-          "The number of processes. The default is 3, or the number of nodes in --graph. The limit"
+          "The number of processes. The default is 3, 4 for pbft, or the number of nodes in --graph. The limit"
               + " is 1,000 in the simulator (10,000 with --graph or --degree), and 100 on other"
               + " backends. For algorithms that tolerate Byzantine faults, the limit is 25.",
       converter = ProcessesConverter.class)
@@ -106,7 +108,7 @@ final class WorldOptions {
       names = "--memories",
       paramLabel = "M",
       description =
-          "The number of memories, 0 to 1,000. The default is 3 (0 for paxos). With hybrid-ben-or"
+          "The number of memories, 0 to 1,000. The default is 3 (0 for paxos and pbft). With hybrid-ben-or"
               + " there is always one memory per process.",
       converter = MemoriesConverter.class)
   private @Nullable Integer memories;
@@ -185,7 +187,7 @@ final class WorldOptions {
       description =
           "Makes process P Byzantine, in an algorithm that tolerates this. BEHAVIOUR is silent,"
               + " flood, replay, random, crash-late, equivocate, forge, panic-early, panic-late,"
-              + " false-unanimity, stale-replay, lie-in-history, betray or collude. Repeat the"
+              + " false-unanimity, stale-replay, lie-in-history, betray or collude; for pbft one of the first six. Repeat the"
               + " option for several processes. 'remora check' also accepts this option for"
               + " crash-only algorithms; BEHAVIOUR must then be 'liar'.",
       converter = ByzantineConverter.class)
@@ -246,7 +248,7 @@ final class WorldOptions {
 
   /** Whether the algorithm is a log for Byzantine faults, which only {@code check} knows. */
   boolean isByzantineLog() {
-    return algorithm != null && ByzantineLogHunt.names().contains(algorithm);
+    return algorithm != null && ByzantineLogHunt.names().contains(algorithm) && (processes == null || !AgreeAlgorithm.names().contains(algorithm));
   }
 
   boolean isHybrid() {
@@ -264,8 +266,7 @@ final class WorldOptions {
       return ofLog("--processes", processes);
     }
     int most =
-        smallest() instanceof AgreeAlgorithm.Byzantine
-            ? BYZANTINE_PROCESSES_MAX
+        isByzantine(smallest()) ? BYZANTINE_PROCESSES_MAX
             : isHybrid() && simulated && (graph != null || degree != null)
                 ? NODES_MAX
                 : simulated ? COUNT_MAX : LOCAL_PROCESSES_MAX;
@@ -506,7 +507,7 @@ final class WorldOptions {
   }
 
   private static boolean isByzantine(AgreeAlgorithm runs) {
-    return runs instanceof AgreeAlgorithm.Byzantine;
+    return AgreeAlgorithm.isByzantine(runs.commandName());
   }
 
   /** Checks the crashes, and returns their times, in thousandths of the unit of time. */

@@ -1,5 +1,6 @@
 package org.remora.checking.plan;
 
+import org.remora.checking.PbftAlgorithm;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -46,7 +47,7 @@ public final class AgreementPlans {
     this.seed = seed;
     smallest = AgreeAlgorithm.smallest(algorithm);
     random = new SplittableRandom(seed ^ 0x5DEECE66DL);
-    byzantine = smallest instanceof AgreeAlgorithm.Byzantine;
+    byzantine = AgreeAlgorithm.isByzantine(algorithm);
     int n = given.processes() == null ? drawnProcesses() : given.processes();
     int m = given.memories() == null ? drawnMemories() : given.memories();
     if (smallest.needsGraph()) {
@@ -92,7 +93,7 @@ public final class AgreementPlans {
   private int drawnProcesses() {
     if (byzantine) {
       int dice = random.nextInt(40);
-      return 2 * (dice == 0 ? 3 : dice < 4 ? 2 : 1) + 1;
+      return Math.max(2, smallest.bounds().processFactor()) * (dice == 0 ? 3 : dice < 4 ? 2 : 1) + 1;
     }
     return smallest.needsGraph()
         ? 1 + random.nextInt(6)
@@ -100,8 +101,7 @@ public final class AgreementPlans {
   }
 
   private int drawnMemories() {
-    return byzantine
-        ? random.nextInt(3) == 0 ? 1 : random.nextInt(8) == 0 ? 5 : 3
+    return byzantine && smallest.usesMemories() ? random.nextInt(3) == 0 ? 1 : random.nextInt(8) == 0 ? 5 : 3
         : !smallest.usesMemories()
             ? random.nextInt(2)
             : random.nextInt(4) == 0 ? 1 + random.nextInt(5) : 3;
@@ -151,9 +151,7 @@ public final class AgreementPlans {
     if (!leavesFaults(given)) {
       return worlds;
     }
-    if (byzantine) {
-      return worlds
-          .byzantine(Worlds.minority(), behaviours)
+    if (smallest instanceof PbftAlgorithm) { return worlds.byzantine(n -> (n - 1) / 3, behaviours); } else if (byzantine) { return worlds .byzantine(Worlds.minority(), behaviours)
           .restarts(Worlds.minority())
           .tolerating(plan -> 2 * (plan.byzantine().size() + restarts(plan)) < processes)
           .memoryCrashes(Worlds.minority())
@@ -257,7 +255,8 @@ public final class AgreementPlans {
       int nanosMax = random.nextBoolean() ? 1 : random.nextInt(4) == 0 ? 100_000 : 5_000;
       inputs.add(new Input(Value.of("v" + p), random.nextInt(nanosMax), random.nextInt(10)));
     }
-    int patience =
+    if (smallest instanceof PbftAlgorithm) { return plan.withInputs(inputs); }
+int patience =
         random.nextInt(3) > 0
             ? 1_000_000
             : 1 + random.nextInt(random.nextBoolean() ? 60_000 : 10_000);

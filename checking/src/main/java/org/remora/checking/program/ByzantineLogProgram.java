@@ -58,18 +58,17 @@ public final class ByzantineLogProgram implements Program {
   private static final int COMMANDS = 4;
   private static final long EVENTS_MAX = 400_000;
   private static final long PAUSE_NANOS_MAX = 30 * Clock.DELAY_NANOS;
-  private static final Value KEY = Value.of("the key of the trusted counters");
-  private static final Value GUESSED_KEY = Value.of("another key");
+  
 
   private final Protocol protocol;
-  private final Map<Integer, TrustedCounter> counters = new HashMap<>();
+  
   private final Map<Integer, Supplier<Optional<Throwable>>> failures = new TreeMap<>();
 
   /** The command at each position, from the first replica or client that knew it. */
   private final Map<Long, String> positions = new HashMap<>();
 
   private final Map<String, Long> positionsOfCommands = new HashMap<>();
-  private @Nullable Plan plan;
+  
   private @Nullable ByzantineLog log;
   private @Nullable String wrong;
   private long highestAnswer;
@@ -138,7 +137,7 @@ public final class ByzantineLogProgram implements Program {
 
   @Override
   public void define(Plan newPlan, Machine machine) {
-    plan = newPlan;
+    
     log = configured(protocol, newPlan);
     Program.super.define(newPlan, machine);
   }
@@ -156,7 +155,7 @@ public final class ByzantineLogProgram implements Program {
     } else {
       failures.put(
           process.self(),
-          serve(process, new Journal(process.self()), counter(process), Value.BOTTOM));
+          serve(process, new Journal(process.self()), Value.BOTTOM));
     }
   }
 
@@ -169,20 +168,15 @@ public final class ByzantineLogProgram implements Program {
     if (self > log().processes()) {
       var unused = client(process).append(input);
     } else {
-      boolean own = Objects.requireNonNull(plan).isByzantine(self);
-      TrustedCounter counter =
-          own ? new Abused(self, counter(process)) : new KeyedCounter(self, GUESSED_KEY);
-      var unused = serve(process, new Journal(0), counter, input);
+      var unused = serve(process, new Journal(0), input);
     }
   }
 
-  private TrustedCounter counter(ProcessContext process) {
-    return counters.computeIfAbsent(process.self(), p -> new KeyedCounter(p, KEY));
-  }
+  
 
   /** Starts a replica, which appends {@code own} if it can. Returns its failure. */
   private Supplier<Optional<Throwable>> serve(
-      ProcessContext process, Journal journal, TrustedCounter counter, Value own) {
+      ProcessContext process, Journal journal, Value own) {
     ProcessContext member = ClientLinks.member(process, log().processes());
     ProcessContext server =
         own.isBottom() ? process : new LyingProcess(process, new ToClientsOnly(log().processes()));
@@ -197,7 +191,7 @@ public final class ByzantineLogProgram implements Program {
     ViewReplica replica =
         protocol == Protocol.PBFT
             ? new Pbft(log()).join(member, journal)
-            : new Hybster(log()).join(member, journal, counter);
+            : new Hybster(log()).join(member, journal, new KitCounter(process));
     ClientLinks.serve(server, replica::answer);
     return replica::failure;
   }
@@ -328,22 +322,4 @@ public final class ByzantineLogProgram implements Program {
     }
   }
 
-  /** The one counter of all copies of a liar. Where it refuses, the liar forges a certificate. */
-  private record Abused(int process, TrustedCounter counter) implements TrustedCounter {
-    @Override
-    public Position position() {
-      return counter.position();
-    }
-
-    @Override
-    public Certified certify(Position next, Value message) {
-      boolean allowed = next.compareTo(counter.position()) > 0;
-      return (allowed ? counter : new KeyedCounter(process, GUESSED_KEY)).certify(next, message);
-    }
-
-    @Override
-    public boolean verify(int other, Certified certified, Value message) {
-      return other == process || counter.verify(other, certified, message);
-    }
   }
-}

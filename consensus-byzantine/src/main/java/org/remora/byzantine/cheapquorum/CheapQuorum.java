@@ -280,7 +280,7 @@ public final class CheapQuorum {
           } else {
             // Another process has revoked the permission, or this memory has a different region
             // under that id. Other memories may still have the value; the panic finds out.
-            panic(PanicReason.REFUSED);
+            panic(PanicReason.REFUSED, "its write was refused");
           }
         });
   }
@@ -309,8 +309,7 @@ public final class CheapQuorum {
                           switch (step) {
                             case AWAIT_VALUE -> PanicReason.NO_VALUE_IN_TIME;
                             case WRITE_COPY, AWAIT_COPIES -> PanicReason.NO_UNANIMITY_IN_TIME;
-                            case WRITE_PROOF, AWAIT_PROOFS, DONE -> PanicReason.NO_PROOFS_IN_TIME;
-                          }));
+                            case WRITE_PROOF, AWAIT_PROOFS, DONE -> PanicReason.NO_PROOFS_IN_TIME; }, "timeout"));
     }
   }
 
@@ -365,7 +364,7 @@ public final class CheapQuorum {
   private void judge() {
     for (int p = 1; p <= n; p++) {
       if (p != self && !Readings.cell(rows, p, CheapQuorumRegisters.PANIC).isEmpty()) {
-        panic(PanicReason.OTHERS_PANIC);
+        panic(PanicReason.OTHERS_PANIC, "p" + p + " has panicked");
         return;
       }
     }
@@ -410,7 +409,7 @@ public final class CheapQuorum {
     }
     List<Signed> valid = validOf(contents);
     if (valid.size() < contents.size() || contradicts(valid)) {
-      panic(PanicReason.BAD_VALUE);
+      panic(PanicReason.BAD_VALUE, valid.size() < contents.size() ? "saw an unsigned value" : "saw two values");
       return;
     }
     Signed value = valid.get(0);
@@ -456,7 +455,7 @@ public final class CheapQuorum {
         signers.put(q, copied.signature());
       } else if (rules.unanimity(n) == n) {
         // That process has signed another value, and signs only once: unanimity is impossible.
-        panic(PanicReason.DISSENT);
+        panic(PanicReason.DISSENT, "saw two values");
         return;
       }
     }
@@ -514,7 +513,7 @@ public final class CheapQuorum {
   }
 
   /** Leaves the fast path for good. */
-  private void panic(PanicReason reason) {
+  private void panic(PanicReason reason, String why) {
     if (panicked || stopped) {
       return;
     }
@@ -522,7 +521,7 @@ public final class CheapQuorum {
     calm();
     pollTimer.stop();
     lookNoMore();
-    listener.panicked(reason);
+    process.mark("panics: " + why); listener.panicked(reason);
     writeOwn(CheapQuorumRegisters.PANIC, PANIC, () -> {});
     Revocation revocation = new Revocation();
     for (int memory = 1; memory <= process.memories(); memory++) {

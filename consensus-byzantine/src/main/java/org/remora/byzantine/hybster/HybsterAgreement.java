@@ -145,8 +145,9 @@ final class HybsterAgreement extends ViewProtocol {
     return log.processes() / 2 + 1;
   }
 
-  @Override
-  protected void received(int from, Packet packet) {
+  @Override protected List<String> kinds() { return List.of("prepare", "commit", "view-change", "new-view", "join", "want", "committed"); }
+
+@Override protected void received(int from, Packet packet) {
     try {
       switch (packet.kind()) {
         case PREPARE -> prepared(packet);

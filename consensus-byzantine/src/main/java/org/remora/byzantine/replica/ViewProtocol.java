@@ -1,5 +1,9 @@
 package org.remora.byzantine.replica;
 
+import java.util.HexFormat;
+import org.remora.byzantine.Statement;
+import org.remora.byzantine.log.format.Entry;
+import org.remora.byzantine.log.format.Operation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -100,7 +104,7 @@ public abstract class ViewProtocol implements Execution.Protocol {
     self = process.self();
     application = new ReplicatedApplication(log, process, machine, this::failed);
     execution = new Execution(log, process, application, quorum, findings, this);
-    links = process.links(channel, Packet::notation);
+    links = process.links(channel, this::describe);
   }
 
   /** Starts to take part. */
@@ -130,7 +134,25 @@ public abstract class ViewProtocol implements Execution.Protocol {
   /** Asks for these messages again. */
   protected abstract void askAgain();
 
-  // Messages.
+  /** The names of the kinds of packets from 1 on, for traces. */
+protected List<String> kinds() { return List.of(); }
+
+// Messages.
+
+/** A batch appears with its commands, and with the start of the digest that votes have. */
+private String describe(Value bytes) {
+Packet packet = Packet.decode(bytes);
+if (packet != null && (packet.kind() == REQUEST || packet.kind() == STATUS)) { return packet.kind() == REQUEST ? "request" : "asks for view " + packet.view();
+} else if (packet == null || packet.kind() > kinds().size()) { return Packet.notation(bytes); }
+Value body = packet.body();
+String head = kinds().get(packet.kind() - 1) + " " + packet.view();
+if (packet.index() == 0) { return head; }
+Entry batch = body.length() == Statement.DIGEST_BYTES ? null : Entry.decode(body);
+Value digest = batch == null ? body : Statement.digest(body);
+return head + "/" + packet.index() + (digest.length() == Statement.DIGEST_BYTES ? " #" + HexFormat.of().formatHex(digest.toBytes(), 0, 2) : "")
+ + (batch == null ? "" : " " + batch.requests().stream().map(request -> Operation.decode(request.command())).map(operation -> operation == null ? "?" : operation.content()).toList());
+}
+
 
   /** Sends a message to all processes, this one included. */
   protected void broadcast(Packet packet) {
@@ -205,8 +227,7 @@ public abstract class ViewProtocol implements Execution.Protocol {
 
   /** This replica has given up all views below the current one. */
   protected void left(long to) {
-    view = to;
-    isActive = false;
+    process.mark("leaves for view " + to); view = to; isActive = false;
     changingSince = Long.MAX_VALUE;
     watch();
   }
@@ -221,7 +242,7 @@ public abstract class ViewProtocol implements Execution.Protocol {
 
   /** A view has begun here. */
   protected void entered(long begun) {
-    view = begun;
+    process.mark("enters view " + begun); view = begun;
     isActive = true;
     application.restartWaiting();
   }

@@ -96,7 +96,10 @@ public final class Explorer {
     return new Explorer(processes, memories, program);
   }
 
-  /** Sets the regions of every memory; none by default. */
+  /** The regions of every memory. */
+public List<Region> regions() { return regions; }
+
+/** Sets the regions of every memory; none by default. */
   public Explorer regions(List<Region> regions) {
     this.regions = List.copyOf(regions);
     return this;

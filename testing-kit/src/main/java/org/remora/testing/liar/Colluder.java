@@ -26,9 +26,11 @@ public record Colluder(Trick trick) implements Behaviour {
     /** Edits structure and permissions. */
     EDITS,
     /** Never stops. */
-    ENDLESS;
+    ENDLESS,
+/** Holds back, reorders and moves. */
+REORDERS;
 
-    boolean edits() {
+ boolean edits() {
       return this == EDITS || this == ENDLESS;
     }
   }

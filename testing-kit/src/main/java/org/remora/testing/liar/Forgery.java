@@ -35,12 +35,17 @@ import org.remora.testing.edit.Part;
 public final class Forgery {
   private static final int NUMBERS = 10_000_000;
   private static final int UNREAD_MAX = 64;
-  private static final int PARSED_MAX = 2_000;
+  private static final int WRITTEN_MAX = 10_000;
+private static final int PARSED_MAX = 2_000;
 
   private record Seen(Value message, int sender) {}
 
   final SimWorld world;
   final long seed;
+final Tactic tactic;
+
+/** The trusted counters of the run. */
+public final Counters counters;
 
   /** The number of edited messages and operations that each liar may submit. */
   final long budget;
@@ -54,7 +59,10 @@ public final class Forgery {
   private final List<Value> inputs = new ArrayList<>();
   private final Map<Value, Part> parsed = new HashMap<>();
   private final Map<Integer, Supplier<String>> made = new LinkedHashMap<>();
-  private long events;
+  private final Set<Value> written = new HashSet<>();
+private long arrived;
+private long ignored;
+private long events;
   private @Nullable Throwable unreadable;
 
   /** Prepares a run, before any process has signed. */
@@ -63,11 +71,14 @@ public final class Forgery {
     this.world = world;
     seed = new SplittableRandom(~plan.seed()).nextLong();
     budget = Math.min(2_000, eventsMax / 8) / Math.max(1, plan.byzantine().size());
-    kept = new HashSet<>(plan.edits());
+    tactic = Tactic.of(plan);
+counters = new Counters(plan, world, tactic == Tactic.TAKE_TURNS || (tactic == Tactic.MIX && random(-104).nextBoolean()));
+kept = new HashSet<>(plan.edits());
     formats = new Formats(codecs);
     knowledge = new Knowledge(plan.liars(), plan.processes());
     if (plan.byzantine().values().stream()
-        .anyMatch(each -> each instanceof Colluder liar && liar.trick().edits())) {
+        .anyMatch(each -> each instanceof Colluder liar && (liar.trick().edits() || liar.trick() == Colluder.Trick.REORDERS))) {
+world.audience().onReceived(this::received);
       world.signatures().onSigned(formats::addSignature);
     }
   }
@@ -195,8 +206,19 @@ public final class Forgery {
   }
 
   @Nullable Value write(Draft draft) {
-    return draft.write(world.signatures()::blank);
-  }
+    Value bytes = draft.write(world.signatures()::blank);
+if (bytes != null && written.size() < WRITTEN_MAX) { written.add(bytes); }
+return bytes; }
+
+private void received(Value message, boolean hasReacted) {
+ if (written.contains(message)) { arrived++; ignored += hasReacted ? 0 : 1; }
+}
+
+/** The edited messages that have reached a correct process. */
+public long arrived() { return arrived; }
+
+/** Those of them upon which the process did nothing. */
+public long ignored() { return ignored; }
 
   boolean allows(int number) {
     return kept.isEmpty() || kept.contains(number);
@@ -206,7 +228,7 @@ public final class Forgery {
     long now = world.now();
     if (made.putIfAbsent(number, () -> "at " + now + " ns p" + liar + " " + what.get()) == null
         && !plan.edits().isEmpty()) {
-      world.mark(liar, "edits");
+      world.mark(liar, "lies: " + what.get());
     }
   }
 }

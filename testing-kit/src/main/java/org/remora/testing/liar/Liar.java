@@ -1,5 +1,6 @@
 package org.remora.testing.liar;
 
+import java.util.function.Supplier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,6 +38,10 @@ final class Liar {
   final ProcessContext process;
   final Tweaks tweaks;
   final @Nullable Forger forger;
+final @Nullable Reordering reordering;
+private final @Nullable Mover mover;
+private final @Nullable CertifiedEditor certified;
+private final Map<Integer, Function<Value, String>> notations = new HashMap<>();
   private final List<Integer> correct;
   private final Colluder.Trick trick;
   private final Coin coin;
@@ -80,8 +85,11 @@ final class Liar {
     Forgery forgery = coalition.forgery;
     forger =
         forgery != null && trick.edits()
-            ? new Forger(this, forgery, trick == Colluder.Trick.ENDLESS, values, regions)
-            : null;
+            ? new Forger(this, forgery, trick == Colluder.Trick.ENDLESS, values, regions) : null;
+Forgery own = trick == Colluder.Trick.REORDERS ? forgery : null;
+reordering = own == null ? null : new Reordering(this, own);
+mover = own == null ? null : new Mover(this, own, regions);
+certified = own == null ? null : new CertifiedEditor(this, own, values);
   }
 
   /** The processes that are not Byzantine. */
@@ -132,7 +140,7 @@ final class Liar {
   void open(int channel, Function<Value, String> notation) {
     if (!channels.containsKey(channel)) {
       Links links = process.links(channel, notation);
-      channels.put(channel, links);
+      channels.put(channel, links); notations.put(channel, notation);
       if (forger != null) {
         forger.open(channel, links, notation);
       }
@@ -140,13 +148,20 @@ final class Liar {
     }
   }
 
-  private boolean isTweaking() {
+  /** A message in the program's notation. */
+Supplier<String> text(int channel, Value message) { return () -> Outlet.quote(notations.getOrDefault(channel, Value::toString), message); }
+
+boolean isCertified(Value message) { return certified != null && certified.isCertified(message); }
+
+private boolean isTweaking() {
     return trick == Colluder.Trick.TWEAKS
         && (tweakedSplit < 0 || tweakedSplit == coalition.network.index());
   }
 
   /** Sends the message of a copy to the processes from {@code first} to {@code last}. */
-  void send(Copy copy, int first, int last, int channel, Value message) {
+  void send(Copy copy, int first, int last, int channel, Value original) {
+if (reordering != null && reordering.suppresses(copy, original)) { return; }
+Value message = certified == null ? original : certified.edit(original, Objects.requireNonNull(notations.get(channel)));
     if (forger != null) {
       forger.learn(channel, message);
     }
@@ -166,7 +181,9 @@ final class Liar {
 
   /** Sends the message of a correct process to all, or variants of it. */
   void passOn(Copy copy, int channel, int from, Value message) {
-    if (passesOn && !coalition.network.isLiar(from)) {
+    if (mover != null) { mover.seen(message); }
+if (certified != null) { certified.learn(message); }
+if (passesOn && !coalition.network.isLiar(from)) {
       if (isTweaking()) {
         sendVariants(copy, 1, process.processes(), channel, message);
       } else if (trick == Colluder.Trick.REPEATS && spends()) {
@@ -215,8 +232,7 @@ final class Liar {
   /** Keeps the content of a register, to write it elsewhere. */
   void remember(Value value) {
     if (forger != null) {
-      forger.read(value);
-    }
+      forger.read(value); } else if (mover != null) { mover.seen(value); }
     if (value.length() > 0 && read.size() < REMEMBERED_MAX && !read.contains(value)) {
       read.add(value);
     }
@@ -225,8 +241,7 @@ final class Liar {
   /** The value to write in place of that of a copy. */
   Value written(Region region, int register, Value value) {
     if (forger != null) {
-      return forger.written(region, register, value);
-    }
+      return forger.written(region, register, value); } else if (mover != null && certified != null) { mover.written(region, register, value); return certified.edit(value, region.notation()); }
     if (!value.equals(lastWritten)) {
       lastWritten = value;
       boolean copies = (trick == Colluder.Trick.REPEATS || isTweaking()) && passesOn;

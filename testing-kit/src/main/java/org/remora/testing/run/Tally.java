@@ -1,5 +1,6 @@
 package org.remora.testing.run;
 
+import java.util.Locale;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -47,6 +48,8 @@ public final class Tally {
   private Trial.Seen seen = Trial.Seen.NOTHING;
   private boolean liarsAskedFor;
   private boolean active;
+private long edits;
+private long ignoredEdits;
 
   /** The counts so far. */
   public Trial.Seen seen() {
@@ -71,7 +74,10 @@ public final class Tally {
     run.plan().byzantine().forEach((process, behaviour) -> add(run, process, behaviour));
   }
 
-  private void add(Run run, int process, Behaviour behaviour) {
+  /** Counts the edited messages that correct processes have received, and those without a reaction. */
+public void addEdits(long arrived, long ignored) { edits += arrived; ignoredEdits += ignored; }
+
+private void add(Run run, int process, Behaviour behaviour) {
     Count count = behaviours.computeIfAbsent(behaviour.name(), any -> new Count());
     count.mayRunStub =
         ONLY_RUNNING.contains(behaviour)
@@ -108,7 +114,8 @@ public final class Tally {
     if (!heard.isEmpty()) {
       text.append("\n  liars heard: ").append(String.join(", ", heard));
     }
-    situations.forEach((name, runs) -> text.append("\n  " + name + ": in " + runs));
+    if (edits > 0) { text.append(String.format(Locale.ROOT, "\n  edits: %,d arrived, %,d were refused unseen", edits, ignoredEdits)); }
+situations.forEach((name, runs) -> text.append("\n  " + name + ": in " + runs));
     Count worst =
         behaviours.values().stream()
             .max(Comparator.comparingDouble(count -> (double) count.threw / count.appeared))

@@ -82,7 +82,10 @@ final class Experience {
     return rounds.isEmpty() ? 0 : Math.min(any(rounds), any(rounds));
   }
 
-  /** Whether the algorithm goes through many rounds even in its calmest runs. */
+  /** Whether its runs often have several rounds. Otherwise there is little to cut. */
+boolean hasRounds() { return rounds.stream().filter(count -> count > 1).count() > rounds.size() / 8; }
+
+/** Whether the algorithm goes through many rounds even in its calmest runs. */
   boolean isLog() {
     return rounds.stream().filter(count -> count < ROUNDS_OF_LOG).count() < rounds.size() / 8;
   }

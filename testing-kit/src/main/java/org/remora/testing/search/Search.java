@@ -1,5 +1,6 @@
 package org.remora.testing.search;
 
+import java.util.function.Function;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +17,8 @@ import org.remora.testing.liar.Colluder;
 import org.remora.testing.liar.Forgery;
 
 /**
- * Chooses the plans of a search. It mixes two kinds: the {@link SideSearch} finds weak quorums
- * within few runs, and plans with {@link Cuts} reach the rules for changing a leader.
+ * Chooses the plans of a search. It mixes three kinds: the {@link SideSearch} finds weak quorums
+ * within few runs, plans with {@link Cuts} reach the rules for changing a leader, and {@link Reorderings} those for the order of messages.
  *
  * <p>The percentages here and in Cuts were tuned on the corpus. Run {@code testing-kit/corpus}
  * after a change.
@@ -31,8 +32,7 @@ public final class Search {
 
   private enum Source {
     SIDES,
-    CUTS,
-    OTHER
+    CUTS, REORDERINGS, OTHER
   }
 
   private final SplittableRandom random;
@@ -41,6 +41,7 @@ public final class Search {
   private final Set<Integer> fixed;
   private final SideSearch sides;
   private final Experience experience;
+private final Reorderings reorderings;
 
   /** The behaviours that generated plans have had. The search adds no others. */
   private final Set<Behaviour> available = new HashSet<>();
@@ -48,28 +49,36 @@ public final class Search {
   /** Whether their latencies have varied. If not, the algorithm may rely on exact ones. */
   private boolean varied;
 
-  private long runs;
+  private boolean usesCounters;
+private long all;
+private long runs;
   private Source source = Source.OTHER;
 
   /**
    * A search that begins with the plans that {@code plans} generates from seeds.
    *
    * @param fixed the liars that must keep their behaviour
-   */
-  public Search(
-      SplittableRandom random, Splits splits, LongFunction<Plan> plans, Set<Integer> fixed) {
-    this.random = random;
-    this.splits = splits;
+ * @param reorders whether the liars may reorder even if no generated plan has such a one
+ */
+public Search(long seed, Function<SplittableRandom, Splits> generators, LongFunction<Plan> plans, Set<Integer> fixed, boolean reorders) {
+random = new SplittableRandom(seed);
+splits = generators.apply(random);
+SplittableRandom other = new SplittableRandom(~seed);
+reorderings = new Reorderings(other, generators.apply(other), plans, fixed);
+if (reorders) { available.add(Behaviours.REORDERS); }
     this.plans = plans;
     this.fixed = fixed;
     List<Behaviour> stopping =
-        Behaviours.colluding().stream().filter(each -> !each.equals(Behaviours.ENDLESS)).toList();
-    sides = new SideSearch(random, splits, seed -> draw(seed, stopping));
+        Behaviours.colluding().stream().filter(each -> !each.equals(Behaviours.ENDLESS) && !each.equals(Behaviours.REORDERS)).toList();
+    sides = new SideSearch(random, splits, each -> draw(each, stopping));
     experience = new Experience(random);
   }
 
   /** The next plan to run. */
   public Plan next() {
+all++;
+if (available.contains(Behaviours.REORDERS) && (usesCounters ? all % 4 > 0 : all > FIRST_RUNS && all % (experience.hasRounds() ? 12 : 2) == 0)) {
+source = Source.REORDERINGS; return reorderings.next(usesCounters, experience.usesMemories); }
     if (chance(++runs <= FIRST_RUNS ? 80 : runs <= NEXT_RUNS ? 10 : 40)) {
       source = Source.SIDES;
       return sides.next();
@@ -152,7 +161,8 @@ public final class Search {
 
   /** Learns from the run of the last plan. */
   public void learn(Plan plan, Coverage coverage) {
-    if (plan.order() instanceof Order.InTime
+    usesCounters |= coverage.usesCounters;
+if (source != Source.REORDERINGS && plan.order() instanceof Order.InTime
         && (plan.flights() == Flights.ONE_DELAY || plan.flights() == Flights.JITTERED)) {
       experience.learn(plan, coverage.course, source == Source.CUTS);
     }

@@ -44,7 +44,7 @@ public final class Splits {
           Style.ANY);
 
   private final SplittableRandom random;
-  private final boolean delaysLinks;
+  final boolean delaysLinks;
   private final boolean delaysMemories;
   final long nanosMax;
 
