@@ -128,16 +128,30 @@ part_fabric() {
   return "$status"
 }
 
+# The page of a run, in Chromium.
+part_browser() {
+  if ! command -v chromedriver >/dev/null || ! /usr/bin/python3 -c 'import selenium' 2>/dev/null; then
+    apt-get -qq update
+    apt-get -qq install -y --no-install-recommends chromium chromium-driver python3-selenium </dev/null >/dev/null
+  fi
+  tasks tests/browser/run
+}
+
 # The Helm chart, under a real API server.
 part_kubernetes_crash() { chart store coordination ordering own; }
 part_kubernetes_byzantine() { chart byzantine-{store,coordination,ordering,own}; }
 chart() {
-  local status=0 line
   if ! command -v jq >/dev/null || ! command -v ip >/dev/null; then
     apt-get -qq update
     apt-get -qq install -y --no-install-recommends jq iproute2 </dev/null >/dev/null
   fi
-  tests/kubernetes/run "$@" | tee "$out/tasks" || status=$?
+  tasks tests/kubernetes/run "$@"
+}
+
+# Runs a command that prints "passed" or "FAILED" for each of its tasks.
+tasks() {
+  local status=0 line
+  "$@" | tee "$out/tasks" || status=$?
   count "$(grep -c '^passed ' "$out/tasks")" "$(grep -c '^FAILED ' "$out/tasks")" 0
   while IFS= read -r line; do failure "${line#FAILED }"; done < <(grep '^FAILED ' "$out/tasks")
   return "$status"

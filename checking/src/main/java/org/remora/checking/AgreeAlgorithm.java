@@ -36,7 +36,8 @@ import org.remora.testing.Plan;
  * A consensus algorithm that {@code remora agree} and {@code remora check} can run, for crash
  * faults or for Byzantine faults.
  */
-public sealed interface AgreeAlgorithm permits AgreeAlgorithm.Crash, AgreeAlgorithm.Hybrid, AgreeAlgorithm.Byzantine, PbftAlgorithm {
+public sealed interface AgreeAlgorithm
+    permits AgreeAlgorithm.Crash, AgreeAlgorithm.Hybrid, AgreeAlgorithm.Byzantine, PbftAlgorithm {
   /** The name on the command line. */
   String commandName();
 
@@ -150,14 +151,18 @@ public sealed interface AgreeAlgorithm permits AgreeAlgorithm.Crash, AgreeAlgori
     Stream.of(CrashAlgorithm.values()).map(CrashAlgorithm::commandName).forEach(names::add);
     names.add(Hybrid.NAME);
     Stream.of(ByzantineAlgorithm.values()).map(ByzantineAlgorithm::commandName).forEach(names::add);
-    names.add(PbftAlgorithm.NAME); return names;
+    names.add(PbftAlgorithm.NAME);
+    return names;
   }
 
   /**
    * The algorithm with this name, for {@code processes} processes. Hybrid Ben-Or is not available
    * here, because it needs a graph instead of a leader.
    */
-  static AgreeAlgorithm led(String name, int processes) { if (name.equals(PbftAlgorithm.NAME)) { return PbftAlgorithm.SIMULATED; }
+  static AgreeAlgorithm led(String name, int processes) {
+    if (name.equals(PbftAlgorithm.NAME)) {
+      return PbftAlgorithm.SIMULATED;
+    }
     return Stream.<AgreeAlgorithm>concat(
             Stream.of(CrashAlgorithm.values()).map(Crash::new),
             Stream.of(ByzantineAlgorithm.values())
@@ -176,7 +181,8 @@ public sealed interface AgreeAlgorithm permits AgreeAlgorithm.Crash, AgreeAlgori
           AgreementSettings.COIN,
           AgreementSettings.PATIENCE
         }
-        : smallest(name) instanceof Byzantine ? new String[] {AgreementSettings.TOLERATED, AgreementSettings.PATIENCE}
+        : smallest(name) instanceof Byzantine
+            ? new String[] {AgreementSettings.TOLERATED, AgreementSettings.PATIENCE}
             : new String[0];
   }
 
@@ -189,7 +195,8 @@ public sealed interface AgreeAlgorithm permits AgreeAlgorithm.Crash, AgreeAlgori
 
   /** Whether the algorithm with this name tolerates Byzantine faults. */
   static boolean isByzantine(String name) {
-    return name.equals(PbftAlgorithm.NAME) || Stream.of(ByzantineAlgorithm.values()).anyMatch(a -> a.commandName().equals(name));
+    return name.equals(PbftAlgorithm.NAME)
+        || Stream.of(ByzantineAlgorithm.values()).anyMatch(a -> a.commandName().equals(name));
   }
 
   /**

@@ -92,7 +92,8 @@ public sealed interface AgreeBehaviour extends org.remora.testing.Behaviour {
 
     @Override
     public void start(Target target) {
-      behaviour.start(target.process(), target.algorithm().regions(target.process().processes()), List.of());
+      behaviour.start(
+          target.process(), target.algorithm().regions(target.process().processes()), List.of());
     }
   }
 
@@ -108,12 +109,18 @@ public sealed interface AgreeBehaviour extends org.remora.testing.Behaviour {
       // The value that it tries to have decided: its proposal, or another value if it has none.
       Value other = Value.of("lie" + target.process().self());
       Value input = target.input().isBottom() ? other : target.input();
-if (target.algorithm() instanceof PbftAlgorithm pbft) { pbft.attack(behaviour, target, input, other); return; }
-AgreeAlgorithm.Byzantine attacked = target.attacked(); behaviour.start( new Attack(
+      if (target.algorithm() instanceof PbftAlgorithm pbft) {
+        pbft.attack(behaviour, target, input, other);
+        return;
+      }
+      AgreeAlgorithm.Byzantine attacked = target.attacked();
+      behaviour.start(
+          new Attack(
               attacked.algorithm(),
               attacked.instance(),
               target.process(),
-              target.omega(), input,
+              target.omega(),
+              input,
               other,
               target.accomplices()));
     }

@@ -97,10 +97,13 @@ public record AgreePlan(
     faulty.putAll(processCrashes);
     int crashes = faulty.size();
     boolean majority = algorithm.countsProcesses() && !algorithm.mixesAgents();
-    boolean isPbft = algorithm instanceof PbftAlgorithm; String consequence;
+    boolean isPbft = algorithm instanceof PbftAlgorithm;
+    String consequence;
     if (processes < crashes + 1) {
       consequence = "no process is left to decide";
-    } else if (isPbft && processes < 3 * crashes + 1) { consequence = "two quorums need not share a correct process"; } else if (majority && processes < 2 * crashes + 1) {
+    } else if (isPbft && processes < 3 * crashes + 1) {
+      consequence = "two quorums need not share a correct process";
+    } else if (majority && processes < 2 * crashes + 1) {
       consequence = "the remaining processes are not a majority";
     } else {
       return "";

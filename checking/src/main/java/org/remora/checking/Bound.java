@@ -69,9 +69,10 @@ public record Bound(String size, String fault, List<Point> points) {
    * but no more. For k = 0, no fault may be survived.
    */
   public boolean keeps(int factor) {
-// Without memories, one liar too many also breaks agreement.
+    // Without memories, one liar too many also breaks agreement.
     return points.stream()
-        .allMatch(p -> (p.safe || factor > 2) && p.survived == (factor == 0 ? 0 : (p.size - 1) / factor));
+        .allMatch(
+            p -> (p.safe || factor > 2) && p.survived == (factor == 0 ? 0 : (p.size - 1) / factor));
   }
 
   /** The result at a size; null if it was not measured. */

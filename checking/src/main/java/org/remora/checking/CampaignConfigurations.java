@@ -15,9 +15,10 @@ public final class CampaignConfigurations {
     AgreeAlgorithm smallest = AgreeAlgorithm.smallest(algorithm);
     List<String> all = new ArrayList<>();
     if (smallest instanceof PbftAlgorithm) {
-// Without a size, the name means its log.
-return List.of("--algorithm pbft --processes 4", "--algorithm pbft --processes 7"); }
-// No options: any size, and any faults that are tolerated.
+      // Without a size, the name means its log.
+      return List.of("--algorithm pbft --processes 4", "--algorithm pbft --processes 7");
+    }
+    // No options: any size, and any faults that are tolerated.
     all.add("");
     if (smallest.needsGraph()) {
       all.add("--processes 6 --degree 5 --faulty-processes 5");

@@ -1,9 +1,9 @@
 package org.remora.checking;
 
-import java.util.stream.Collectors;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -154,24 +154,26 @@ public record Measurement(
           "n",
           "f",
           counts(PROCESS_COUNTS)
-              .map(
-                  n ->
-                      lab.raise(
-                          "n = " + n,
-                          n,
-                          n - 1,
-                          runs(),
-                          f -> faulty(n, f))).toList()); }
+              .map(n -> lab.raise("n = " + n, n, n - 1, runs(), f -> faulty(n, f)))
+              .toList());
+    }
 
-/** Against PBFT also the two attacks that set its bound, which a few random runs may miss. */
-private List<String> faulty(int n, int f) {
-String world = check() + world(n, memoriesOf(n));
-List<String> lines = new ArrayList<>(List.of(world + " --faulty-processes " + f));
-if (claim.byzantine() && !claim.usesMemories() && f > 0) {
- for (String liar : List.of("equivocate", "silent")) {
-  lines.add(world + " --adversarial 0 --latency constant" + IntStream.rangeClosed(1, f).mapToObj(p -> " --byzantine " + p + ":" + liar).collect(Collectors.joining()));
- } }
-return lines; }
+    /** Against PBFT also the two attacks that set its bound, which a few random runs may miss. */
+    private List<String> faulty(int n, int f) {
+      String world = check() + world(n, memoriesOf(n));
+      List<String> lines = new ArrayList<>(List.of(world + " --faulty-processes " + f));
+      if (claim.byzantine() && !claim.usesMemories() && f > 0) {
+        for (String liar : List.of("equivocate", "silent")) {
+          lines.add(
+              world
+                  + " --adversarial 0 --latency constant"
+                  + IntStream.rangeClosed(1, f)
+                      .mapToObj(p -> " --byzantine " + p + ":" + liar)
+                      .collect(Collectors.joining()));
+        }
+      }
+      return lines;
+    }
 
     Bound memories() {
       int[] counts =
@@ -272,7 +274,7 @@ return lines; }
         return forced(" --processes 4", "decide-on-half", "|N[S]| = n/2");
       } else if (claim.byzantine()) {
         // There is no such bound if one correct process is enough, or a third may lie.
-return claim.processFactor() != 2
+        return claim.processFactor() != 2
             ? null
             : forced(" --processes 2 --memories 1", "too-few-processes", "n = 2f");
       } else if (!claim.usesMemories()) {
@@ -299,7 +301,8 @@ return claim.processFactor() != 2
         }
         return all;
       }
-      for (int n : claim.processFactor() > 2 ? new int[] {4, 7} : PROCESS_COUNTS) { int[] memories = claim.usesMemories() ? new int[] {1, MEMORIES, 5} : new int[] {0};
+      for (int n : claim.processFactor() > 2 ? new int[] {4, 7} : PROCESS_COUNTS) {
+        int[] memories = claim.usesMemories() ? new int[] {1, MEMORIES, 5} : new int[] {0};
         for (int m : memories) {
           all.add(lab.agree(agree + world(n, m)));
         }

@@ -19,7 +19,8 @@ import org.remora.testing.Behaviours;
 import org.remora.testing.Program;
 
 /**
- * One decision by PBFT, over messages alone: the first command of its log. It tolerates f Byzantine processes of n ≥ 3f + 1.
+ * One decision by PBFT, over messages alone: the first command of its log. It tolerates f Byzantine
+ * processes of n ≥ 3f + 1.
  *
  * @param timeoutNanos how long a process waits for the first leader
  */
@@ -27,34 +28,71 @@ public record PbftAlgorithm(long timeoutNanos) implements AgreeAlgorithm {
   static final String NAME = "pbft";
   static final PbftAlgorithm SIMULATED = new PbftAlgorithm(20 * Clock.DELAY_NANOS);
 
-  @Override public String commandName() { return NAME; }
+  @Override
+  public String commandName() {
+    return NAME;
+  }
 
-  @Override public boolean usesMemories() { return false; }
+  @Override
+  public boolean usesMemories() {
+    return false;
+  }
 
-  @Override public boolean countsProcesses() { return true; }
+  @Override
+  public boolean countsProcesses() {
+    return true;
+  }
 
-  @Override public Bounds bounds() { return Bounds.of(3, 0, 3); }
+  @Override
+  public Bounds bounds() {
+    return Bounds.of(3, 0, 3);
+  }
 
   /** None: its own timeouts change the leader. */
-  @Override public Detector detector() { return Detector.NONE; }
+  @Override
+  public Detector detector() {
+    return Detector.NONE;
+  }
 
-  @Override public int valueBytes() { return 1_024; }
+  @Override
+  public int valueBytes() {
+    return 1_024;
+  }
 
-  @Override public List<Region> regions(int processes) { return List.of(); }
+  @Override
+  public List<Region> regions(int processes) {
+    return List.of();
+  }
 
-  @Override public Consensus join(ProcessContext process, Omega omega, @Nullable String mutation) { return new PbftDecision(process, timeoutNanos); }
+  @Override
+  public Consensus join(ProcessContext process, Omega omega, @Nullable String mutation) {
+    return new PbftDecision(process, timeoutNanos);
+  }
 
-  @Override public List<String> mutations() { return List.of(); }
+  @Override
+  public List<String> mutations() {
+    return List.of();
+  }
 
-  @Override public List<AgreeBehaviour> behaviours() {
-    return Stream.<AgreeBehaviour>concat(Stream.of(WildBehaviour.values()).map(AgreeBehaviour.Wild::new), Stream.of(Behaviour.CRASH_LATE, Behaviour.EQUIVOCATE).map(AgreeBehaviour.Knowing::new)).toList();
+  @Override
+  public List<AgreeBehaviour> behaviours() {
+    return Stream.<AgreeBehaviour>concat(
+            Stream.of(WildBehaviour.values()).map(AgreeBehaviour.Wild::new),
+            Stream.of(Behaviour.CRASH_LATE, Behaviour.EQUIVOCATE).map(AgreeBehaviour.Knowing::new))
+        .toList();
   }
 
   /** Starts the kit's behaviour of the same meaning. */
   void attack(Behaviour behaviour, AgreeBehaviour.Target target, Value input, Value other) {
-    Program program = new Program() {
-      @Override public void start(ProcessContext process, Value value, Consumer<Value> decide) { var unused = join(process, target.omega()).propose(value); }
-    };
-    (behaviour == Behaviour.EQUIVOCATE ? Behaviours.TWINS : Behaviours.STOPS).start(new Assault(target.process(), program, List.of(), input, other, target.accomplices()));
+    Program program =
+        new Program() {
+          @Override
+          public void start(ProcessContext process, Value value, Consumer<Value> decide) {
+            var unused = join(process, target.omega()).propose(value);
+          }
+        };
+    (behaviour == Behaviour.EQUIVOCATE ? Behaviours.TWINS : Behaviours.STOPS)
+        .start(
+            new Assault(target.process(), program, List.of(), input, other, target.accomplices()));
   }
 }

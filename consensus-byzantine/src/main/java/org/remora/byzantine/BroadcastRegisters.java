@@ -43,12 +43,13 @@ public final class BroadcastRegisters {
     int n = instance.processes();
     int bytes = HistoryMessage.bytes(instance);
     return Region.of(
-        instance.broadcastRegion(owner),
-        "broadcast" + owner,
-        Math.multiplyExact(PER_BROADCAST * n, instance.broadcastsMax()),
-        Math.max(Sizes.signedBytes(bytes), Sizes.certificateBytes(bytes, n)),
-        Permission.soleWriter(owner, n),
-        LegalChange.NEVER).withNotation(BroadcastNotation::of);
+            instance.broadcastRegion(owner),
+            "broadcast" + owner,
+            Math.multiplyExact(PER_BROADCAST * n, instance.broadcastsMax()),
+            Math.max(Sizes.signedBytes(bytes), Sizes.certificateBytes(bytes, n)),
+            Permission.soleWriter(owner, n),
+            LegalChange.NEVER)
+        .withNotation(BroadcastNotation::of);
   }
 
   /** The Value register of the {@code k}-th broadcast of {@code sender}, k from 1. */

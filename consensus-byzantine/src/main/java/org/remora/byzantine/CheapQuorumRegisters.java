@@ -1,10 +1,10 @@
 package org.remora.byzantine;
 
-import org.remora.memory.Value;
 import org.remora.byzantine.common.Sizes;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
+import org.remora.memory.Value;
 
 /**
  * The register layout of {@code CheapQuorum}. Each process p has a region, and the leader has an
@@ -42,35 +42,43 @@ public final class CheapQuorumRegisters {
   public static Region leaderRegion(ByzantineInstance instance) {
     int n = instance.processes();
     return Region.of(
-        instance.leaderRegion(),
-        "leader",
-        1,
-        Sizes.signedBytes(instance.valueBytes()),
-        Permission.soleWriter(LEADER, n),
-        new LegalChange.RevokeOnly(n)).withNotation(CheapQuorumRegisters::signedText);
+            instance.leaderRegion(),
+            "leader",
+            1,
+            Sizes.signedBytes(instance.valueBytes()),
+            Permission.soleWriter(LEADER, n),
+            new LegalChange.RevokeOnly(n))
+        .withNotation(CheapQuorumRegisters::signedText);
   }
 
   /** The region of {@code owner}. */
   public static Region region(ByzantineInstance instance, int owner) {
     int n = instance.processes();
     return Region.of(
-        instance.cheapQuorumRegion(owner),
-        "quorum" + owner,
-        REGISTERS,
-        Math.max(
-            Sizes.signedBytes(Sizes.signedBytes(instance.valueBytes())),
-            Sizes.certificateBytes(instance.valueBytes(), n)),
-        Permission.soleWriter(owner, n),
-        LegalChange.NEVER).withNotation(CheapQuorumRegisters::ownText);
+            instance.cheapQuorumRegion(owner),
+            "quorum" + owner,
+            REGISTERS,
+            Math.max(
+                Sizes.signedBytes(Sizes.signedBytes(instance.valueBytes())),
+                Sizes.certificateBytes(instance.valueBytes(), n)),
+            Permission.soleWriter(owner, n),
+            LegalChange.NEVER)
+        .withNotation(CheapQuorumRegisters::ownText);
   }
 
-private static String signedText(Value register) {
-Signed signed = Signed.decode(register, Integer.MAX_VALUE);
-return (signed == null ? register : signed.content()).toString(); }
+  private static String signedText(Value register) {
+    Signed signed = Signed.decode(register, Integer.MAX_VALUE);
+    return (signed == null ? register : signed.content()).toString();
+  }
 
-private static String ownText(Value register) {
-Signed copy = Signed.decode(register, Integer.MAX_VALUE);
-Certificate proof = Certificate.decode(register, Integer.MAX_VALUE, Integer.MAX_VALUE);
-if (copy != null) { return "copy of " + signedText(copy.content()); } else if (proof != null) { return proof.signatures().size() + " signed " + proof.content(); }
-return register.length() == 1 ? "panic" : register.toString(); }
+  private static String ownText(Value register) {
+    Signed copy = Signed.decode(register, Integer.MAX_VALUE);
+    Certificate proof = Certificate.decode(register, Integer.MAX_VALUE, Integer.MAX_VALUE);
+    if (copy != null) {
+      return "copy of " + signedText(copy.content());
+    } else if (proof != null) {
+      return proof.signatures().size() + " signed " + proof.content();
+    }
+    return register.length() == 1 ? "panic" : register.toString();
+  }
 }

@@ -140,7 +140,11 @@ final class FastAndRobust extends Participant implements CheapQuorum.Listener {
   @Override
   public void aborted(@Nullable Abort with) {
     abort = context.rules().deviation().claim(with);
-context.process().mark((hasBackup ? "enters the backup" : "aborts") + (with == null ? "" : " with " + with.value()));
+    context
+        .process()
+        .mark(
+            (hasBackup ? "enters the backup" : "aborts")
+                + (with == null ? "" : " with " + with.value()));
     if (hasBackup) {
       backup = link(PreferentialPaxos.maker(this, CheapQuorum.priorities(context)));
       join();

@@ -1,10 +1,10 @@
 package org.remora.byzantine;
 
-import java.util.Locale;
-import org.remora.memory.ProcessContext;
-import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.ProcessContext;
 
 /**
  * Collects the proofs of Byzantine behaviour that one process has found. It keeps at most one proof
@@ -12,18 +12,26 @@ import java.util.List;
  */
 public final class Findings {
   private final List<Finding> found = new ArrayList<>();
-private final @Nullable ProcessContext finder;
+  private final @Nullable ProcessContext finder;
 
   /** No findings yet. */
-  public Findings() { this(null); }
+  public Findings() {
+    this(null);
+  }
 
-/** Also marks each finding in the trace of a process. */
-Findings(@Nullable ProcessContext finder) { this.finder = finder; }
+  /** Also marks each finding in the trace of a process. */
+  Findings(@Nullable ProcessContext finder) {
+    this.finder = finder;
+  }
 
   /** Records a finding, unless there is already one of this kind for this process. */
   public void record(int process, Finding.Guilt guilt, long round) {
     if (found.stream().noneMatch(f -> f.process() == process && f.guilt() == guilt)) {
-      found.add(new Finding(process, guilt, round)); if (finder != null) { finder.mark("catches p" + process + ": " + guilt.name().toLowerCase(Locale.ROOT).replace('_', ' ')); }
+      found.add(new Finding(process, guilt, round));
+      if (finder != null) {
+        finder.mark(
+            "catches p" + process + ": " + guilt.name().toLowerCase(Locale.ROOT).replace('_', ' '));
+      }
     }
   }
 

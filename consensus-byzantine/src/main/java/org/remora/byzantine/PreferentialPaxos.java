@@ -72,7 +72,11 @@ final class PreferentialPaxos extends Participant {
             context.instance(),
             priorities,
             context.rules(),
-            adopted -> { if (replayed.self() == context.process().self()) { context.process().mark("adopts " + adopted); } },
+            adopted -> {
+              if (replayed.self() == context.process().self()) {
+                context.process().mark("adopts " + adopted);
+              }
+            },
             value -> participant.backupDecided(replayed.self(), value),
             liar -> context.findings().record(liar, Finding.Guilt.FALSE_PRIORITY, 0));
   }

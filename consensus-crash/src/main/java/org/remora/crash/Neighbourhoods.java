@@ -23,7 +23,9 @@ public final class Neighbourhoods {
    */
   public static Neighbourhoods of(int[]... neighbours) {
     int processes = neighbours.length;
-    if (processes == 0) { throw new IllegalArgumentException("a graph needs at least one process"); }
+    if (processes == 0) {
+      throw new IllegalArgumentException("a graph needs at least one process");
+    }
     int[][] closed = new int[processes][];
     for (int p = 1; p <= processes; p++) {
       int[] sorted = Arrays.copyOf(neighbours[p - 1], neighbours[p - 1].length + 1);
@@ -31,17 +33,30 @@ public final class Neighbourhoods {
       Arrays.sort(sorted);
       for (int i = 0; i < sorted.length; i++) {
         if (sorted[i] < 1 || sorted[i] > processes) {
-throw new IllegalArgumentException("process " + p + " of " + processes + " lists a neighbour that does not exist: " + sorted[i]);
-} else if (i > 0 && sorted[i] == sorted[i - 1]) {
-throw new IllegalArgumentException("process " + p + " lists itself as a neighbour, or lists a neighbour twice: " + sorted[i]); }
+          throw new IllegalArgumentException(
+              "process "
+                  + p
+                  + " of "
+                  + processes
+                  + " lists a neighbour that does not exist: "
+                  + sorted[i]);
+        } else if (i > 0 && sorted[i] == sorted[i - 1]) {
+          throw new IllegalArgumentException(
+              "process "
+                  + p
+                  + " lists itself as a neighbour, or lists a neighbour twice: "
+                  + sorted[i]);
+        }
       }
       closed[p - 1] = sorted;
     }
     Neighbourhoods graph = new Neighbourhoods(closed);
     for (int p = 1; p <= processes; p++) {
       for (int q : closed[p - 1]) {
-        if (graph.memberOf(q, p) < 0) { throw new IllegalArgumentException(
-            "process " + p + " has a neighbour " + q + ", which does not list " + p); }
+        if (graph.memberOf(q, p) < 0) {
+          throw new IllegalArgumentException(
+              "process " + p + " has a neighbour " + q + ", which does not list " + p);
+        }
       }
     }
     return graph;
@@ -101,6 +116,4 @@ throw new IllegalArgumentException("process " + p + " lists itself as a neighbou
   public ProcessSet set(int process) {
     return ProcessSet.of(closed[process - 1]);
   }
-
-  
 }

@@ -59,9 +59,13 @@ public class ForwardingProcess implements ProcessContext {
     return process.links(channel, notation);
   }
 
-  @Override public void mark(String text) { process.mark(text); }
+  @Override
+  public void mark(String text) {
+    process.mark(text);
+  }
 
-@Override public Clock clock() {
+  @Override
+  public Clock clock() {
     return process.clock();
   }
 

@@ -61,10 +61,13 @@ public interface ProcessContext {
    */
   Links links(int channel, Function<Value, String> notation);
 
-  /** Shows a phase of the algorithm in the trace and the pictures of a simulated run, such as "panics". No effect on other backends. Call it on the event loop. */
-default void mark(String text) {}
+  /**
+   * Shows a phase of the algorithm in the trace and the pictures of a simulated run, such as
+   * "panics". No effect on other backends. Call it on the event loop.
+   */
+  default void mark(String text) {}
 
-/** The clock. */
+  /** The clock. */
   Clock clock();
 
   /** The coin. */

@@ -1,14 +1,14 @@
 package org.remora.sim;
 
-import java.util.function.BiConsumer;
-import java.util.Objects;
-import org.remora.memory.Value;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
+import org.remora.memory.Value;
 
 /**
  * Records what became of the {@linkplain SimWorld.Settings#crashOnThrow Byzantine} processes of a
@@ -27,7 +27,7 @@ public final class Audience {
 
   private BiConsumer<Value, Boolean> listener = (message, hasReacted) -> {};
 
-Audience(ProcessSet byzantine) {
+  Audience(ProcessSet byzantine) {
     this.byzantine = byzantine;
   }
 
@@ -50,15 +50,21 @@ Audience(ProcessSet byzantine) {
   }
 
   /**
- * Reports each later message of a Byzantine process, after a correct one has handled it. The flag says whether that one has then sent, used a memory, set a timer or task, or made a mark. Replaces the previous listener.
- */
-public void onReceived(BiConsumer<Value, Boolean> newListener) { listener = Objects.requireNonNull(newListener); }
+   * Reports each later message of a Byzantine process, after a correct one has handled it. The flag
+   * says whether that one has then sent, used a memory, set a timer or task, or made a mark.
+   * Replaces the previous listener.
+   */
+  public void onReceived(BiConsumer<Value, Boolean> newListener) {
+    listener = Objects.requireNonNull(newListener);
+  }
 
-void handled(int from, int to, Value message, boolean hasReacted) {
- if (byzantine.contains(from) && !byzantine.contains(to)) { listener.accept(message, hasReacted); }
-}
+  void handled(int from, int to, Value message, boolean hasReacted) {
+    if (byzantine.contains(from) && !byzantine.contains(to)) {
+      listener.accept(message, hasReacted);
+    }
+  }
 
-boolean heard() {
+  boolean heard() {
     return !heard.isEmpty();
   }
 

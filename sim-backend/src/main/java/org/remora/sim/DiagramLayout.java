@@ -163,7 +163,10 @@ final class DiagramLayout {
     if (!text.isEmpty() && !repeated) {
       int row = line.freeRow(at);
       at = Math.max(at, line.rowEnds[row]);
-      line.rowEnds[row] = at + CHARACTER * width(text) + STEP;
+      // A mark is bold, and has a flag.
+      double characters =
+          event.kind() == TraceEvent.Kind.MARK ? 1.1 * width(text) + 2 : (double) width(text);
+      line.rowEnds[row] = at + CHARACTER * characters + STEP;
       line.label = text;
       line.labelEnd = line.rowEnds[row];
       labels.add(new Label(index, at, row, text));

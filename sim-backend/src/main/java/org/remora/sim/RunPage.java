@@ -22,9 +22,12 @@ import org.remora.memory.Region;
 import org.remora.sim.TraceEvent.Kind;
 
 /**
- * Collects the events of one run, and writes them as one HTML file that needs no server. Its reader steps forward and back, sees each register and who may write it, and jumps to the lies and to the violation. Values stay text there. Not thread-safe.
+ * Collects the events of one run, and writes them as one HTML file that needs no server. Its reader
+ * steps forward and back, sees each register and who may write it, and jumps to the lies and to the
+ * violation. Values stay text there. Not thread-safe.
  *
- * <p>Pass it to {@link SimWorld.Settings#trace}. It then also learns the world's regions. A mark that begins with "lies" counts as a lie, and so does a liar's second value for a register.
+ * <p>Pass it to {@link SimWorld.Settings#trace}. It then also learns the world's regions. A mark
+ * that begins with "lies" counts as a lie, and so does a liar's second value for a register.
  */
 public final class RunPage implements Consumer<TraceEvent> {
   /** After so many steps, requests, answers, polls and timers are left out. */
@@ -36,9 +39,11 @@ public final class RunPage implements Consumer<TraceEvent> {
   private static final int CHARACTERS_MAX = 500;
 
   /** The explorer shows a liar's operation as a mark. */
-  private static final Pattern MOVE = Pattern.compile("((?:write|permission) .*) at m(\\d{1,9})", Pattern.DOTALL);
+  private static final Pattern MOVE =
+      Pattern.compile("((?:write|permission) .*) at m(\\d{1,9})", Pattern.DOTALL);
 
-  private record Step(TraceEvent event, boolean isMinor, boolean isLie, List<RegisterChanges.Change> changes) {}
+  private record Step(
+      TraceEvent event, boolean isMinor, boolean isLie, List<RegisterChanges.Change> changes) {}
 
   final RegisterChanges registers = new RegisterChanges();
   private final int processes;
@@ -51,34 +56,65 @@ public final class RunPage implements Consumer<TraceEvent> {
   private List<RegisterChanges.Change> initial = List.of();
 
   /** An empty page for a world of this size, with these Byzantine processes. */
-  public RunPage(int processes, int memories, ProcessSet byzantine) { this.processes = processes; this.memories = memories; this.byzantine = byzantine; }
+  public RunPage(int processes, int memories, ProcessSet byzantine) {
+    this.processes = processes;
+    this.memories = memories;
+    this.byzantine = byzantine;
+  }
 
-  /** Shows a region of a memory with its first permission. Only a trace from elsewhere needs this call. */
-  public void define(int memory, Region region) { registers.define(memory, region); }
+  /**
+   * Shows a region of a memory with its first permission. Only a trace from elsewhere needs this
+   * call.
+   */
+  public void define(int memory, Region region) {
+    registers.define(memory, region);
+  }
 
   @Override
   public void accept(TraceEvent event) {
-    if (steps.isEmpty()) { initial = registers.take(); }
-    if (steps.size() >= (isMark(event) ? 2 : 1) * STEPS_MAX) { return; }
-    if (drawn.size() < STEPS_MAX || isMark(event)) { drawn.add(event); }
+    if (steps.isEmpty()) {
+      initial = registers.take();
+    }
+    if (steps.size() >= (isMark(event) ? 2 : 1) * STEPS_MAX) {
+      return;
+    }
+    if (drawn.size() < STEPS_MAX || isMark(event)) {
+      drawn.add(event);
+    }
     boolean isLie = false;
     boolean isMinor = Set.of(Kind.REQUEST, Kind.ANSWER, Kind.TIMER).contains(event.kind());
     if (event.kind() == Kind.EFFECT) {
       isLie = effect(event.process(), event.peer(), event.text(), event.outcome());
-      isMinor = event.text().startsWith("read ") && event.outcome().equals(lastReads.put(event.process() + " " + event.peer() + event.text(), event.outcome()));
+      isMinor = event.text().startsWith("read ") && isPoll(event);
     } else if (event.kind() == Kind.MARK && byzantine.contains(event.process())) {
       Matcher move = MOVE.matcher(event.text());
-      isLie = move.matches() ? effect(event.process(), Integer.parseInt(move.group(2)), move.group(1), "ack") : event.text().startsWith("lies");
+      isLie =
+          move.matches()
+              ? effect(event.process(), Integer.parseInt(move.group(2)), move.group(1), "ack")
+              : event.text().startsWith("lies");
     }
-    if (!isMinor || steps.size() < DETAILED_MAX) { steps.add(new Step(event, isMinor, isLie, registers.take())); }
+    if (!isMinor || steps.size() < DETAILED_MAX) {
+      steps.add(new Step(event, isMinor, isLie, registers.take()));
+    }
   }
 
-  private static boolean isMark(TraceEvent event) { return event.id() == 0 && event.kind() != Kind.TIMER; }
+  /** Whether a read has found nothing new. */
+  private boolean isPoll(TraceEvent read) {
+    String before = lastReads.put(read.process() + " " + read.peer() + read.text(), read.outcome());
+    return before == null
+        ? read.outcome().matches("ack [\\[\\]⊥, ]+")
+        : before.equals(read.outcome());
+  }
+
+  private static boolean isMark(TraceEvent event) {
+    return event.id() == 0 && event.kind() != Kind.TIMER;
+  }
 
   /** Returns whether a liar has written another value than before, at any memory. */
   private boolean effect(int process, int memory, String operation, String outcome) {
     registers.effect(memory, operation, outcome);
-    RegisterChanges.Change write = byzantine.contains(process) ? RegisterChanges.written(0, operation) : null;
+    RegisterChanges.Change write =
+        byzantine.contains(process) ? RegisterChanges.written(0, operation) : null;
     String before = write == null ? null : ofLiars.put(write.place(), write.text());
     return write != null && before != null && !before.equals(write.text());
   }
@@ -90,26 +126,39 @@ public final class RunPage implements Consumer<TraceEvent> {
    */
   public String html(String title, String violation) {
     StringWriter run = new StringWriter();
-    try (InputStream in = Objects.requireNonNull(RunPage.class.getResourceAsStream("run-page.html")); JsonGenerator json = new JsonFactory().createGenerator(run)) {
+    try (InputStream in =
+            Objects.requireNonNull(RunPage.class.getResourceAsStream("run-page.html"));
+        JsonGenerator json = new JsonFactory().createGenerator(run)) {
       json.setHighestNonEscapedChar(127);
       write(title, violation, json);
       json.flush();
       // Safety: without "<", no value can end the script element that holds the run.
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8).replace("@RUN@", run.toString().replace("<", "\\u003c"));
-    } catch (IOException e) { throw new UncheckedIOException(e); }
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8)
+          .replace("@RUN@", run.toString().replace("<", "\\u003c"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private void write(String title, String violation, JsonGenerator json) throws IOException {
     json.writeStartObject();
     json.writeStringField("title", title);
     json.writeStringField("wrong", shortened(violation));
-    json.writeStringField("notice", steps.size() < DETAILED_MAX ? "" : "This run is long. After step 20,000 the page has no requests, answers, polls or timers" + (steps.size() < STEPS_MAX ? "." : ". After step 100,000 it has only phases, and the registers stand still."));
+    json.writeStringField(
+        "notice",
+        steps.size() < DETAILED_MAX
+            ? ""
+            : "This run is long. After step 20,000 the page has no requests, answers, polls or timers"
+                + (steps.size() < STEPS_MAX
+                    ? "."
+                    : ". After step 100,000 it has only phases, and the registers stand still."));
     json.writeNumberField("processes", processes);
     json.writeNumberField("memories", memories);
     json.writeFieldName("liars");
     json.writeArray(byzantine.stream().toArray(), 0, byzantine.size());
     json.writeNumberField("violation", violation.isEmpty() ? -1 : 1 + stepOf(violation));
-    json.writeStringField("diagram", SpaceTimeDiagram.fitted(title, processes, memories, byzantine, drawn));
+    json.writeStringField(
+        "diagram", SpaceTimeDiagram.fitted(title, processes, memories, byzantine, drawn));
     json.writeArrayFieldStart("steps");
     json.writeStartObject();
     json.writeStringField("delays", "0");
@@ -119,7 +168,11 @@ public final class RunPage implements Consumer<TraceEvent> {
     boolean needsLie = steps.stream().noneMatch(Step::isLie);
     for (Step step : steps) {
       // If no lie is known, the first deed of a liar stands for it.
-      boolean isFirst = needsLie && !step.isMinor && byzantine.contains(step.event.process()) && !step.event.text().startsWith("read ");
+      boolean isFirst =
+          needsLie
+              && !step.isMinor
+              && byzantine.contains(step.event.process())
+              && !step.event.text().startsWith("read ");
       needsLie &= !isFirst;
       write(step, step.isLie || isFirst, json);
     }
@@ -132,18 +185,25 @@ public final class RunPage implements Consumer<TraceEvent> {
     json.writeStartObject();
     json.writeStringField("delays", TraceWriter.delays(event.nanos()));
     json.writeStringField("text", sentence(event));
-    if (step.isMinor || isLie) { json.writeBooleanField(isLie ? "lie" : "minor", true); }
+    if (step.isMinor || isLie) {
+      json.writeBooleanField(isLie ? "lie" : "minor", true);
+    }
     if (isMark(event)) {
       json.writeNumberField("process", event.process());
       json.writeStringField("mark", shortened(event.text()));
     }
-    if (event.kind() == Kind.MEMORY_CRASH || event.kind() == Kind.EFFECT) { json.writeNumberField(event.kind() == Kind.EFFECT ? "memory" : "crashed", event.peer()); }
+    if (event.kind() == Kind.MEMORY_CRASH || event.kind() == Kind.EFFECT) {
+      json.writeNumberField(event.kind() == Kind.EFFECT ? "memory" : "crashed", event.peer());
+    }
     write(step.changes, json);
     json.writeEndObject();
   }
 
-  private static void write(List<RegisterChanges.Change> changes, JsonGenerator json) throws IOException {
-    if (changes.isEmpty()) { return; }
+  private static void write(List<RegisterChanges.Change> changes, JsonGenerator json)
+      throws IOException {
+    if (changes.isEmpty()) {
+      return;
+    }
     json.writeArrayFieldStart("changes");
     for (RegisterChanges.Change change : changes) {
       json.writeStartArray();
@@ -161,7 +221,13 @@ public final class RunPage implements Consumer<TraceEvent> {
     Set<String> decisions = new HashSet<>();
     for (int i = 0; i < steps.size(); i++) {
       String mark = isMark(steps.get(i).event) ? steps.get(i).event.text() : "";
-      if (mark.startsWith("FORK: ") || (violation.contains("agreement") && mark.startsWith("decides ") && decisions.add(mark) && decisions.size() > 1)) { return i; }
+      if (mark.startsWith("FORK: ")
+          || (violation.contains("agreement")
+              && mark.startsWith("decides ")
+              && decisions.add(mark)
+              && decisions.size() > 1)) {
+        return i;
+      }
     }
     return steps.size() - 1;
   }
@@ -169,17 +235,22 @@ public final class RunPage implements Consumer<TraceEvent> {
   private static String sentence(TraceEvent event) {
     String process = "p" + event.process();
     WriteHolders holders = WriteHolders.of(event.text());
-    String text = holders == null ? shortened(event.text()) : "permission of " + holders.region() + ": " + holders;
-    String outcome = switch (event.outcome()) {
-      case "", "ack" -> "";
-      case "nak" -> " → refused";
-      default -> " → " + shortened(event.outcome().replaceFirst("^ack ", ""));
-    };
+    String text =
+        holders == null
+            ? shortened(event.text())
+            : "permission of " + holders.region() + ": " + holders;
+    String outcome =
+        switch (event.outcome()) {
+          case "", "ack" -> "";
+          case "nak" -> " → refused";
+          default -> " → " + shortened(event.outcome().replaceFirst("^ack ", ""));
+        };
     return switch (event.kind()) {
       case REQUEST -> process + " asks m" + event.peer() + ": " + text;
       case EFFECT -> process + " at m" + event.peer() + ": " + text + outcome;
       case ANSWER -> "m" + event.peer() + " answers " + process + ": " + text + outcome;
-      case SEND -> process + " sends to " + (event.peer() == 0 ? "all" : "p" + event.peer()) + ": " + text;
+      case SEND ->
+          process + " sends to " + (event.peer() == 0 ? "all" : "p" + event.peer()) + ": " + text;
       case RECEIVE -> "p" + event.peer() + " receives from " + process + ": " + text;
       case TIMER, PROCESS_CRASH -> process + ": " + text;
       case MEMORY_CRASH -> "m" + event.peer() + ": " + text;
@@ -187,5 +258,7 @@ public final class RunPage implements Consumer<TraceEvent> {
     };
   }
 
-  private static String shortened(String text) { return DiagramLayout.shorten(text, CHARACTERS_MAX); }
+  private static String shortened(String text) {
+    return DiagramLayout.shorten(text, CHARACTERS_MAX);
+  }
 }

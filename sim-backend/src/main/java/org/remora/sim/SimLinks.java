@@ -156,7 +156,10 @@ final class SimLinks implements Links {
       world.audience.received(message.from, process.self());
       try {
         world.active = process.self();
-        long before = world.actions(); known.received(message.from, message.value); world.audience.handled(message.from, process.self(), message.value, world.actions() > before);
+        long before = world.actions();
+        known.received(message.from, message.value);
+        world.audience.handled(
+            message.from, process.self(), message.value, world.actions() > before);
       } catch (RuntimeException | Error e) {
         if (!process.crashesInstead(e)) {
           throw e;

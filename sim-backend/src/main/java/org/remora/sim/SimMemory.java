@@ -1,10 +1,10 @@
 package org.remora.sim;
 
-import java.util.function.Consumer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
@@ -63,10 +63,16 @@ final class SimMemory {
 
   void define(Region region) {
     table.define(region);
-    regions.add(region); onPage(registers -> registers.define(number, region)); }
+    regions.add(region);
+    onPage(registers -> registers.define(number, region));
+  }
 
-/** No event of a trace has the regions, or the contents after a restart. */
-private void onPage(Consumer<RegisterChanges> change) { if (world.settings().trace instanceof RunPage page) { change.accept(page.registers); } }
+  /** No event of a trace has the regions, or the contents after a restart. */
+  private void onPage(Consumer<RegisterChanges> change) {
+    if (world.settings().trace instanceof RunPage page) {
+      change.accept(page.registers);
+    }
+  }
 
   void crash() {
     if (!crashed) {
@@ -117,7 +123,8 @@ private void onPage(Consumer<RegisterChanges> change) { if (world.settings().tra
     reborn.regions.addAll(regions);
     reborn.table = copyOf(source == null ? new RegionTable() : source.table);
     reborn.log = source == null ? 0 : source.log;
-    next = reborn; onPage(registers -> registers.replace(number, reborn.table));
+    next = reborn;
+    onPage(registers -> registers.replace(number, reborn.table));
   }
 
   /** Notes a write that has taken effect. */
@@ -136,7 +143,8 @@ private void onPage(Consumer<RegisterChanges> change) { if (world.settings().tra
   /** Restarts from a copy. Returns the run that made the last undone write; null if none is. */
   @Nullable SimProcess restore(Copy copy) {
     table = copyOf(copy.table);
-    restarts++; onPage(registers -> registers.replace(number, table));
+    restarts++;
+    onPage(registers -> registers.replace(number, table));
     return writes == copy.writes ? null : lastWriter;
   }
 

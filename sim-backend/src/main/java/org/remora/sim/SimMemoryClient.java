@@ -374,7 +374,9 @@ final class SimMemoryClient implements Memory {
       if (done == Outcome.ACK) {
         world.audience.wrote(process.self(), memory, region, register);
         memory.written(process);
-if (world.traces() && !memory.table.permission(region.id()).mayWrite(process.self())) { world.mark(process.self(), "has no permission at m" + memory.number); }
+        if (world.traces() && !memory.table.permission(region.id()).mayWrite(process.self())) {
+          world.mark(process.self(), "has no permission at m" + memory.number);
+        }
       }
       return done;
     }

@@ -113,9 +113,15 @@ public final class SimProcess implements ProcessContext {
     return clock;
   }
 
-  @Override public void mark(String text) { if (!crashed()) { world.mark(self, text); } }
+  @Override
+  public void mark(String text) {
+    if (!crashed()) {
+      world.mark(self, text);
+    }
+  }
 
-@Override public Coin coin() {
+  @Override
+  public Coin coin() {
     return coin;
   }
 

@@ -51,7 +51,7 @@ public final class SimWorld implements Machine {
   int active;
 
   private long lastId;
-private long marks;
+  private long marks;
 
   private SimWorld(Settings settings) {
     this.settings = settings;
@@ -241,7 +241,9 @@ private long marks;
   }
 
   /** Marks a moment in the trace, such as a decision of {@code process}. */
-  public void mark(int process, String text) { marks++; if (traces()) {
+  public void mark(int process, String text) {
+    marks++;
+    if (traces()) {
       trace(TraceEvent.Kind.MARK, process, 0, 0, text, "");
     }
   }
@@ -329,10 +331,13 @@ private long marks;
   }
 
   long nextId() {
-    return ++lastId; }
+    return ++lastId;
+  }
 
-/** Grows with all that a process does. */
-long actions() { return scheduled + lastId + marks; }
+  /** Grows with all that a process does. */
+  long actions() {
+    return scheduled + lastId + marks;
+  }
 
   boolean oneEventPerBroadcast() {
     return oneEventPerBroadcast;

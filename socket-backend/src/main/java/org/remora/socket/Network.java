@@ -101,9 +101,11 @@ final class Network implements Waiter {
     ticking.add(something);
   }
 
-  void forget(Ticking something) { ticking.remove(something); }
+  void forget(Ticking something) {
+    ticking.remove(something);
+  }
 
- void remove(LinkReceiver receiver) {
+  void remove(LinkReceiver receiver) {
     accepted.remove(receiver);
     proven(receiver);
   }

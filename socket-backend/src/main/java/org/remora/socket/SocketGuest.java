@@ -1,14 +1,13 @@
 package org.remora.socket;
 
-import java.util.Map;
-import java.util.TreeMap;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -40,26 +39,28 @@ public final class SocketGuest extends ForwardingProcess implements Node {
 
   private final SocketProcess own;
   private final List<Endpoint> processes;
-private final ProcessSet called;
+  private final ProcessSet called;
 
-/** By the number of the process. */
-private final Map<Integer, GuestCaller> callers = new TreeMap<>();
+  /** By the number of the process. */
+  private final Map<Integer, GuestCaller> callers = new TreeMap<>();
 
   private SocketGuest(SocketProcess own, List<Endpoint> processes, ProcessSet called) {
     super(own);
     this.own = own;
     this.processes = List.copyOf(processes);
-this.called = called;
-called.stream().forEach(number -> callers.put(number, new GuestCaller(own, number, processes.get(number - 1))));
-own.execute(() -> callers.values().forEach(GuestCaller::start));
-}
+    this.called = called;
+    called.stream()
+        .forEach(
+            number -> callers.put(number, new GuestCaller(own, number, processes.get(number - 1))));
+    own.execute(() -> callers.values().forEach(GuestCaller::start));
+  }
 
-private GuestCaller connect(int number, Endpoint endpoint) {
- GuestCaller caller = new GuestCaller(own, number, endpoint);
- callers.put(number, caller);
- caller.start();
- return caller;
-}
+  private GuestCaller connect(int number, Endpoint endpoint) {
+    GuestCaller caller = new GuestCaller(own, number, endpoint);
+    callers.put(number, caller);
+    caller.start();
+    return caller;
+  }
 
   /**
    * Starts a guest. It connects by itself, and again whenever a connection breaks.
@@ -75,7 +76,10 @@ private GuestCaller connect(int number, Endpoint endpoint) {
     return start(processes, ProcessSet.all(processes.size()), security, signer, callerRuns);
   }
 
-  /** As above, for a guest that connects only to those of the processes with these numbers. It connects to another one from the first {@link #ask} until {@link #disconnect}. */
+  /**
+   * As above, for a guest that connects only to those of the processes with these numbers. It
+   * connects to another one from the first {@link #ask} until {@link #disconnect}.
+   */
   public static SocketGuest start(
       List<Endpoint> processes,
       ProcessSet called,
@@ -103,7 +107,7 @@ private GuestCaller connect(int number, Endpoint endpoint) {
   public void ask(int number, Value request, Consumer<Value> answer) {
     own.loop().check();
     GuestCaller known = callers.get(number);
-(known == null ? connect(number, processes.get(number - 1)) : known).call(request, answer);
+    (known == null ? connect(number, processes.get(number - 1)) : known).call(request, answer);
   }
 
   /**
@@ -163,18 +167,23 @@ private GuestCaller connect(int number, Endpoint endpoint) {
   /** Whether a call to a process would be sent now. On the event loop only. */
   public boolean isConnected(int number) {
     own.loop().check();
-    GuestCaller caller = callers.get(number); return caller != null && caller.isOpen();
+    GuestCaller caller = callers.get(number);
+    return caller != null && caller.isOpen();
   }
 
   /** Whether a process is not connected after a failed attempt. On the event loop only. */
   public boolean hasFailed(int number) {
-    GuestCaller caller = isConnected(number) ? null : callers.get(number); return caller != null && caller.hasFailed();
+    GuestCaller caller = isConnected(number) ? null : callers.get(number);
+    return caller != null && caller.hasFailed();
   }
 
   /** Says for each process that cannot be called now why that is so. On the event loop only. */
   public List<String> troubles() {
     own.loop().check();
-    return callers.values().stream().map(GuestCaller::trouble).filter(why -> !why.isEmpty()).toList();
+    return callers.values().stream()
+        .map(GuestCaller::trouble)
+        .filter(why -> !why.isEmpty())
+        .toList();
   }
 
   /** A guest uses only the address of the process. */
@@ -186,16 +195,26 @@ private GuestCaller connect(int number, Endpoint endpoint) {
       return;
     }
     Endpoint endpoint = Endpoint.tcp(process.getHostString(), process.getPort());
-    GuestCaller known = callers.get(machine); if (known == null) { var unused = connect(machine, endpoint); } else { known.relocate(endpoint); }
+    GuestCaller known = callers.get(machine);
+    if (known == null) {
+      var unused = connect(machine, endpoint);
+    } else {
+      known.relocate(endpoint);
+    }
   }
 
   @Override
   public void disconnect(int machine) {
     own.loop().check();
     GuestCaller known = callers.get(machine);
-if (known == null) { return; }
-known.relocate(null);
-if (machine <= processes.size() && !called.contains(machine)) { callers.remove(machine); own.network().forget(known); }
+    if (known == null) {
+      return;
+    }
+    known.relocate(null);
+    if (machine <= processes.size() && !called.contains(machine)) {
+      callers.remove(machine);
+      own.network().forget(known);
+    }
   }
 
   @Override

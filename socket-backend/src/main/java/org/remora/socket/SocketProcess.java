@@ -80,7 +80,9 @@ public final class SocketProcess implements Node {
   private final RemoteMemories memories;
   final LogCheck logCheck;
 
-  /** The sender to each process; null for this process itself, and before a link on demand is used. */
+  /**
+   * The sender to each process; null for this process itself, and before a link on demand is used.
+   */
   final List<@Nullable LinkSender> senders = new ArrayList<>();
 
   final List<LinkReceiver.@Nullable Peer> peers = new ArrayList<>();
@@ -123,7 +125,9 @@ public final class SocketProcess implements Node {
     channels = new LinkSender.Channels(this);
     refusals = new LinkRefusals(group.processes().size());
     for (int process = 1; process <= group.processes().size(); process++) {
-      peers.add(null); senders.add( process == self || linksOnDemand()
+      peers.add(null);
+      senders.add(
+          process == self || linksOnDemand()
               ? null
               : new LinkSender(this, process, group.processes().get(process - 1)));
     }
@@ -482,18 +486,23 @@ public final class SocketProcess implements Node {
 
   LinkSender sender(int to) {
     if (senders.get(to - 1) == null && to != self) {
- // Links on demand begin here, so that a process has no work for most of a large group.
- LinkSender made = new LinkSender(this, to, transport.group.processes().get(to - 1));
- senders.set(to - 1, made);
- if (memories.hasBegun() && hasLinks()) { made.start(); }
-}
-return Objects.requireNonNull(senders.get(to - 1));
+      // Links on demand begin here, so that a process has no work for most of a large group.
+      LinkSender made = new LinkSender(this, to, transport.group.processes().get(to - 1));
+      senders.set(to - 1, made);
+      if (memories.hasBegun() && hasLinks()) {
+        made.start();
+      }
+    }
+    return Objects.requireNonNull(senders.get(to - 1));
   }
 
   LinkReceiver.Peer peer(int number) {
     LinkReceiver.Peer known = peers.get(number - 1);
-if (known == null) { known = new LinkReceiver.Peer(number); peers.set(number - 1, known); }
-return known;
+    if (known == null) {
+      known = new LinkReceiver.Peer(number);
+      peers.set(number - 1, known);
+    }
+    return known;
   }
 
   LinkChannels channels() {

@@ -1,18 +1,17 @@
 package org.remora.socket;
 
-import java.util.Map;
-import java.util.HashMap;
-import java.util.Objects;
-import org.remora.memory.ProcessSet;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Permission;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
@@ -45,11 +44,15 @@ final class SocketTransport implements Transport, Network.Ticking {
     this.group = group;
     this.process = process;
     used.stream().forEach(memory -> locate(memory, group.memories().get(memory - 1)));
-}
+  }
 
-private void locate(int memory, Endpoint at) { hosts.put(memory, new Destination(at, MemoryConnection.SILENCE_NANOS)); }
+  private void locate(int memory, Endpoint at) {
+    hosts.put(memory, new Destination(at, MemoryConnection.SILENCE_NANOS));
+  }
 
-private Destination host(int memory) { return Objects.requireNonNull(hosts.get(memory)); }
+  private Destination host(int memory) {
+    return Objects.requireNonNull(hosts.get(memory));
+  }
 
   /** As {@link org.remora.memory.Node#relocate}. */
   void relocate(
@@ -157,8 +160,7 @@ private Destination host(int memory) { return Objects.requireNonNull(hosts.get(m
   @Override
   public @Nullable RemoteConnection connect(RemoteMemory client) {
     try {
-      MemoryConnection made =
-          new MemoryConnection(process, this, client, host(client.number()));
+      MemoryConnection made = new MemoryConnection(process, this, client, host(client.number()));
       connections.add(made);
       made.begin();
       return made;
@@ -183,7 +185,8 @@ private Destination host(int memory) { return Objects.requireNonNull(hosts.get(m
     process.sender(other).destination.learn(source);
     NamedAddress.memoriesBeside(
             other, group.processes(), group.memories(), at -> String.valueOf(at.host()))
-        .filter(hosts::containsKey).forEach(memory -> host(memory).learn(source));
+        .filter(hosts::containsKey)
+        .forEach(memory -> host(memory).learn(source));
   }
 
   /** Whether an operation is in flight to any memory. */

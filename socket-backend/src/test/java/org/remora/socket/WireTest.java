@@ -1,6 +1,5 @@
 package org.remora.socket;
 
-import org.remora.memory.remote.RegionCodec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,6 +19,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.remote.RegionCodec;
 import org.remora.socket.wire.Handshake;
 import org.remora.socket.wire.Wire;
 
@@ -95,7 +95,8 @@ final class WireTest {
   void fencesComeBack() {
     Region region = Region.fenced(1, "fenced", RegionCodec.PROCESSES_MAX, 2_047, 3, 8);
     Region back = Wire.decodeRegion(Wire.encode(region));
-    assertThat(back.legalChange()).isEqualTo(new LegalChange.Fenced(RegionCodec.PROCESSES_MAX, 2_047));
+    assertThat(back.legalChange())
+        .isEqualTo(new LegalChange.Fenced(RegionCodec.PROCESSES_MAX, 2_047));
   }
 
   /** Cut, lengthened or changed in a byte, an encoding is refused or means what it says. */
@@ -185,10 +186,13 @@ final class WireTest {
         .hasMessageContaining("16");
   }
 
-@Test void onlyAHostMayAdmitAMillionProcesses() {
- Permission all = Permission.open(1_000_000);
- Value bytes = Wire.encode(all);
- assertThat(bytes.length()).isEqualTo(3);
- assertThat(Wire.decodeStoredPermission(bytes)).isEqualTo(all);
- assertThatThrownBy(() -> Wire.decodePermission(bytes)).isInstanceOf(MalformedValueException.class); }
+  @Test
+  void onlyAHostMayAdmitAMillionProcesses() {
+    Permission all = Permission.open(1_000_000);
+    Value bytes = Wire.encode(all);
+    assertThat(bytes.length()).isEqualTo(3);
+    assertThat(Wire.decodeStoredPermission(bytes)).isEqualTo(all);
+    assertThatThrownBy(() -> Wire.decodePermission(bytes))
+        .isInstanceOf(MalformedValueException.class);
+  }
 }

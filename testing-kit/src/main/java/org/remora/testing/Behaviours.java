@@ -86,8 +86,8 @@ public final class Behaviours {
    * work together with those of the other colluding liars. In a plan without splits, the correct
    * processes alternate between two sides. After [Bano et al. 2021, Twins].
    *
-   * <p>This behaviour and the six after it are the <em>colluding</em> ones. With any of them in
-   * its worlds, a trial {@linkplain Trial#search searches} for splits that break the algorithm.
+   * <p>This behaviour and the six after it are the <em>colluding</em> ones. With any of them in its
+   * worlds, a trial {@linkplain Trial#search searches} for splits that break the algorithm.
    */
   public static final Behaviour TWINS = new Colluder(Colluder.Trick.TWINS);
 
@@ -129,11 +129,14 @@ public final class Behaviours {
   public static final Behaviour ENDLESS = new Colluder(Colluder.Trick.ENDLESS);
 
   /**
- * Like {@link #TWINS}, but holds back and reorders its own steps: some messages and writes leave late or never, and one copy sleeps for a while. It tells each side the other's story later, and moves valid contents to other registers. If the algorithm uses a {@link TrustedCounter}, it also edits single messages and certifies them.
- */
-public static final Behaviour REORDERS = new Colluder(Colluder.Trick.REORDERS);
+   * Like {@link #TWINS}, but holds back and reorders its own steps: some messages and writes leave
+   * late or never, and one copy sleeps for a while. It tells each side the other's story later, and
+   * moves valid contents to other registers. If the algorithm uses a {@link TrustedCounter}, it
+   * also edits single messages and certifies them.
+   */
+  public static final Behaviour REORDERS = new Colluder(Colluder.Trick.REORDERS);
 
-private Behaviours() {}
+  private Behaviours() {}
 
   /** The behaviours that collude and follow the splits of a plan, the simplest first. */
   public static List<Behaviour> colluding() {

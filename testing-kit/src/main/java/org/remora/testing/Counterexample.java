@@ -1,11 +1,11 @@
 package org.remora.testing;
 
-import org.remora.sim.RunPage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.remora.sim.RunPage;
 import org.remora.sim.SpaceTimeDiagram;
 import org.remora.sim.TraceEvent;
 import org.remora.testing.run.Commits;
@@ -25,7 +25,8 @@ import org.remora.testing.run.Watchdog;
  * @param minimal true if every plan that is one step simpler was run, and none of them broke the
  *     same requirement; see {@link #simpler}
  * @param runs the number of runs that shrinking took
- * @param edits the edited, moved and held messages and registers, and the changed permissions, of liars in the run
+ * @param edits the edited, moved and held messages and registers, and the changed permissions, of
+ *     liars in the run
  * @param nondeterminism where two runs of the plan differ; null if no difference was seen
  */
 public record Counterexample(
@@ -190,13 +191,14 @@ public record Counterexample(
   }
 
   /** Runs the plan again, and returns it as a {@linkplain RunPage page} in HTML. */
-public String page() {
-RunPage page = new RunPage(plan.processes(), plan.memories(), plan.liars());
-Run.of(trial, plan, null, page);
-return page.html(plan.toString(), requirement + " is broken: " + wrong);
-}
+  public String page() {
+    RunPage page = new RunPage(plan.processes(), plan.memories(), plan.liars());
+    Run.of(trial, plan, null, page);
+    return page.html(plan.toString(), requirement + " is broken: " + wrong);
+  }
 
-@Override public String toString() {
+  @Override
+  public String toString() {
     return report();
   }
 }

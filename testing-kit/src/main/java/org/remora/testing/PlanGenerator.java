@@ -116,8 +116,10 @@ final class PlanGenerator {
    */
   Plan attack() {
     // The search has plans of its own for the liar that reorders.
-List<Behaviour> others = worlds.colluders().stream().filter(each -> !each.equals(Behaviours.REORDERS)).toList();
-Worlds colluding = worlds.byzantine(worlds.byzantine, others.isEmpty() ? worlds.colluders() : others);
+    List<Behaviour> others =
+        worlds.colluders().stream().filter(each -> !each.equals(Behaviours.REORDERS)).toList();
+    Worlds colluding =
+        worlds.byzantine(worlds.byzantine, others.isEmpty() ? worlds.colluders() : others);
     Plan plan = colluding.draw(random.nextLong(SEEDS));
     // Process 1 leads first in most algorithms, so half of the plans prefer it as a liar.
     double first = random.nextBoolean() ? 0.5 : 0;

@@ -85,7 +85,9 @@ public final class Plans {
               faults.addAll(
                   worlds.emptiesMemories(started) ? comingBack(memoryCrashes) : memoryCrashes);
               Plan plan = new Plan(n, m, seed, flights, order, faults, liars);
-              return PropertyRuns.current().generated(worlds, new PlanGenerator(worlds, new SplittableRandom(seed)).scripted(plan));
+              return PropertyRuns.current()
+                  .generated(
+                      worlds, new PlanGenerator(worlds, new SplittableRandom(seed)).scripted(plan));
             });
   }
 

@@ -28,11 +28,17 @@ final class PropertyRuns {
   private @Nullable Coverage coverage;
 
   /** Those of this thread; without the hook, new ones that nobody reads. */
-  static PropertyRuns current() { return Objects.requireNonNullElseGet(CURRENT.get(), PropertyRuns::new); }
+  static PropertyRuns current() {
+    return Objects.requireNonNullElseGet(CURRENT.get(), PropertyRuns::new);
+  }
 
   <T> T during(Supplier<T> property) {
     CURRENT.set(this);
-    try { return property.get(); } finally { CURRENT.remove(); }
+    try {
+      return property.get();
+    } finally {
+      CURRENT.remove();
+    }
   }
 
   Plan generated(Worlds from, Plan plan) {
@@ -57,9 +63,15 @@ final class PropertyRuns {
   /** Gives the property the plans of a search, until it returns false. */
   void search(Trials trials, String name, Predicate<Plan> property) {
     Worlds known = worlds;
-    if (known == null || known.colluders().isEmpty()) { return; }
+    if (known == null || known.colluders().isEmpty()) {
+      return;
+    }
     if (isRestricted) {
-      System.getLogger(Trial.class.getName()).log(System.Logger.Level.WARNING, name + ": no search, because its plans are filtered or changed. Take them straight from Plans.in, and use Assume.that");
+      System.getLogger(Trial.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              name
+                  + ": no search, because its plans are filtered or changed. Take them straight from Plans.in, and use Assume.that");
       return;
     }
     Search search = known.search(trials.from, known::drawAttack);
@@ -76,7 +88,9 @@ final class PropertyRuns {
 
   /** The listener for the first run of the search's present plan; otherwise null. */
   @Nullable Coverage takeCoverage(Plan plan) {
-    if (!plan.equals(searched)) { return null; }
+    if (!plan.equals(searched)) {
+      return null;
+    }
     searched = null;
     return coverage;
   }

@@ -161,7 +161,13 @@ public final class Run {
 
   private void execute(Watchdog watchdog) {
     try {
-      var unused = forgery.counters.during(() -> { install(); proceed(watchdog); return end; });
+      var unused =
+          forgery.counters.during(
+              () -> {
+                install();
+                proceed(watchdog);
+                return end;
+              });
     } catch (SimulationException e) {
       thrown = e.getCause() == null ? e : e.getCause();
     } catch (Error e) {

@@ -7,7 +7,6 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -397,7 +396,10 @@ public final class Trial {
           : Counterexample.found(this, run, "nothing throws", thrown.toString(), thrown);
     }
     for (Requirement requirement : requirements) {
-      String wrong = Run.<@Nullable String>withPlan(run.plan(), () -> run.forgery().counters.<@Nullable String>during(() -> requirement.broken(run)));
+      String wrong =
+          Run.<@Nullable String>withPlan(
+              run.plan(),
+              () -> run.forgery().counters.<@Nullable String>during(() -> requirement.broken(run)));
       if (wrong != null) {
         return Counterexample.found(this, run, requirement.name(), wrong, null);
       }
@@ -406,15 +408,17 @@ public final class Trial {
   }
 
   /**
-   * Runs a plan and throws if the run fails; for jqwik properties. If the system property {@code remora.plan} or {@code remora.seed} is set, runs that plan in its place.
+   * Runs a plan and throws if the run fails; for jqwik properties. If the system property {@code
+   * remora.plan} or {@code remora.seed} is set, runs that plan in its place.
    *
    * @throws CounterexampleError if the run breaks a requirement; its counterexample is not shrunk
    */
   public void check(Plan plan) {
     PropertyRuns property = PropertyRuns.current();
-Plan chosen = Trials.of(1, 1).replayed(this).orElse(plan);
-Coverage coverage = property.takeCoverage(chosen);
-Counterexample found = count(coverage == null ? run(chosen) : covered(chosen, coverage), property.tally);
+    Plan chosen = Trials.of(1, 1).replayed(this).orElse(plan);
+    Coverage coverage = property.takeCoverage(chosen);
+    Counterexample found =
+        count(coverage == null ? run(chosen) : covered(chosen, coverage), property.tally);
     if (found != null) {
       throw new CounterexampleError(found);
     }
@@ -458,17 +462,19 @@ Counterexample found = count(coverage == null ? run(chosen) : covered(chosen, co
   }
 
   private Run covered(Plan plan, Coverage coverage) {
-Run run = Run.of(this, plan, null, null, coverage);
-coverage.usesCounters = run.forgery().counters.areUsed();
-return run; }
+    Run run = Run.of(this, plan, null, null, coverage);
+    coverage.usesCounters = run.forgery().counters.areUsed();
+    return run;
+  }
 
-/** Judges and counts a run, and repeats it if it has failed. */
+  /** Judges and counts a run, and repeats it if it has failed. */
   private @Nullable Counterexample count(Run run, Tally tally) {
     Counterexample found = judge(run);
     return Run.<@Nullable Counterexample>withPlan(
         run.plan(),
         () -> {
-          tally.add(run, requirements, worlds.asksForLiars(), run.wasActive()); tally.addEdits(run.forgery().arrived(), run.forgery().ignored());
+          tally.add(run, requirements, worlds.asksForLiars(), run.wasActive());
+          tally.addEdits(run.forgery().arrived(), run.forgery().ignored());
           return found == null ? null : found.repeated();
         });
   }
@@ -479,8 +485,8 @@ return run; }
    * same arguments give the same runs, and a longer search begins with those of a shorter one.
    *
    * @param plans generates a plan with colluding liars from a seed. The search replaces its splits.
-   *     It may also change its seed, give a liar the colluding behaviour of another plan or the worlds' {@link Behaviours#REORDERS}, and add
-   *     jitter if plans differ in their latencies
+   *     It may also change its seed, give a liar the colluding behaviour of another plan or the
+   *     worlds' {@link Behaviours#REORDERS}, and add jitter if plans differ in their latencies
    * @param progress gets the number of runs after each
    */
   public Result attack(long seed, long runs, LongFunction<Plan> plans, LongConsumer progress) {

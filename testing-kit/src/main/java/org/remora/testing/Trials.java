@@ -16,7 +16,7 @@ import org.remora.testing.run.Tally;
  */
 public final class Trials {
   final long from;
-final long runs;
+  final long runs;
   private final @Nullable String plan;
   private final @Nullable Path diagram;
   private final String name;
@@ -44,7 +44,8 @@ final long runs;
 
   /**
    * Consecutive seeds for a test that cannot be a {@link TrialTest}, such as a parameterized one.
-   * The same system properties override them. A diagram is named {@code counterexample.svg}, and the page beside it {@code counterexample.html}.
+   * The same system properties override them. A diagram is named {@code counterexample.svg}, and
+   * the page beside it {@code counterexample.html}.
    */
   public static Trials of(long from, long runs) {
     return configured(from, runs, 0, "", "trial", "counterexample");
@@ -78,26 +79,49 @@ final long runs;
    */
   public void check(Trial trial) {
     Optional<Counterexample> found;
-if (isReplay()) { found = replayed(trial).flatMap(trial::counterexample); } else {
-Tally tally = new Tally();
-found = trial.search(from, runs, tally).counterexample();
-if (found.isEmpty()) { tally.report(name); } }
-if (found.isPresent()) { throw failure(found.get()); } }
+    if (isReplay()) {
+      found = replayed(trial).flatMap(trial::counterexample);
+    } else {
+      Tally tally = new Tally();
+      found = trial.search(from, runs, tally).counterexample();
+      if (found.isEmpty()) {
+        tally.report(name);
+      }
+    }
+    if (found.isPresent()) {
+      throw failure(found.get());
+    }
+  }
 
-boolean isReplay() { return plan != null || replays; }
+  boolean isReplay() {
+    return plan != null || replays;
+  }
 
-/** The one plan to run; empty unless this is a replay. */
-Optional<Plan> replayed(Trial trial) { return plan != null ? Optional.of(trial.parse(plan)) : replays ? Optional.of(trial.worlds().draw(from)) : Optional.empty(); }
+  /** The one plan to run; empty unless this is a replay. */
+  Optional<Plan> replayed(Trial trial) {
+    return plan != null
+        ? Optional.of(trial.parse(plan))
+        : replays ? Optional.of(trial.worlds().draw(from)) : Optional.empty();
+  }
 
-/** Shrinks and draws a counterexample. */
-CounterexampleError failure(Counterexample first) {
-Counterexample found = plan == null ? first.shrunk() : first.repeated();
-return new CounterexampleError(found, diagram == null ? "" : "\n  picture: " + write(diagram + ".svg", found.diagram()) + "\n  step by step: " + write(diagram + ".html", found.page()));
-}
+  /** Shrinks and draws a counterexample. */
+  CounterexampleError failure(Counterexample first) {
+    Counterexample found = plan == null ? first.shrunk() : first.repeated();
+    return new CounterexampleError(
+        found,
+        diagram == null
+            ? ""
+            : "\n  picture: "
+                + write(diagram + ".svg", found.diagram())
+                + "\n  step by step: "
+                + write(diagram + ".html", found.page()));
+  }
 
-private static Path write(String name, String text) {
-Path file = Path.of(name).toAbsolutePath();
-try { Files.createDirectories(file.resolveSibling("")); return Files.writeString(file, text);
+  private static Path write(String name, String text) {
+    Path file = Path.of(name).toAbsolutePath();
+    try {
+      Files.createDirectories(file.resolveSibling(""));
+      return Files.writeString(file, text);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

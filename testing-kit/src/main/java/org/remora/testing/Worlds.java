@@ -1,13 +1,12 @@
 package org.remora.testing;
 
-import org.remora.testing.search.Search;
-import java.util.function.LongFunction;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -18,6 +17,7 @@ import org.remora.sim.Fault;
 import org.remora.sim.WildBehaviour;
 import org.remora.testing.liar.Colluder;
 import org.remora.testing.run.TimeScale;
+import org.remora.testing.search.Search;
 import org.remora.testing.search.Splits;
 
 /**
@@ -478,9 +478,16 @@ public final class Worlds {
   }
 
   /** A search for splits, which begins with these plans. */
-Search search(long seed, LongFunction<Plan> plans) { return new Search(seed, this::splits, plans, givenByzantine.keySet(), behaviours.contains(Behaviours.REORDERS)); }
+  Search search(long seed, LongFunction<Plan> plans) {
+    return new Search(
+        seed,
+        this::splits,
+        plans,
+        givenByzantine.keySet(),
+        behaviours.contains(Behaviours.REORDERS));
+  }
 
-private boolean delaysLinks() {
+  private boolean delaysLinks() {
     return adversarialMax > 0 || troubledLinks;
   }
 

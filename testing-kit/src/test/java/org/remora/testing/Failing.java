@@ -1,5 +1,6 @@
 package org.remora.testing;
 
+import java.util.List;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -47,6 +48,34 @@ final class Failing {
     @Provide
     Arbitrary<Plan> plans() {
       return Plans.in(TRIAL.worlds());
+    }
+  }
+
+  /** Only the search makes plans with deaf processes. */
+  @AddLifecycleHook(MinimalCounterexample.class)
+  static class Searched {
+    static final Trial LIARS =
+        Trial.of(Echo::new)
+            .worlds(Worlds.of(4, 0).byzantine(n -> 1, List.of(Behaviours.TWINS)).adversarial(10))
+            .require(
+                Requirement.holds(
+                    "hearing",
+                    run -> run.plan().splits().stream().allMatch(split -> split.deaf().isEmpty())))
+            .shrinkRunsMax(10);
+
+    @Property(tries = 60, seed = "1")
+    void holds(@ForAll("plans") Plan plan) {
+      LIARS.check(plan);
+    }
+
+    @Provide
+    Arbitrary<Plan> plans() {
+      Arbitrary<Plan> all = Plans.in(LIARS.worlds());
+      return switch (System.getProperty("plans", "")) {
+        case "filtered" -> all.filter(plan -> !plan.isByzantine(1));
+        case "changed" -> all.map(plan -> plan.withSplits(List.of()));
+        default -> all;
+      };
     }
   }
 }

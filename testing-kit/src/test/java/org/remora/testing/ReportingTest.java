@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -117,5 +118,29 @@ class ReportingTest {
     assertThat(with("remora.plan", plan.replace("p1@0", "-"), Failing.OverSeeds.class)).isEmpty();
     assertThat(with("remora.plan", "n=2", Failing.OverSeeds.class))
         .contains("a plan needs all of the fields");
+  }
+
+  @Test
+  void aPropertyIsReplayedAndDrawn(@TempDir Path folder) {
+    String plan = "n=2 m=0 seed=7 flights=one-delay order=in-time faults=p1@0 byzantine=-";
+    assertThat(with("remora.plan", plan, Failing.OverPlans.class))
+        .contains("under  " + plan)
+        .doesNotContain("drawn");
+    assertThat(with("remora.plan", plan.replace("p1@0", "-"), Failing.OverPlans.class)).isEmpty();
+    assertThat(with("remora.diagrams", folder.toString(), Failing.OverPlans.class))
+        .contains("OverPlans-terminates.svg");
+    assertThat(folder.resolve("OverPlans-terminates.html"))
+        .content(StandardCharsets.UTF_8)
+        .contains("termination is broken");
+  }
+
+  @Test
+  void aPropertyGetsTheSearchUnlessItRestrictsItsPlans() {
+    assertThat(failures(Failing.Searched.class))
+        .singleElement()
+        .asString()
+        .startsWith("hearing is broken");
+    assertThat(with("plans", "filtered", Failing.Searched.class)).isEmpty();
+    assertThat(with("plans", "changed", Failing.Searched.class)).isEmpty();
   }
 }

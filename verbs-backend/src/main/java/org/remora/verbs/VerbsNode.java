@@ -135,7 +135,8 @@ public final class VerbsNode extends ForwardingProcess implements Node {
     Group now = members;
     NamedAddress.memoriesBeside(
             peer, now.processes(), now.memories(), InetSocketAddress::getHostString)
-        .filter(own::uses).forEach(memory -> own.host(memory).learn(source));
+        .filter(own::uses)
+        .forEach(memory -> own.host(memory).learn(source));
   }
 
   @Override

@@ -149,8 +149,9 @@ final class VerbsProcess implements ProcessContext {
     this.channels = channels;
     this.authentication = authentication;
     // Only the names of the used memories are looked up.
-this.hosts = new CopyOnWriteArrayList<>(new NamedAddress[hosts.size()]);
-used.stream().forEach(memory -> this.hosts.set(memory - 1, NamedAddress.of(hosts.get(memory - 1))));
+    this.hosts = new CopyOnWriteArrayList<>(new NamedAddress[hosts.size()]);
+    used.stream()
+        .forEach(memory -> this.hosts.set(memory - 1, NamedAddress.of(hosts.get(memory - 1))));
     this.used = used;
     Card card = connections.cardAt(address);
     this.tuning = tuning.on(card);
@@ -200,9 +201,11 @@ used.stream().forEach(memory -> this.hosts.set(memory - 1, NamedAddress.of(hosts
     processes = Math.max(processes, process);
   }
 
-  boolean uses(int memory) { return hosts.get(memory - 1) != null; }
+  boolean uses(int memory) {
+    return hosts.get(memory - 1) != null;
+  }
 
-// Called by VerbsTransport.
+  // Called by VerbsTransport.
 
   NamedAddress host(int memory) {
     return Objects.requireNonNull(hosts.get(memory - 1));

@@ -1,7 +1,5 @@
 package org.remora.apps.agreement;
 
-import org.remora.checking.PbftAlgorithm;
-import java.util.concurrent.TimeUnit;
 import static org.remora.apps.agreement.WorldOptions.check;
 
 import java.io.IOException;
@@ -13,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.AddressConverter;
@@ -26,6 +25,7 @@ import org.remora.apps.group.Converters;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.AgreePlan;
 import org.remora.checking.AgreeReport;
+import org.remora.checking.PbftAlgorithm;
 import org.remora.checking.SimAgreement;
 import org.remora.crash.ConsensusObjects;
 import org.remora.crash.Neighbourhoods;
@@ -123,7 +123,7 @@ public final class AgreeCommand implements Callable<Integer> {
       description =
           "Writes the events of a simulated run to FILE. If the name ends in .svg, the file is a"
               + " space-time diagram. If it ends in .html, it is a page to step through the run."
-+ " If it ends in .jsonl, it has one JSON object per event.")
+              + " If it ends in .jsonl, it has one JSON object per event.")
   private @Nullable Path trace;
 
   @Option(names = "--json", description = "Prints the report as one JSON object.")
@@ -209,7 +209,12 @@ public final class AgreeCommand implements Callable<Integer> {
     @Nullable ConsensusObjects objects = world.objects();
     @Nullable Boolean sharedCoin = world.sharedCoin();
     @Nullable Integer wanted = world.processes(simulated);
-    int count = given != null ? given.processes() : wanted != null ? wanted : Math.max(PROCESSES_DEFAULT, world.smallest().bounds().processFactor() + 1);
+    int count =
+        given != null
+            ? given.processes()
+            : wanted != null
+                ? wanted
+                : Math.max(PROCESSES_DEFAULT, world.smallest().bounds().processFactor() + 1);
     @Nullable Long givenSeed = world.seed();
     // Small, so that it is easy to type.
     long seed = givenSeed == null ? new SplittableRandom().nextInt(1_000_000) : givenSeed;
@@ -224,7 +229,10 @@ public final class AgreeCommand implements Callable<Integer> {
     if (backend == AgreePlan.Backend.VERBS && runs instanceof AgreeAlgorithm.Byzantine byzantine) {
       runs = byzantine.onCard();
     } else if (backend == AgreePlan.Backend.VERBS && runs instanceof AgreeAlgorithm.Hybrid hybrid) {
-      runs = hybrid.onCard(seed); } else if (!simulated && runs instanceof PbftAlgorithm) { runs = new PbftAlgorithm(TimeUnit.SECONDS.toNanos(1)); }
+      runs = hybrid.onCard(seed);
+    } else if (!simulated && runs instanceof PbftAlgorithm) {
+      runs = new PbftAlgorithm(TimeUnit.SECONDS.toNanos(1));
+    }
     @Nullable Integer givenMemories = world.memories(count);
     int memories =
         givenMemories != null ? givenMemories : runs.usesMemories() ? MEMORIES_DEFAULT : 0;

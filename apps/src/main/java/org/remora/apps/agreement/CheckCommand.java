@@ -36,7 +36,8 @@ import picocli.CommandLine.Spec;
           + " executions, one per seed; with --exhaustive, tries all executions of a small"
           + " system. Settings that are not given are chosen at random.",
       "--algorithm accepts the names listed below, and also 'log' for the replicated log, and"
-          + " 'byzantine-log' and 'hybster', which are always checked as with --collude. So is the log" + " of 'pbft'; with --processes, one of its decisions is checked.",
+          + " 'byzantine-log' and 'hybster', which are always checked as with --collude. So is the log"
+          + " of 'pbft'; with --processes, one of its decisions is checked.",
       ""
     },
     sortOptions = false,
@@ -162,7 +163,8 @@ public final class CheckCommand implements Callable<Integer> {
   @Option(
       names = "--trace",
       paramLabel = "FILE",
-      description = "Draws the violation, or the execution of --replay, as a space-time diagram (FILE.svg) or as a page to step through (FILE.html).")
+      description =
+          "Draws the violation, or the execution of --replay, as a space-time diagram (FILE.svg) or as a page to step through (FILE.html).")
   private @Nullable Path trace;
 
   @Option(names = "--json", description = "Prints the report as one JSON object.")

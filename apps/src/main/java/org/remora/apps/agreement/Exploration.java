@@ -12,7 +12,6 @@ import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessSet;
-import org.remora.sim.SpaceTimeDiagram;
 import org.remora.sim.TraceEvent;
 import org.remora.sim.explore.Counterexample;
 import org.remora.sim.explore.Explorer;
@@ -169,7 +168,15 @@ record Exploration(
 
   private void draw(Explorer explorer, Counterexample example) {
     if (trace != null) {
-      Picture picture = new Picture(trace.path(), processes, memories, byzantine); explorer.regions().forEach(picture::defineEverywhere); example.trace().forEach(picture.trace()); trace.write(picture.text(example.property(), example.property().isEmpty() ? "" : example.property() + " is violated"));
+      Picture picture = new Picture(trace.path(), processes, memories, byzantine);
+      explorer.regions().forEach(picture::defineEverywhere);
+      example.trace().forEach(picture.trace());
+      trace.write(
+          picture.text(
+              example.property().isEmpty()
+                  ? algorithm
+                  : algorithm + ": " + example.property() + " is violated",
+              example.property().isEmpty() ? "" : example.property() + " is violated"));
     }
   }
 }

@@ -20,21 +20,31 @@ final class Picture {
   private final @Nullable RunPage page;
 
   Picture(Path file, int processes, int memories, ProcessSet liars) {
-    this.processes = processes; this.memories = memories; this.liars = liars;
+    this.processes = processes;
+    this.memories = memories;
+    this.liars = liars;
     page = file.toString().endsWith(".html") ? new RunPage(processes, memories, liars) : null;
   }
 
   /** Whether the end of a file's name asks for a picture. */
-  static boolean isNamedBy(Path file) { return file.toString().endsWith(".svg") || file.toString().endsWith(".html"); }
+  static boolean isNamedBy(Path file) {
+    return file.toString().endsWith(".svg") || file.toString().endsWith(".html");
+  }
 
-  Consumer<TraceEvent> trace() { return page == null ? events::add : page; }
+  Consumer<TraceEvent> trace() {
+    return page == null ? events::add : page;
+  }
 
   void defineEverywhere(Region region) {
-    for (int memory = 1; page != null && memory <= memories; memory++) { page.define(memory, region); }
+    for (int memory = 1; page != null && memory <= memories; memory++) {
+      page.define(memory, region);
+    }
   }
 
   /** {@code violation} is empty for a correct run. */
   String text(String title, String violation) {
-    return page == null ? SpaceTimeDiagram.fitted(title, processes, memories, liars, events) : page.html(title, violation);
+    return page == null
+        ? SpaceTimeDiagram.fitted(title, processes, memories, liars, events)
+        : page.html(title, violation);
   }
 }

@@ -2,8 +2,6 @@ package org.remora.apps.agreement;
 
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
@@ -15,8 +13,6 @@ import org.remora.checking.BadScenarioException;
 import org.remora.checking.Hunt;
 import org.remora.checking.LogHunt;
 import org.remora.checking.RandomRuns;
-import org.remora.sim.SpaceTimeDiagram;
-import org.remora.sim.TraceEvent;
 import org.remora.testing.Counterexample;
 import org.remora.testing.Plan;
 import org.remora.testing.Trial;
@@ -166,6 +162,8 @@ final class Sampling {
 
   /** Runs a plan again, and draws it. */
   private void draw(Plan plan, OutputFile file) {
-    Picture picture = new Picture(file.path(), plan.processes(), plan.memories(), plan.liars()); hunt.trace(plan, picture.trace()); file.write(picture.text(hunt.algorithm() + ", seed " + plan.seed(), hunt.violation(plan)));
+    Picture picture = new Picture(file.path(), plan.processes(), plan.memories(), plan.liars());
+    hunt.trace(plan, picture.trace());
+    file.write(picture.text(hunt.algorithm() + ", seed " + plan.seed(), hunt.violation(plan)));
   }
 }

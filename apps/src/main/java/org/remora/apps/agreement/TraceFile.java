@@ -7,15 +7,12 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.Consumer;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.checking.AgreePlan;
 import org.remora.checking.AgreeReport;
 import org.remora.memory.ProcessSet;
-import org.remora.sim.SpaceTimeDiagram;
 import org.remora.sim.TraceEvent;
 import org.remora.sim.TraceWriter;
 
@@ -66,10 +63,15 @@ final class TraceFile {
 
   private AgreeReport draw(String title, AgreePlan plan, Traced run) throws IOException {
     try (out) {
-      
+
       ProcessSet liars =
           ProcessSet.of(plan.byzantine().keySet().stream().mapToInt(p -> p).toArray());
-      Picture drawn = new Picture(Path.of(name), plan.processes(), plan.memories(), liars); AgreeReport report = run.run(drawn.trace()); out.write(drawn.text(title, report.holds() ? "" : report.reason()).getBytes(StandardCharsets.UTF_8));
+      Picture drawn = new Picture(Path.of(name), plan.processes(), plan.memories(), liars);
+      AgreeReport report = run.run(drawn.trace());
+      out.write(
+          drawn
+              .text(title, report.holds() ? "" : report.reason())
+              .getBytes(StandardCharsets.UTF_8));
       return report;
     }
   }

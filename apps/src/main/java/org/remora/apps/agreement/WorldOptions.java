@@ -89,8 +89,8 @@ final class WorldOptions {
         "  cheap-quorum            decides in one round trip, or aborts.",
         "  fast-and-robust         decides in one round trip, or falls back to",
         "                          preferential-paxos.",
-"Without memories, f Byzantine processes need more of them:",
-"  pbft                    n >= 3f+1, over messages"
+        "Without memories, f Byzantine processes need more of them:",
+        "  pbft                    n >= 3f+1, over messages"
       })
   private @Nullable String algorithm;
 
@@ -248,7 +248,9 @@ final class WorldOptions {
 
   /** Whether the algorithm is a log for Byzantine faults, which only {@code check} knows. */
   boolean isByzantineLog() {
-    return algorithm != null && ByzantineLogHunt.names().contains(algorithm) && (processes == null || !AgreeAlgorithm.names().contains(algorithm));
+    return algorithm != null
+        && ByzantineLogHunt.names().contains(algorithm)
+        && (processes == null || !AgreeAlgorithm.names().contains(algorithm));
   }
 
   boolean isHybrid() {
@@ -266,7 +268,8 @@ final class WorldOptions {
       return ofLog("--processes", processes);
     }
     int most =
-        isByzantine(smallest()) ? BYZANTINE_PROCESSES_MAX
+        isByzantine(smallest())
+            ? BYZANTINE_PROCESSES_MAX
             : isHybrid() && simulated && (graph != null || degree != null)
                 ? NODES_MAX
                 : simulated ? COUNT_MAX : LOCAL_PROCESSES_MAX;

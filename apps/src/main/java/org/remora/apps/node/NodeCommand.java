@@ -73,9 +73,9 @@ public final class NodeCommand implements Callable<Integer> {
   private static final long REPORT_SECONDS = 10;
 
   /** About so many processes exchange messages with one that starts. */
-private static final int PEERS = 48;
+  private static final int PEERS = 48;
 
-private static final int SECONDS_MAX = 999_999_999;
+  private static final int SECONDS_MAX = 999_999_999;
 
   /** A part of a node. */
   enum Part {
@@ -246,10 +246,12 @@ private static final int SECONDS_MAX = 999_999_999;
 
   private void start(SparseCluster cluster, Path state) throws IOException {
     NavigableSet<Integer> chosen = numbers(cluster.nodes());
-if (usesInstance() && cluster.generation() == 0 && !cluster.hasInstances()) {
-throw new BadInputException("--propose, --instance, --timeout and --linger need a cluster of at most 1,000 nodes; use 'remora cluster propose'"); }
+    if (usesInstance() && cluster.generation() == 0 && !cluster.hasInstances()) {
+      throw new BadInputException(
+          "--propose, --instance, --timeout and --linger need a cluster of at most 1,000 nodes; use 'remora cluster propose'");
+    }
     long files = 0;
-int peers = usesInstance() ? cluster.nodes() - 1 : Math.min(cluster.nodes() - 1, PEERS);
+    int peers = usesInstance() ? cluster.nodes() - 1 : Math.min(cluster.nodes() - 1, PEERS);
     for (int number : chosen) {
       int members = cluster.graph().size(number);
       files += only == Part.PROCESS || cluster.isOverRdma() ? 0 : members;

@@ -1,6 +1,5 @@
 package org.remora.checking.plan;
 
-import org.remora.checking.PbftAlgorithm;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -10,6 +9,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.Given;
+import org.remora.checking.PbftAlgorithm;
 import org.remora.crash.ConsensusObjects;
 import org.remora.crash.Neighbourhoods;
 import org.remora.memory.Clock;
@@ -93,7 +93,8 @@ public final class AgreementPlans {
   private int drawnProcesses() {
     if (byzantine) {
       int dice = random.nextInt(40);
-      return Math.max(2, smallest.bounds().processFactor()) * (dice == 0 ? 3 : dice < 4 ? 2 : 1) + 1;
+      return Math.max(2, smallest.bounds().processFactor()) * (dice == 0 ? 3 : dice < 4 ? 2 : 1)
+          + 1;
     }
     return smallest.needsGraph()
         ? 1 + random.nextInt(6)
@@ -101,7 +102,8 @@ public final class AgreementPlans {
   }
 
   private int drawnMemories() {
-    return byzantine && smallest.usesMemories() ? random.nextInt(3) == 0 ? 1 : random.nextInt(8) == 0 ? 5 : 3
+    return byzantine && smallest.usesMemories()
+        ? random.nextInt(3) == 0 ? 1 : random.nextInt(8) == 0 ? 5 : 3
         : !smallest.usesMemories()
             ? random.nextInt(2)
             : random.nextInt(4) == 0 ? 1 + random.nextInt(5) : 3;
@@ -151,7 +153,11 @@ public final class AgreementPlans {
     if (!leavesFaults(given)) {
       return worlds;
     }
-    if (smallest instanceof PbftAlgorithm) { return worlds.byzantine(n -> (n - 1) / 3, behaviours); } else if (byzantine) { return worlds .byzantine(Worlds.minority(), behaviours)
+    if (smallest instanceof PbftAlgorithm) {
+      return worlds.byzantine(n -> (n - 1) / 3, behaviours);
+    } else if (byzantine) {
+      return worlds
+          .byzantine(Worlds.minority(), behaviours)
           .restarts(Worlds.minority())
           .tolerating(plan -> 2 * (plan.byzantine().size() + restarts(plan)) < processes)
           .memoryCrashes(Worlds.minority())
@@ -255,8 +261,10 @@ public final class AgreementPlans {
       int nanosMax = random.nextBoolean() ? 1 : random.nextInt(4) == 0 ? 100_000 : 5_000;
       inputs.add(new Input(Value.of("v" + p), random.nextInt(nanosMax), random.nextInt(10)));
     }
-    if (smallest instanceof PbftAlgorithm) { return plan.withInputs(inputs); }
-int patience =
+    if (smallest instanceof PbftAlgorithm) {
+      return plan.withInputs(inputs);
+    }
+    int patience =
         random.nextInt(3) > 0
             ? 1_000_000
             : 1 + random.nextInt(random.nextBoolean() ? 60_000 : 10_000);

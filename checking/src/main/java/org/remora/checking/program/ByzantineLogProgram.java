@@ -11,8 +11,6 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.hybster.Hybster;
-import org.remora.byzantine.hybster.KeyedCounter;
-import org.remora.byzantine.hybster.TrustedCounter;
 import org.remora.byzantine.log.ByzantineClient;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ByzantineReplica;
@@ -58,17 +56,16 @@ public final class ByzantineLogProgram implements Program {
   private static final int COMMANDS = 4;
   private static final long EVENTS_MAX = 400_000;
   private static final long PAUSE_NANOS_MAX = 30 * Clock.DELAY_NANOS;
-  
 
   private final Protocol protocol;
-  
+
   private final Map<Integer, Supplier<Optional<Throwable>>> failures = new TreeMap<>();
 
   /** The command at each position, from the first replica or client that knew it. */
   private final Map<Long, String> positions = new HashMap<>();
 
   private final Map<String, Long> positionsOfCommands = new HashMap<>();
-  
+
   private @Nullable ByzantineLog log;
   private @Nullable String wrong;
   private long highestAnswer;
@@ -137,7 +134,7 @@ public final class ByzantineLogProgram implements Program {
 
   @Override
   public void define(Plan newPlan, Machine machine) {
-    
+
     log = configured(protocol, newPlan);
     Program.super.define(newPlan, machine);
   }
@@ -153,9 +150,7 @@ public final class ByzantineLogProgram implements Program {
     if (process.self() > log().processes()) {
       append(client(process), participant, 1);
     } else {
-      failures.put(
-          process.self(),
-          serve(process, new Journal(process.self()), Value.BOTTOM));
+      failures.put(process.self(), serve(process, new Journal(process.self()), Value.BOTTOM));
     }
   }
 
@@ -172,11 +167,8 @@ public final class ByzantineLogProgram implements Program {
     }
   }
 
-  
-
   /** Starts a replica, which appends {@code own} if it can. Returns its failure. */
-  private Supplier<Optional<Throwable>> serve(
-      ProcessContext process, Journal journal, Value own) {
+  private Supplier<Optional<Throwable>> serve(ProcessContext process, Journal journal, Value own) {
     ProcessContext member = ClientLinks.member(process, log().processes());
     ProcessContext server =
         own.isBottom() ? process : new LyingProcess(process, new ToClientsOnly(log().processes()));
@@ -321,5 +313,4 @@ public final class ByzantineLogProgram implements Program {
       length = snapshot.word();
     }
   }
-
-  }
+}

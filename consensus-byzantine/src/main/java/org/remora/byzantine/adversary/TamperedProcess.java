@@ -65,4 +65,8 @@ public final class TamperedProcess extends ForwardingProcess {
       }
     }
   }
+
+  /** The phases of a liar would only confuse the reader of a trace. */
+  @Override
+  public void mark(String text) {}
 }

@@ -309,7 +309,9 @@ public final class CheapQuorum {
                           switch (step) {
                             case AWAIT_VALUE -> PanicReason.NO_VALUE_IN_TIME;
                             case WRITE_COPY, AWAIT_COPIES -> PanicReason.NO_UNANIMITY_IN_TIME;
-                            case WRITE_PROOF, AWAIT_PROOFS, DONE -> PanicReason.NO_PROOFS_IN_TIME; }, "timeout"));
+                            case WRITE_PROOF, AWAIT_PROOFS, DONE -> PanicReason.NO_PROOFS_IN_TIME;
+                          },
+                          "timeout"));
     }
   }
 
@@ -409,7 +411,9 @@ public final class CheapQuorum {
     }
     List<Signed> valid = validOf(contents);
     if (valid.size() < contents.size() || contradicts(valid)) {
-      panic(PanicReason.BAD_VALUE, valid.size() < contents.size() ? "saw an unsigned value" : "saw two values");
+      panic(
+          PanicReason.BAD_VALUE,
+          valid.size() < contents.size() ? "saw an unsigned value" : "saw two values");
       return;
     }
     Signed value = valid.get(0);
@@ -521,7 +525,8 @@ public final class CheapQuorum {
     calm();
     pollTimer.stop();
     lookNoMore();
-    process.mark("panics: " + why); listener.panicked(reason);
+    process.mark("panics: " + why);
+    listener.panicked(reason);
     writeOwn(CheapQuorumRegisters.PANIC, PANIC, () -> {});
     Revocation revocation = new Revocation();
     for (int memory = 1; memory <= process.memories(); memory++) {

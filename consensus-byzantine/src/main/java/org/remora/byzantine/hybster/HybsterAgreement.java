@@ -145,9 +145,13 @@ final class HybsterAgreement extends ViewProtocol {
     return log.processes() / 2 + 1;
   }
 
-  @Override protected List<String> kinds() { return List.of("prepare", "commit", "view-change", "new-view", "join", "want", "committed"); }
+  @Override
+  protected List<String> kinds() {
+    return List.of("prepare", "commit", "view-change", "new-view", "join", "want", "committed");
+  }
 
-@Override protected void received(int from, Packet packet) {
+  @Override
+  protected void received(int from, Packet packet) {
     try {
       switch (packet.kind()) {
         case PREPARE -> prepared(packet);

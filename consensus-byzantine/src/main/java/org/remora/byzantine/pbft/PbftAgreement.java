@@ -115,9 +115,13 @@ final class PbftAgreement extends ViewProtocol {
     broadcast(new Packet(kind, view, index, body));
   }
 
-  @Override protected List<String> kinds() { return List.of("pre-prepare", "prepare", "commit", "view-change", "new-view", "want", "batch"); }
+  @Override
+  protected List<String> kinds() {
+    return List.of("pre-prepare", "prepare", "commit", "view-change", "new-view", "want", "batch");
+  }
 
-@Override protected void received(int from, Packet packet) {
+  @Override
+  protected void received(int from, Packet packet) {
     switch (packet.kind()) {
       case PRE_PREPARE -> proposed(from, packet.view(), packet.index(), packet.body());
       case PREPARE, COMMIT -> voted(from, packet);

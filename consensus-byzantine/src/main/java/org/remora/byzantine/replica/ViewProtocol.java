@@ -1,16 +1,16 @@
 package org.remora.byzantine.replica;
 
 import java.util.HexFormat;
-import org.remora.byzantine.Statement;
-import org.remora.byzantine.log.format.Entry;
-import org.remora.byzantine.log.format.Operation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.Findings;
+import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ReplicatedApplication;
+import org.remora.byzantine.log.format.Entry;
+import org.remora.byzantine.log.format.Operation;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Clock;
 import org.remora.memory.Links;
@@ -135,24 +135,41 @@ public abstract class ViewProtocol implements Execution.Protocol {
   protected abstract void askAgain();
 
   /** The names of the kinds of packets from 1 on, for traces. */
-protected List<String> kinds() { return List.of(); }
+  protected List<String> kinds() {
+    return List.of();
+  }
 
-// Messages.
+  // Messages.
 
-/** A batch appears with its commands, and with the start of the digest that votes have. */
-private String describe(Value bytes) {
-Packet packet = Packet.decode(bytes);
-if (packet != null && (packet.kind() == REQUEST || packet.kind() == STATUS)) { return packet.kind() == REQUEST ? "request" : "asks for view " + packet.view();
-} else if (packet == null || packet.kind() > kinds().size()) { return Packet.notation(bytes); }
-Value body = packet.body();
-String head = kinds().get(packet.kind() - 1) + " " + packet.view();
-if (packet.index() == 0) { return head; }
-Entry batch = body.length() == Statement.DIGEST_BYTES ? null : Entry.decode(body);
-Value digest = batch == null ? body : Statement.digest(body);
-return head + "/" + packet.index() + (digest.length() == Statement.DIGEST_BYTES ? " #" + HexFormat.of().formatHex(digest.toBytes(), 0, 2) : "")
- + (batch == null ? "" : " " + batch.requests().stream().map(request -> Operation.decode(request.command())).map(operation -> operation == null ? "?" : operation.content()).toList());
-}
-
+  /** A batch appears with its commands, and with the start of the digest that votes have. */
+  private String describe(Value bytes) {
+    Packet packet = Packet.decode(bytes);
+    if (packet != null && (packet.kind() == REQUEST || packet.kind() == STATUS)) {
+      return packet.kind() == REQUEST ? "request" : "asks for view " + packet.view();
+    } else if (packet == null || packet.kind() > kinds().size()) {
+      return Packet.notation(bytes);
+    }
+    Value body = packet.body();
+    String head = kinds().get(packet.kind() - 1) + " " + packet.view();
+    if (packet.index() == 0) {
+      return head;
+    }
+    Entry batch = body.length() == Statement.DIGEST_BYTES ? null : Entry.decode(body);
+    Value digest = batch == null ? body : Statement.digest(body);
+    return head
+        + "/"
+        + packet.index()
+        + (digest.length() == Statement.DIGEST_BYTES
+            ? " #" + HexFormat.of().formatHex(digest.toBytes(), 0, 2)
+            : "")
+        + (batch == null
+            ? ""
+            : " "
+                + batch.requests().stream()
+                    .map(request -> Operation.decode(request.command()))
+                    .map(operation -> operation == null ? "?" : operation.content())
+                    .toList());
+  }
 
   /** Sends a message to all processes, this one included. */
   protected void broadcast(Packet packet) {
@@ -227,7 +244,9 @@ return head + "/" + packet.index() + (digest.length() == Statement.DIGEST_BYTES 
 
   /** This replica has given up all views below the current one. */
   protected void left(long to) {
-    process.mark("leaves for view " + to); view = to; isActive = false;
+    process.mark("leaves for view " + to);
+    view = to;
+    isActive = false;
     changingSince = Long.MAX_VALUE;
     watch();
   }
@@ -242,7 +261,8 @@ return head + "/" + packet.index() + (digest.length() == Statement.DIGEST_BYTES 
 
   /** A view has begun here. */
   protected void entered(long begun) {
-    process.mark("enters view " + begun); view = begun;
+    process.mark("enters view " + begun);
+    view = begun;
     isActive = true;
     application.restartWaiting();
   }

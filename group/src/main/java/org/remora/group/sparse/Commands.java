@@ -38,7 +38,7 @@ final class Commands {
   private final NodeDirectory directory;
   private final DecisionFile decisions;
   private final HybridSequence sequence;
-private final PlanParts parts = new PlanParts();
+  private final PlanParts parts = new PlanParts();
 
   /** By id, the proposals and changes that wait, so that a repeated call adds none. */
   private final Map<Long, CompletableFuture<Entry>> waiting = new ConcurrentHashMap<>();
@@ -85,11 +85,11 @@ private final PlanParts parts = new PlanParts();
         yield completedFuture(out);
       }
       case PLAN -> {
- SparseCluster plan = node.cluster();
- boolean goesOn = !in.isAtEnd() && in.takeLong() == plan.planId();
- yield completedFuture(PlanParts.Part.of(plan, goesOn ? in.takeInt() : 0).put(out));
-}
-case CHANGE -> change(PlanParts.Part.take(in), out);
+        SparseCluster plan = node.cluster();
+        boolean goesOn = !in.isAtEnd() && in.takeLong() == plan.planId();
+        yield completedFuture(PlanParts.Part.of(plan, goesOn ? in.takeInt() : 0).put(out));
+      }
+      case CHANGE -> change(PlanParts.Part.take(in), out);
       case KNOWS ->
           completedFuture(out.putByte(directory.knows(in.takeInt(), in.takeInt()) ? 1 : 0));
       default -> throw new GroupException("this node's release does not know the command");
@@ -97,14 +97,20 @@ case CHANGE -> change(PlanParts.Part.take(in), out);
   }
 
   /** The answer to the last part has the decision. */
-private CompletableFuture<ValueWriter> change(PlanParts.Part part, ValueWriter out) {
- if (part.offset() > parts.missing(part.plan())) {
-  return CompletableFuture.failedFuture(new IllegalStateException("the node that has the earlier parts answers"));
- }
- return parts.add(part).map(node.cluster()::decode).map(next -> once(next.planId(), () -> node.change(next)).thenApply(entry -> entry.put(out))).orElse(completedFuture(out));
-}
+  private CompletableFuture<ValueWriter> change(PlanParts.Part part, ValueWriter out) {
+    if (part.offset() > parts.missing(part.plan())) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException("the node that has the earlier parts answers"));
+    }
+    return parts
+        .add(part)
+        .map(node.cluster()::decode)
+        .map(
+            next -> once(next.planId(), () -> node.change(next)).thenApply(entry -> entry.put(out)))
+        .orElse(completedFuture(out));
+  }
 
-private CompletableFuture<Entry> once(long id, Supplier<CompletableFuture<Entry>> proposal) {
+  private CompletableFuture<Entry> once(long id, Supplier<CompletableFuture<Entry>> proposal) {
     CompletableFuture<Entry> decided = waiting.computeIfAbsent(id, any -> proposal.get());
     return decided.whenComplete((entry, failure) -> waiting.remove(id));
   }

@@ -12,7 +12,8 @@ import org.remora.memory.ValueWriter;
 import org.remora.socket.SocketGuest;
 
 /**
- * The few nodes to which a client is connected. In a larger cluster they are chosen at random, and replaced if they cannot be reached. Used on the guest's event loop.
+ * The few nodes to which a client is connected. In a larger cluster they are chosen at random, and
+ * replaced if they cannot be reached. Used on the guest's event loop.
  */
 final class Contacts {
   private static final int CONTACTS_MAX = 16;
@@ -34,22 +35,29 @@ final class Contacts {
   Contacts(SocketGuest guest, ProcessSet asked) {
     this.guest = guest;
     List<Integer> order = new ArrayList<>(asked.stream().boxed().toList());
-    if (order.size() > CONTACTS_MAX) { Collections.shuffle(order); }
+    if (order.size() > CONTACTS_MAX) {
+      Collections.shuffle(order);
+    }
     spare = new ArrayDeque<>(order);
     nodes = new int[Math.min(order.size(), CONTACTS_MAX)];
     since = new long[nodes.length];
   }
 
   /** Asks a further node each second, until {@code answer} is done. */
-  void ask(Value call, CompletableFuture<Value> answer) { askInTurn(call, preferred, answer); }
+  void ask(Value call, CompletableFuture<Value> answer) {
+    askInTurn(call, preferred, answer);
+  }
 
   private void askInTurn(Value call, int first, CompletableFuture<Value> answer) {
-    if (answer.isDone()) { return; }
+    if (answer.isDone()) {
+      return;
+    }
     replaceUnreachable();
     for (int turn = 0; turn < nodes.length; turn++) {
       int place = (first + turn) % nodes.length;
       if (guest.isConnected(nodes[place])) {
-        guest.ask(nodes[place], call, bytes -> preferred = answer.complete(bytes) ? place : preferred);
+        guest.ask(
+            nodes[place], call, bytes -> preferred = answer.complete(bytes) ? place : preferred);
         guest.clock().after(TURN_NANOS, () -> askInTurn(call, place + 1, answer));
         return;
       }
@@ -62,7 +70,10 @@ final class Contacts {
     for (int place = 0; place < nodes.length && !spare.isEmpty(); place++) {
       int node = nodes[place];
       if (node != 0) {
-        if (guest.isConnected(node) || now - since[place] < (guest.hasFailed(node) ? 10 * POLL_NANOS : CONNECT_NANOS)) { continue; }
+        if (guest.isConnected(node)
+            || now - since[place] < (guest.hasFailed(node) ? 10 * POLL_NANOS : CONNECT_NANOS)) {
+          continue;
+        }
         guest.disconnect(node);
         spare.add(node);
       }

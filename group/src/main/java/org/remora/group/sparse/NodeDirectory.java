@@ -1,6 +1,5 @@
 package org.remora.group.sparse;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.IOException;
@@ -17,6 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.remora.group.GroupException;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StartFile;
@@ -63,8 +63,8 @@ final class NodeDirectory {
 
   private int knownOnDisk;
 
-/** The plan that was last stored or read. A large one takes a second to decode. */
-private volatile @Nullable SparseCluster recent;
+  /** The plan that was last stored or read. A large one takes a second to decode. */
+  private volatile @Nullable SparseCluster recent;
 
   private NodeDirectory(Path path) {
     this.path = path;
@@ -132,7 +132,10 @@ private volatile @Nullable SparseCluster recent;
   /** Writes lost files again from now on, until {@link #notes} is closed. For the process only. */
   void guard(KeptNotes.Repair others) throws IOException {
     try (Stream<Path> files = Files.list(path)) {
-      for (Path file : files.filter(file -> NOTE.matcher("" + file.getFileName()).matches()).toList()) { keepNote(file); }
+      for (Path file :
+          files.filter(file -> NOTE.matcher("" + file.getFileName()).matches()).toList()) {
+        keepNote(file);
+      }
     }
     // Also if the memory runs apart: without this file, an emptied memory could vote twice.
     notes.keep(incarnation());
@@ -180,23 +183,30 @@ private volatile @Nullable SparseCluster recent;
 
   Optional<SparseCluster> plan(SparseCluster cluster, long id) throws IOException {
     SparseCluster known = recent;
-if (known != null && known.planId() == id) { return Optional.of(known); }
-Optional<SparseCluster> read = readPlan(cluster, planFile(id));
-read.ifPresent(plan -> recent = plan);
-return read;
+    if (known != null && known.planId() == id) {
+      return Optional.of(known);
+    }
+    Optional<SparseCluster> read = readPlan(cluster, planFile(id));
+    read.ifPresent(plan -> recent = plan);
+    return read;
   }
 
   void keepPlan(SparseCluster cluster) throws IOException {
     writePlan(cluster, planFile(cluster.planId()));
-    keepNote(planFile(cluster.planId())); recent = cluster;
+    keepNote(planFile(cluster.planId()));
+    recent = cluster;
   }
 
-  /** The heap has a copy of each kept note. So of the large plans, only the followed one is kept. */
-private void keepNote(Path file) throws IOException {
- if (file.endsWith("plan") || Files.size(file) <= PlanParts.BYTES_MAX) { notes.keep(file); }
-}
+  /**
+   * The heap has a copy of each kept note. So of the large plans, only the followed one is kept.
+   */
+  private void keepNote(Path file) throws IOException {
+    if (file.endsWith("plan") || Files.size(file) <= PlanParts.BYTES_MAX) {
+      notes.keep(file);
+    }
+  }
 
-private Path planFile(long id) {
+  private Path planFile(long id) {
     return path.resolve("plan-" + HEX.toHexDigits(id));
   }
 

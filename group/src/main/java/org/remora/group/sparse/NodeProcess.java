@@ -2,7 +2,6 @@ package org.remora.group.sparse;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +20,10 @@ import org.remora.memory.ProcessSet;
 final class NodeProcess {
   private static final long TICK_NANOS = 200_000_000;
 
-  /** A change waits at least 4 s for its majority, because nodes that have just started still connect. */
+  /**
+   * A change waits at least 4 s for its majority, because nodes that have just started still
+   * connect.
+   */
   private static final int OFFER_TICKS = (int) (4_000_000_000L / TICK_NANOS);
 
   /** Proposals that wait so long without any decision show that the cluster does not work. */
@@ -231,8 +233,8 @@ final class NodeProcess {
           "the cluster has plan " + cluster.generation() + ", which the change is not based on");
     }
     PlanOffers.Report report = peers().offers.offer(next.planId());
-ProcessSet stored = report.stored();
-ProcessSet reached = report.reached();
+    ProcessSet stored = report.stored();
+    ProcessSet reached = report.reached();
     ProcessSet kept = next.keptFrom(cluster);
     ProcessSet all = ProcessSet.all(next.nodes());
     ProcessSet absent = all.without(kept);
@@ -245,16 +247,20 @@ ProcessSet reached = report.reached();
     boolean isKept = 2 * stored.size() > cluster.nodes();
     // Otherwise a mistyped address would stop the cluster for good.
     boolean canDecide = 2 * voters > next.nodes();
-if (!(isKept && canDecide) && (ticksLeft > 0 || report.isOpen())) { return false; }
-peers().offers.end(next.planId());
-if (!isKept) {
+    if (!(isKept && canDecide) && (ticksLeft > 0 || report.isOpen())) {
+      return false;
+    }
+    peers().offers.end(next.planId());
+    if (!isKept) {
       throw new GroupException(
           "only %s of %s processes answer, and a change of plan needs most of them"
               .formatted(stored.size(), cluster.nodes()));
     } else if (!canDecide) {
       throw new GroupException(
           "the running nodes that stay would vote for only %s of %s nodes, which is no majority: start more of them, or change the plan in smaller steps"
-              .formatted(voters, next.nodes())); } return true;
+              .formatted(voters, next.nodes()));
+    }
+    return true;
   }
 
   /** Stops the process, and frees its addresses. */

@@ -1,11 +1,8 @@
 package org.remora.group.sparse;
 
-import java.util.Optional;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.stream.IntStream;
+import java.util.Optional;
 import org.remora.memory.Links;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
@@ -28,7 +25,7 @@ final class Peers implements PlanOffers.Local {
   private static final int WANT_PLAN = 4;
 
   /** A part of a plan is asked for again after so many ticks. */
-private static final int PART_TICKS = 10;
+  private static final int PART_TICKS = 10;
 
   /**
    * Links lose messages, so a witness that has not answered is greeted again after so many ticks.
@@ -41,11 +38,11 @@ private static final int PART_TICKS = 10;
   private final Links links;
 
   private final PlanParts parts = new PlanParts();
-final PlanOffers offers;
+  final PlanOffers offers;
 
   private ProcessSet ungreeted;
   private long ticks;
-private long fetchAt;
+  private long fetchAt;
   private int partner;
 
   Peers(SparseCluster cluster, Node process, NodeDirectory directory) {
@@ -54,59 +51,87 @@ private long fetchAt;
     this.directory = directory;
     links = process.links(CHANNEL, message -> "peers " + message.byteAt(0));
     ungreeted = cluster.witnesses(process.self());
-    partner = process.self(); offers = new PlanOffers(process.self(), cluster.nodes(), links, this);
+    partner = process.self();
+    offers = new PlanOffers(process.self(), cluster.nodes(), links, this);
   }
 
   void start() {
     links.onReceive(this::received);
   }
 
-  void tick() { offers.tick();
+  void tick() {
+    offers.tick();
     if (ticks++ % GREETING_TICKS == 0) {
       ungreeted.stream().forEach(witness -> links.send(witness, report(HELLO)));
     }
   }
 
   private Value report(int kind) {
-    ValueWriter out = new ValueWriter().putByte(kind).putInt(cluster.since(process.self())).putLong(cluster.planId());
+    ValueWriter out =
+        new ValueWriter()
+            .putByte(kind)
+            .putInt(cluster.since(process.self()))
+            .putLong(cluster.planId());
     memories().stream().forEach(out::putInt);
     return out.toValue();
   }
 
   /** The memories of its neighbourhood to which this process is connected. */
-  @Override public ProcessSet memories() {
+  @Override
+  public ProcessSet memories() {
     return ProcessSet.of(
         cluster.graph().set(process.self()).stream()
             .filter(node -> process.memory(node).isReachable())
             .toArray());
   }
 
-  @Override public PlanOffers.State offered(long plan, int source) {
- Optional<SparseCluster> stored = stored(plan);
- if (stored.isPresent()) { return stored.get().follows(cluster) ? PlanOffers.State.STORED : PlanOffers.State.UNFIT; }
- if (ticks >= fetchAt) { fetch(plan, source, PART_TICKS); }
- return PlanOffers.State.MISSING;
-}
+  @Override
+  public PlanOffers.State offered(long plan, int source) {
+    Optional<SparseCluster> stored = stored(plan);
+    if (stored.isPresent()) {
+      return stored.get().follows(cluster) ? PlanOffers.State.STORED : PlanOffers.State.UNFIT;
+    }
+    if (ticks >= fetchAt) {
+      fetch(plan, source, PART_TICKS);
+    }
+    return PlanOffers.State.MISSING;
+  }
 
-/** Asks the next process in turn for a plan, unless its parts are arriving. */
-void want(long plan) {
- if (ticks >= fetchAt) { partner = partner % cluster.nodes() + 1; fetch(plan, partner, 1); }
-}
+  /** Asks the next process in turn for a plan, unless its parts are arriving. */
+  void want(long plan) {
+    if (ticks >= fetchAt) {
+      partner = partner % cluster.nodes() + 1;
+      fetch(plan, partner, 1);
+    }
+  }
 
-private void fetch(long plan, int source, int pauseTicks) {
- fetchAt = ticks + pauseTicks;
- links.send(source, new ValueWriter().putByte(WANT_PLAN).putLong(plan).putInt(parts.missing(plan)).toValue());
-}
+  private void fetch(long plan, int source, int pauseTicks) {
+    fetchAt = ticks + pauseTicks;
+    links.send(
+        source,
+        new ValueWriter().putByte(WANT_PLAN).putLong(plan).putInt(parts.missing(plan)).toValue());
+  }
 
-private Optional<SparseCluster> stored(long plan) {
- try { return directory.plan(cluster, plan); } catch (IOException e) { throw new UncheckedIOException(String.valueOf(e.getMessage()), e); }
-}
+  private Optional<SparseCluster> stored(long plan) {
+    try {
+      return directory.plan(cluster, plan);
+    } catch (IOException e) {
+      throw new UncheckedIOException(String.valueOf(e.getMessage()), e);
+    }
+  }
 
-private void arrived(int from, PlanParts.Part part) throws IOException {
- if (part.offset() != parts.missing(part.plan()) || stored(part.plan()).isPresent()) { return; }
- Optional<Value> whole = parts.add(part);
- if (whole.isPresent()) { directory.keepPlan(cluster.decode(whole.get())); fetchAt = 0; } else { fetch(part.plan(), from, PART_TICKS); }
-}
+  private void arrived(int from, PlanParts.Part part) throws IOException {
+    if (part.offset() != parts.missing(part.plan()) || stored(part.plan()).isPresent()) {
+      return;
+    }
+    Optional<Value> whole = parts.add(part);
+    if (whole.isPresent()) {
+      directory.keepPlan(cluster.decode(whole.get()));
+      fetchAt = 0;
+    } else {
+      fetch(part.plan(), from, PART_TICKS);
+    }
+  }
 
   private void received(int from, Value message) {
     ValueReader in = new ValueReader(message);
@@ -118,10 +143,16 @@ private void arrived(int from, PlanParts.Part part) throws IOException {
       } else if (kind == REPORT) {
         directory.know(from, in.takeInt());
         ungreeted = ungreeted.without(ProcessSet.of(from));
-      } else if (kind == PLAN) { arrived(from, PlanParts.Part.take(in));
-} else if (kind == PlanOffers.OFFER || kind == PlanOffers.STORED) { offers.received(from, kind, in);
-} else if (kind == WANT_PLAN) {
- stored(in.takeLong()).map(plan -> PlanParts.Part.of(plan, in.isAtEnd() ? 0 : in.takeInt())).ifPresent(part -> links.send(from, part.put(new ValueWriter().putByte(PLAN)).toValue())); }
+      } else if (kind == PLAN) {
+        arrived(from, PlanParts.Part.take(in));
+      } else if (kind == PlanOffers.OFFER || kind == PlanOffers.STORED) {
+        offers.received(from, kind, in);
+      } else if (kind == WANT_PLAN) {
+        stored(in.takeLong())
+            .map(plan -> PlanParts.Part.of(plan, in.isAtEnd() ? 0 : in.takeInt()))
+            .ifPresent(
+                part -> links.send(from, part.put(new ValueWriter().putByte(PLAN)).toValue()));
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(String.valueOf(e.getMessage()), e);
     }

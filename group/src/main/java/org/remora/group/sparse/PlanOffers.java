@@ -11,9 +11,12 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Offers a plan to all processes before it is proposed, and finds out which have stored it. Used on the event loop.
+ * Offers a plan to all processes before it is proposed, and finds out which have stored it. Used on
+ * the event loop.
  *
- * <p>The proposer is the root of a tree. Each process that has the plan asks its children once a tick, and answers its parent for its whole subtree. It also asks the children of a silent child. An offer ends when the root stops asking.
+ * <p>The proposer is the root of a tree. Each process that has the plan asks its children once a
+ * tick, and answers its parent for its whole subtree. It also asks the children of a silent child.
+ * An offer ends when the root stops asking.
  */
 final class PlanOffers {
   /** The plan's id, the root, and the receiver's position in the tree. */
@@ -39,9 +42,12 @@ final class PlanOffers {
   private long ticks;
 
   /** The state of an offered plan at one process. */
-  enum State { MISSING, STORED,
+  enum State {
+    MISSING,
+    STORED,
     /** It does not follow the plan of this process. */
-    UNFIT }
+    UNFIT
+  }
 
   /** This process. */
   interface Local {
@@ -62,7 +68,10 @@ final class PlanOffers {
   record Report(ProcessSet stored, ProcessSet reached, boolean isOpen) {
     static final Report AWAITED = new Report(ProcessSet.none(), ProcessSet.none(), true);
 
-    Report plus(Report other) { return new Report(stored.union(other.stored), reached.union(other.reached), isOpen || other.isOpen); }
+    Report plus(Report other) {
+      return new Report(
+          stored.union(other.stored), reached.union(other.reached), isOpen || other.isOpen);
+    }
   }
 
   private record Key(long plan, int root) {}
@@ -75,20 +84,28 @@ final class PlanOffers {
   private static final class Offer {
     /** By position. */
     final Map<Integer, Child> children = new TreeMap<>();
+
     int position;
     long askedAt;
     Report report = Report.AWAITED;
   }
 
   PlanOffers(int self, int nodes, Links links, Local local) {
-    this.self = self; this.nodes = nodes; this.links = links; this.local = local;
+    this.self = self;
+    this.nodes = nodes;
+    this.links = links;
+    this.local = local;
   }
 
   /** Offers a plan that this process has stored. Call it each tick, until the report suffices. */
-  Report offer(long plan) { return asked(new Key(plan, self), 0); }
+  Report offer(long plan) {
+    return asked(new Key(plan, self), 0);
+  }
 
   /** Forgets the answers, so that a later offer counts only the processes that run then. */
-  void end(long plan) { offers.remove(new Key(plan, self)); }
+  void end(long plan) {
+    offers.remove(new Key(plan, self));
+  }
 
   private Report asked(Key key, int position) {
     Offer offer = offers.computeIfAbsent(key, any -> new Offer());
@@ -100,18 +117,22 @@ final class PlanOffers {
   void tick() {
     ticks++;
     offers.values().removeIf(offer -> ticks - offer.askedAt > SILENT_TICKS);
-    offers.forEach((key, offer) -> {
-      offer.report = new Report(ProcessSet.of(self), local.memories(), false);
-      askChildren(key, offer, offer.position);
-    });
+    offers.forEach(
+        (key, offer) -> {
+          offer.report = new Report(ProcessSet.of(self), local.memories(), false);
+          askChildren(key, offer, offer.position);
+        });
   }
 
   private void askChildren(Key key, Offer offer, int parent) {
-    for (int position = FAN_OUT * parent + 1; position <= FAN_OUT * (parent + 1) && position < nodes; position++) {
+    for (int position = FAN_OUT * parent + 1;
+        position <= FAN_OUT * (parent + 1) && position < nodes;
+        position++) {
       int node = 1 + (int) ((key.root - 1 + position * STRIDE) % nodes);
       Child child = offer.children.computeIfAbsent(position, any -> new Child());
       links.send(node, message(OFFER, key, position).toValue());
-      if (++child.quietTicks > (links.unreachableNanos(node) > 0 ? UNREACHABLE_TICKS : SILENT_TICKS)) {
+      if (++child.quietTicks
+          > (links.unreachableNanos(node) > 0 ? UNREACHABLE_TICKS : SILENT_TICKS)) {
         askChildren(key, offer, position);
       } else {
         offer.report = offer.report.plus(child.report);
@@ -135,7 +156,13 @@ final class PlanOffers {
     if (state != State.UNFIT) {
       // Safety: a process counts only once the plan is on its disk.
       Report report = state == State.STORED ? asked(key, position) : Report.AWAITED;
-      links.send(from, message(STORED, key, position).putValue(bits(report.stored)).putValue(bits(report.reached)).putByte(report.isOpen ? 1 : 0).toValue());
+      links.send(
+          from,
+          message(STORED, key, position)
+              .putValue(bits(report.stored))
+              .putValue(bits(report.reached))
+              .putByte(report.isOpen ? 1 : 0)
+              .toValue());
     }
   }
 
@@ -143,7 +170,11 @@ final class PlanOffers {
     return new ValueWriter().putByte(kind).putLong(key.plan).putInt(key.root).putInt(position);
   }
 
-  private static Value bits(ProcessSet set) { return Value.of(set.stream().collect(BitSet::new, BitSet::set, BitSet::or).toByteArray()); }
+  private static Value bits(ProcessSet set) {
+    return Value.of(set.stream().collect(BitSet::new, BitSet::set, BitSet::or).toByteArray());
+  }
 
-  private static ProcessSet takeSet(ValueReader in) { return ProcessSet.of(BitSet.valueOf(in.takeValue().toBytes()).stream().toArray()); }
+  private static ProcessSet takeSet(ValueReader in) {
+    return ProcessSet.of(BitSet.valueOf(in.takeValue().toBytes()).stream().toArray());
+  }
 }

@@ -12,7 +12,8 @@ import org.remora.memory.ValueWriter;
 /**
  * Puts together the encoded plans that arrive in parts. Thread-safe.
  *
- * <p>A part has its bytes. If these are not the whole plan, the plan's id, its length and the part's offset follow.
+ * <p>A part has its bytes. If these are not the whole plan, the plan's id, its length and the
+ * part's offset follow.
  */
 final class PlanParts {
   /** A part fits into one message, call or answer. */
@@ -27,12 +28,18 @@ final class PlanParts {
   record Part(Value bytes, long plan, int length, int offset) {
     static Part of(SparseCluster plan, int offset) {
       Value all = plan.encode();
-      return new Part(all.slice(offset, Math.min(BYTES_MAX, all.length() - offset)), plan.planId(), all.length(), offset);
+      return new Part(
+          all.slice(offset, Math.min(BYTES_MAX, all.length() - offset)),
+          plan.planId(),
+          all.length(),
+          offset);
     }
 
     static Part take(ValueReader in) {
       Value bytes = in.takeValue();
-      return in.isAtEnd() ? new Part(bytes, 0, bytes.length(), 0) : new Part(bytes, in.takeLong(), in.takeInt(), in.takeInt());
+      return in.isAtEnd()
+          ? new Part(bytes, 0, bytes.length(), 0)
+          : new Part(bytes, in.takeLong(), in.takeInt(), in.takeInt());
     }
 
     ValueWriter put(ValueWriter out) {
@@ -40,7 +47,9 @@ final class PlanParts {
       return bytes.length() == length ? out : out.putLong(plan).putInt(length).putInt(offset);
     }
 
-    int end() { return offset + bytes.length(); }
+    int end() {
+      return offset + bytes.length();
+    }
   }
 
   /** The offset of the first missing part of a plan. */
@@ -56,7 +65,9 @@ final class PlanParts {
     List<Value> parts = unfinished.computeIfAbsent(part.plan, any -> new ArrayList<>());
     parts.add(part.bytes);
     if (part.end() < part.length) {
-      if (unfinished.size() > UNFINISHED_MAX) { unfinished.remove(unfinished.keySet().iterator().next()); }
+      if (unfinished.size() > UNFINISHED_MAX) {
+        unfinished.remove(unfinished.keySet().iterator().next());
+      }
       return Optional.empty();
     }
     unfinished.remove(part.plan);

@@ -1,27 +1,24 @@
 package org.remora.group.sparse;
 
-import java.util.Arrays;
-import java.util.Optional;
-import java.util.LongSummaryStatistics;
-import java.util.function.Consumer;
-import java.util.function.BiConsumer;
-import java.io.UncheckedIOException;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Arrays;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.IntStream;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.remora.crash.HybridSequence.Entry;
 import org.remora.group.GroupException;
@@ -41,9 +38,9 @@ import org.remora.socket.SocketGuest;
  */
 public final class SparseClient implements AutoCloseable {
   private static final long POLL_NANOS = 10_000_000;
-  
-/** A question to all nodes has at most so many connections at a time. */
-private static final int WAVE = 1_000;
+
+  /** A question to all nodes has at most so many connections at a time. */
+  private static final int WAVE = 1_000;
 
   private final SparseCluster cluster;
   private final SocketGuest guest;
@@ -59,9 +56,13 @@ private static final int WAVE = 1_000;
     this.cluster = cluster;
     nodes = asked.stream().toArray();
     timeoutNanos = timeout.toNanos();
-    guest = connect(ProcessSet.none()); contacts = new Contacts(guest, asked); }
+    guest = connect(ProcessSet.none());
+    contacts = new Contacts(guest, asked);
+  }
 
-private SocketGuest connect(ProcessSet called) throws IOException { return SocketGuest.start(cluster.commands(), called, cluster.security(), null, false); }
+  private SocketGuest connect(ProcessSet called) throws IOException {
+    return SocketGuest.start(cluster.commands(), called, cluster.security(), null, false);
+  }
 
   /**
    * Lets the cluster decide a value, once. After a timeout it may still be decided.
@@ -90,24 +91,34 @@ private SocketGuest connect(ProcessSet called) throws IOException { return Socke
   /** The cluster under the newest plan of this client and one node. */
   public SparseCluster cluster() throws InterruptedException, TimeoutException {
     PlanParts parts = new PlanParts();
-for (long id = 0; ; ) {
- PlanParts.Part part = PlanParts.Part.take(ask(call(Commands.PLAN).putLong(id).putInt(parts.missing(id))));
- id = part.plan();
- if (part.length() == 0 || id == cluster.planId()) { return cluster; }
- Optional<Value> plan = parts.add(part);
- if (plan.isPresent()) { return cluster.newer(cluster.decode(plan.get())); }
-}
+    for (long id = 0; ; ) {
+      PlanParts.Part part =
+          PlanParts.Part.take(ask(call(Commands.PLAN).putLong(id).putInt(parts.missing(id))));
+      id = part.plan();
+      if (part.length() == 0 || id == cluster.planId()) {
+        return cluster;
+      }
+      Optional<Value> plan = parts.add(part);
+      if (plan.isPresent()) {
+        return cluster.newer(cluster.decode(plan.get()));
+      }
+    }
   }
 
   /** As {@link SparseNode#change}. After a timeout, call it again with an equal plan. */
   public Entry change(SparseCluster next) throws InterruptedException, TimeoutException {
     for (int offset = 0; ; offset += PlanParts.BYTES_MAX) {
- ValueReader answer = ask(PlanParts.Part.of(next, offset).put(call(Commands.CHANGE)));
- if (!answer.isAtEnd()) { return Entry.take(answer); }
-}
+      ValueReader answer = ask(PlanParts.Part.of(next, offset).put(call(Commands.CHANGE)));
+      if (!answer.isAtEnd()) {
+        return Entry.take(answer);
+      }
+    }
   }
 
-  /** By number, the status of each node that answers within the timeout. It asks 1,000 at a time. */ public SortedMap<Integer, NodeStatus> statuses() throws InterruptedException {
+  /**
+   * By number, the status of each node that answers within the timeout. It asks 1,000 at a time.
+   */
+  public SortedMap<Integer, NodeStatus> statuses() throws InterruptedException {
     SortedMap<Integer, NodeStatus> all = new TreeMap<>();
     askAll(call(Commands.STATUS), (node, answer) -> all.put(node, NodeStatus.take(answer)));
     return all;
@@ -119,30 +130,47 @@ for (long id = 0; ; ) {
    * Decisions after the last known one are lost without an entry.
    */
   public List<Entry> salvage() throws InterruptedException, TimeoutException {
-    LongSummaryStatistics decided = new LongSummaryStatistics(); askEvery(call(Commands.STATUS), in -> decided.accept(NodeStatus.take(in).decided())); long last = decided.getMax();
+    LongSummaryStatistics decided = new LongSummaryStatistics();
+    askEvery(call(Commands.STATUS), in -> decided.accept(NodeStatus.take(in).decided()));
+    long last = decided.getMax();
     Map<Long, Entry> found = new TreeMap<>();
     for (long after = 0; after < last; after += Commands.ENTRIES_MAX) {
-      askEvery(call(Commands.SALVAGE).putLong(after), in -> {
-        while (!in.isAtEnd()) {
-          Entry entry = Entry.take(in);
-          if (!found.computeIfAbsent(entry.index(), any -> entry).equals(entry)) {
-            throw new GroupException(
-                "decision " + entry.index() + " has two values; stop the nodes of one history"); } } });
+      askEvery(
+          call(Commands.SALVAGE).putLong(after),
+          in -> {
+            while (!in.isAtEnd()) {
+              Entry entry = Entry.take(in);
+              if (!found.computeIfAbsent(entry.index(), any -> entry).equals(entry)) {
+                throw new GroupException(
+                    "decision " + entry.index() + " has two values; stop the nodes of one history");
+              }
+            }
+          });
     }
     return LongStream.rangeClosed(1, last)
         .mapToObj(index -> found.getOrDefault(index, new Entry(index, 0, 0, Value.BOTTOM)))
         .toList();
   }
 
-  private void askEvery(ValueWriter call, Consumer<ValueReader> reader) throws InterruptedException, TimeoutException {
-int answers = askAll(call, (node, answer) -> reader.accept(answer));
-if (answers < nodes.length) { throw new TimeoutException("only " + answers + " of " + nodes.length + " nodes answer"); } }
+  private void askEvery(ValueWriter call, Consumer<ValueReader> reader)
+      throws InterruptedException, TimeoutException {
+    int answers = askAll(call, (node, answer) -> reader.accept(answer));
+    if (answers < nodes.length) {
+      throw new TimeoutException("only " + answers + " of " + nodes.length + " nodes answer");
+    }
+  }
 
   /** The nodes that answer within the timeout, and have met this machine of a node before. */
   List<Integer> knowing(int node, int since) throws InterruptedException {
     List<Integer> knowing = new ArrayList<>();
-askAll(call(Commands.KNOWS).putInt(node).putInt(since), (witness, answer) -> { if (answer.takeByte() == 1) { knowing.add(witness); } });
-return knowing;
+    askAll(
+        call(Commands.KNOWS).putInt(node).putInt(since),
+        (witness, answer) -> {
+          if (answer.takeByte() == 1) {
+            knowing.add(witness);
+          }
+        });
+    return knowing;
   }
 
   private static ValueWriter call(int kind) {
@@ -163,36 +191,51 @@ return knowing;
     }
   }
 
-  /** Waits until each node has answered or has refused the connection, or for the timeout. Returns the number of answers. */
-private int askAll(ValueWriter call, BiConsumer<Integer, ValueReader> reader) throws InterruptedException {
- int count = 0;
- Value bytes = call.toValue();
- for (int first = 0; first < nodes.length; first += WAVE) {
-  ProcessSet some = ProcessSet.of(Arrays.copyOfRange(nodes, first, Math.min(nodes.length, first + WAVE)));
-  Map<Integer, Value> answers = new ConcurrentSkipListMap<>();
-  CompletableFuture<Boolean> done = new CompletableFuture<>();
-  try (SocketGuest caller = connect(some)) {
-   caller.execute(() -> new Wave(caller, some, bytes, answers, done).askEach(ProcessSet.none()));
-   done.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS).get();
-  } catch (IOException e) { throw new UncheckedIOException(e);
-  } catch (ExecutionException impossible) { throw new IllegalStateException(impossible); }
-  answers.forEach((node, answer) -> reader.accept(node, accepted(answer)));
-  count += answers.size();
- }
- return count;
-}
-
-private record Wave(SocketGuest guest, ProcessSet nodes, Value call, Map<Integer, Value> answers, CompletableFuture<Boolean> done) {
- void askEach(ProcessSet asked) {
-    ProcessSet connected = ProcessSet.of(nodes.stream().filter(guest::isConnected).toArray());
-    connected.without(asked).stream().forEach(node -> guest.ask(node, call, answer -> answers.put(node, answer)));
-    if (nodes.stream().allMatch(node -> answers.containsKey(node) || guest.hasFailed(node))) {
-      done.complete(true);
-    } else if (!done.isDone()) {
-      guest.clock().after(POLL_NANOS, () -> askEach(connected));
+  /**
+   * Waits until each node has answered or has refused the connection, or for the timeout. Returns
+   * the number of answers.
+   */
+  private int askAll(ValueWriter call, BiConsumer<Integer, ValueReader> reader)
+      throws InterruptedException {
+    int count = 0;
+    Value bytes = call.toValue();
+    for (int first = 0; first < nodes.length; first += WAVE) {
+      ProcessSet some =
+          ProcessSet.of(Arrays.copyOfRange(nodes, first, Math.min(nodes.length, first + WAVE)));
+      Map<Integer, Value> answers = new ConcurrentSkipListMap<>();
+      CompletableFuture<Boolean> done = new CompletableFuture<>();
+      try (SocketGuest caller = connect(some)) {
+        caller.execute(
+            () -> new Wave(caller, some, bytes, answers, done).askEach(ProcessSet.none()));
+        done.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS).get();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      } catch (ExecutionException impossible) {
+        throw new IllegalStateException(impossible);
+      }
+      answers.forEach((node, answer) -> reader.accept(node, accepted(answer)));
+      count += answers.size();
     }
- }
-}
+    return count;
+  }
+
+  private record Wave(
+      SocketGuest guest,
+      ProcessSet nodes,
+      Value call,
+      Map<Integer, Value> answers,
+      CompletableFuture<Boolean> done) {
+    void askEach(ProcessSet asked) {
+      ProcessSet connected = ProcessSet.of(nodes.stream().filter(guest::isConnected).toArray());
+      connected.without(asked).stream()
+          .forEach(node -> guest.ask(node, call, answer -> answers.put(node, answer)));
+      if (nodes.stream().allMatch(node -> answers.containsKey(node) || guest.hasFailed(node))) {
+        done.complete(true);
+      } else if (!done.isDone()) {
+        guest.clock().after(POLL_NANOS, () -> askEach(connected));
+      }
+    }
+  }
 
   private static ValueReader accepted(Value answer) {
     ValueReader in = new ValueReader(answer);

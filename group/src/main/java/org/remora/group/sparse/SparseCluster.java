@@ -46,14 +46,17 @@ import org.remora.socket.Security;
  * another plan only by {@link #next} and a decision.
  */
 public final class SparseCluster {
-  /** The most nodes; over RDMA 65,535. A cluster whose first plan has at most 1,000 can grow only to that size. */
-public static final int NODES_MAX = 100_000;
+  /**
+   * The most nodes; over RDMA 65,535. A cluster whose first plan has at most 1,000 can grow only to
+   * that size.
+   */
+  public static final int NODES_MAX = 100_000;
 
-/** Clusters up to this size have the regions of release 0.4, which admit no more processes. */
-static final int SMALL_NODES_MAX = 1_000;
+  /** Clusters up to this size have the regions of release 0.4, which admit no more processes. */
+  static final int SMALL_NODES_MAX = 1_000;
 
-/** A card's completion names its process in 16 bits. */
-private static final int RDMA_NODES_MAX = 65_535;
+  /** A card's completion names its process in 16 bits. */
+  private static final int RDMA_NODES_MAX = 65_535;
 
   /**
    * The most nodes that earlier releases ran over RDMA.
@@ -78,11 +81,12 @@ private static final int RDMA_NODES_MAX = 65_535;
   private static final int GENERATION_MAX = 10_000;
 
   private static final int NEAR_WITNESSES = 8;
-  /** The format of a small cluster's plans has each node's neighbours as bits. */
-private static final int PLAN_OF_BITS = 1;
 
-private static final int PLAN_OF_LISTS = 2;
-static final int PLAN_BYTES_MAX = 64 << 20;
+  /** The format of a small cluster's plans has each node's neighbours as bits. */
+  private static final int PLAN_OF_BITS = 1;
+
+  private static final int PLAN_OF_LISTS = 2;
+  static final int PLAN_BYTES_MAX = 64 << 20;
 
   static final String NO_INSTANCES =
       "numbered instances end with the first change of plan: propose to the sequence of decisions instead";
@@ -143,8 +147,11 @@ static final int PLAN_BYTES_MAX = 64 << 20;
     this.history = history;
     this.names = List.copyOf(names);
     if (nodes() > capacity()) {
- throw new GroupException(tooMany(nodes(), capacity()) + (isSmall() ? " in a cluster that began with no more" : rdma ? " over RDMA" : "")); }
-checkAddresses();
+      throw new GroupException(
+          tooMany(nodes(), capacity())
+              + (isSmall() ? " in a cluster that began with no more" : rdma ? " over RDMA" : ""));
+    }
+    checkAddresses();
     encoded = history.generation == 0 ? Value.EMPTY : write();
     planId =
         history.generation == 0
@@ -210,17 +217,28 @@ checkAddresses();
 
   static void checkSize(int nodes) {
     if (nodes > NODES_MAX) {
-      throw new GroupException(tooMany(nodes, NODES_MAX)); } }
+      throw new GroupException(tooMany(nodes, NODES_MAX));
+    }
+  }
 
-private static String tooMany(int nodes, int most) { return String.format(Locale.ROOT, "%,d nodes are too many to run: at most %,d are possible", nodes, most); }
+  private static String tooMany(int nodes, int most) {
+    return String.format(
+        Locale.ROOT, "%,d nodes are too many to run: at most %,d are possible", nodes, most);
+  }
 
-private boolean isSmall() { return origin.founders <= SMALL_NODES_MAX; }
+  private boolean isSmall() {
+    return origin.founders <= SMALL_NODES_MAX;
+  }
 
-/** The most nodes of any plan of this cluster. */
-int capacity() { return isSmall() ? SMALL_NODES_MAX : rdma ? RDMA_NODES_MAX : NODES_MAX; }
+  /** The most nodes of any plan of this cluster. */
+  int capacity() {
+    return isSmall() ? SMALL_NODES_MAX : rdma ? RDMA_NODES_MAX : NODES_MAX;
+  }
 
-/** A node and its neighbours. Their {@link ProcessSet} would take a bit for each node. */
-private static IntStream members(Neighbourhoods graph, int node) { return IntStream.range(0, graph.size(node)).map(i -> graph.member(node, i)); }
+  /** A node and its neighbours. Their {@link ProcessSet} would take a bit for each node. */
+  private static IntStream members(Neighbourhoods graph, int node) {
+    return IntStream.range(0, graph.size(node)).map(i -> graph.member(node, i));
+  }
 
   private void checkAddresses() {
     if (processes.size() != nodes() || memories.size() != nodes()) {
@@ -264,10 +282,15 @@ private static IntStream members(Neighbourhoods graph, int node) { return IntStr
     return memories;
   }
 
-  /** Whether its nodes vote in {@linkplain SparseNode#join numbered instances}: only under a first plan of at most 1,000 nodes. */
-public boolean hasInstances() { return generation() == 0 && isSmall(); }
+  /**
+   * Whether its nodes vote in {@linkplain SparseNode#join numbered instances}: only under a first
+   * plan of at most 1,000 nodes.
+   */
+  public boolean hasInstances() {
+    return generation() == 0 && isSmall();
+  }
 
-/** Whether the addresses are those of RDMA cards. */
+  /** Whether the addresses are those of RDMA cards. */
   public boolean isOverRdma() {
     return rdma;
   }
@@ -440,7 +463,7 @@ public boolean hasInstances() { return generation() == 0 && isSmall(); }
     ValueWriter out = new ValueWriter().putInt(planFormat()).putLong(firstPlanId());
     out.putInt(history.generation).putLong(history.before).putInt(nodes());
     for (int node = 1; node <= nodes(); node++) {
-      
+
       out.putInt(since(node)).putValue(Value.of(names.get(node - 1)));
       out.putValue(Value.of(processes.get(node - 1).toString()));
       out.putValue(Value.of(memories.get(node - 1).toString()));
@@ -454,21 +477,29 @@ public boolean hasInstances() { return generation() == 0 && isSmall(); }
     return plan;
   }
 
-  private int planFormat() { return isSmall() ? PLAN_OF_BITS : PLAN_OF_LISTS; }
+  private int planFormat() {
+    return isSmall() ? PLAN_OF_BITS : PLAN_OF_LISTS;
+  }
 
-private Value neighboursOf(int node) {
- IntStream others = members(graph, node).filter(other -> other != node);
- if (isSmall()) { return Value.of(others.collect(BitSet::new, BitSet::set, BitSet::or).toByteArray()); }
- ValueWriter out = new ValueWriter();
- others.forEach(out::putInt);
- return out.toValue();
-}
+  private Value neighboursOf(int node) {
+    IntStream others = members(graph, node).filter(other -> other != node);
+    if (isSmall()) {
+      return Value.of(others.collect(BitSet::new, BitSet::set, BitSet::or).toByteArray());
+    }
+    ValueWriter out = new ValueWriter();
+    others.forEach(out::putInt);
+    return out.toValue();
+  }
 
-private int[] neighboursIn(Value bytes) {
- return (isSmall() ? BitSet.valueOf(bytes.toBytes()).stream() : IntStream.generate(new ValueReader(bytes)::takeInt).limit(bytes.length() / Integer.BYTES)).toArray();
-}
+  private int[] neighboursIn(Value bytes) {
+    return (isSmall()
+            ? BitSet.valueOf(bytes.toBytes()).stream()
+            : IntStream.generate(new ValueReader(bytes)::takeInt)
+                .limit(bytes.length() / Integer.BYTES))
+        .toArray();
+  }
 
-private static long checksum(Value bytes) {
+  private static long checksum(Value bytes) {
     CRC32C sum = new CRC32C();
     sum.update(bytes.asBuffer());
     return sum.getValue();
@@ -529,8 +560,11 @@ private static long checksum(Value bytes) {
     return Run.firstEpochOf(since(node)) + System.currentTimeMillis();
   }
 
-  /** The sockets at which the processes answer clients. A card leaves the memory's TCP port free. */
-  List<Endpoint> commands() { return rdma ? memories : processes;
+  /**
+   * The sockets at which the processes answer clients. A card leaves the memory's TCP port free.
+   */
+  List<Endpoint> commands() {
+    return rdma ? memories : processes;
   }
 
   /** The credentials for sockets. */
@@ -542,8 +576,12 @@ private static long checksum(Value bytes) {
   HybridInstance instance(int number) {
     if (number < 1 || number > INSTANCES_MAX) {
       throw new IllegalArgumentException(
-          "the number of an instance must be 1 to " + INSTANCES_MAX + ", not " + number); } else if (!isSmall()) {
-throw new GroupException("a cluster of more than 1,000 nodes has no numbered instances, because each costs n² messages: propose to the sequence of decisions instead"); } return HybridInstance.of(new Instance(number, VALUE_BYTES_MAX, TIMING), graph)
+          "the number of an instance must be 1 to " + INSTANCES_MAX + ", not " + number);
+    } else if (!isSmall()) {
+      throw new GroupException(
+          "a cluster of more than 1,000 nodes has no numbered instances, because each costs n² messages: propose to the sequence of decisions instead");
+    }
+    return HybridInstance.of(new Instance(number, VALUE_BYTES_MAX, TIMING), graph)
         .withResending()
         .with(HybridCoin.shared(ByteBuffer.wrap(derived("coin " + number)).getLong()));
   }

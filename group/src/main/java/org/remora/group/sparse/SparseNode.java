@@ -128,10 +128,13 @@ public final class SparseNode implements AutoCloseable {
   public CompletableFuture<Entry> change(SparseCluster next) {
     Parts own = parts();
     try {
- directory.keepPlan(next); // Also if it is decided: the machines that had it may be lost.
-} catch (IOException e) { return CompletableFuture.failedFuture(e); }
-Optional<Entry> earlier = own.decisions.changeTo(next.planId());
-if (earlier.isPresent()) { return CompletableFuture.completedFuture(earlier.get());
+      directory.keepPlan(next); // Also if it is decided: the machines that had it may be lost.
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    Optional<Entry> earlier = own.decisions.changeTo(next.planId());
+    if (earlier.isPresent()) {
+      return CompletableFuture.completedFuture(earlier.get());
     }
     NodeProcess now = process();
     return now.offer(next)

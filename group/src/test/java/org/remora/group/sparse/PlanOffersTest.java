@@ -1,5 +1,7 @@
 package org.remora.group.sparse;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -18,7 +20,6 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.sim.SimWorld;
-import static org.assertj.core.api.Assertions.assertThat;
 
 class PlanOffersTest {
   private static final long TICK = 10 * Clock.DELAY_NANOS;
@@ -29,12 +30,18 @@ class PlanOffersTest {
   /** Offers a plan at node 1, until no further answer is expected. */
   private PlanOffers.Report offer(int nodes, IntPredicate runs) {
     SimWorld world = SimWorld.of(nodes, 0).build();
-    List<PlanOffers> all = IntStream.rangeClosed(1, nodes).filter(runs).mapToObj(node -> start(world.process(node))).toList();
+    List<PlanOffers> all =
+        IntStream.rangeClosed(1, nodes)
+            .filter(runs)
+            .mapToObj(node -> start(world.process(node)))
+            .toList();
     stored.set(1);
     for (int tick = 0; tick < 500; tick++) {
       PlanOffers.Report report = all.get(0).offer(7);
       assertThat(report.stored().stream().allMatch(stored::get)).isTrue();
-      if (!report.isOpen()) { return report; }
+      if (!report.isOpen()) {
+        return report;
+      }
       all.forEach(PlanOffers::tick);
       long end = world.now() + TICK;
       world.after(TICK, () -> {});
@@ -46,17 +53,32 @@ class PlanOffersTest {
   private PlanOffers start(ProcessContext process) {
     int self = process.self();
     Links links = process.links(1, Value::toString);
-    PlanOffers offers = new PlanOffers(self, process.processes(), links, new PlanOffers.Local() {
-      @Override public PlanOffers.State offered(long plan, int source) {
-        served.computeIfAbsent(source, any -> new HashSet<>()).add(self);
-        if (stored.get(self)) { return PlanOffers.State.STORED; }
-        process.clock().after(3 * TICK, () -> stored.set(self));
-        return PlanOffers.State.MISSING;
-      }
+    PlanOffers offers =
+        new PlanOffers(
+            self,
+            process.processes(),
+            links,
+            new PlanOffers.Local() {
+              @Override
+              public PlanOffers.State offered(long plan, int source) {
+                served.computeIfAbsent(source, any -> new HashSet<>()).add(self);
+                if (stored.get(self)) {
+                  return PlanOffers.State.STORED;
+                }
+                process.clock().after(3 * TICK, () -> stored.set(self));
+                return PlanOffers.State.MISSING;
+              }
 
-      @Override public ProcessSet memories() { return ProcessSet.of(self); }
-    });
-    links.onReceive((from, message) -> { ValueReader in = new ValueReader(message); offers.received(from, in.takeByte(), in); });
+              @Override
+              public ProcessSet memories() {
+                return ProcessSet.of(self);
+              }
+            });
+    links.onReceive(
+        (from, message) -> {
+          ValueReader in = new ValueReader(message);
+          offers.received(from, in.takeByte(), in);
+        });
     return offers;
   }
 

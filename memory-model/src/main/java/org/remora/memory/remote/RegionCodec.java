@@ -41,7 +41,8 @@ import org.remora.memory.ValueWriter;
  * message, so earlier releases could not send these sets at all. The short form therefore does not
  * break compatibility.
  *
- * <p>BITS has a short form for the set of all processes 1 to 1,000,000, which the regions of a large sparse cluster admit: the single byte 255.
+ * <p>BITS has a short form for the set of all processes 1 to 1,000,000, which the regions of a
+ * large sparse cluster admit: the single byte 255.
  */
 public enum RegionCodec {
   /** The layout of messages over sockets, and of journals. */
@@ -206,8 +207,10 @@ public enum RegionCodec {
       return;
     }
     if (set.contains(EVERYONE) && set.equals(ProcessSet.all(EVERYONE))) {
- writer.putByte(EVERYONE_MARK); return; }
-long[] words = new long[words(set)];
+      writer.putByte(EVERYONE_MARK);
+      return;
+    }
+    long[] words = new long[words(set)];
     set.stream().forEach(process -> words[process / Long.SIZE] |= 1L << process);
     writer.putByte(words.length);
     for (long word : words) {
@@ -230,8 +233,10 @@ long[] words = new long[words(set)];
 
   private ProcessSet takeSet(ValueReader reader, int processesMax) {
     int words = this == BITS ? reader.takeByte() : 0;
-if (words == EVERYONE_MARK && processesMax >= EVERYONE) { return ProcessSet.all(EVERYONE); }
-int[] processes = this == BITS ? takeBits(reader, words) : takeList(reader, processesMax);
+    if (words == EVERYONE_MARK && processesMax >= EVERYONE) {
+      return ProcessSet.all(EVERYONE);
+    }
+    int[] processes = this == BITS ? takeBits(reader, words) : takeList(reader, processesMax);
     for (int process : processes) {
       if (process < 1 || process > processesMax) {
         throw new MalformedValueException(

@@ -97,9 +97,11 @@ public final class Explorer {
   }
 
   /** The regions of every memory. */
-public List<Region> regions() { return regions; }
+  public List<Region> regions() {
+    return regions;
+  }
 
-/** Sets the regions of every memory; none by default. */
+  /** Sets the regions of every memory; none by default. */
   public Explorer regions(List<Region> regions) {
     this.regions = List.copyOf(regions);
     return this;

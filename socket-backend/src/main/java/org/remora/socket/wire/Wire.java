@@ -7,7 +7,6 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.remote.RegionCodec;
-import org.remora.socket.Identity;
 
 /**
  * The constants of the socket protocol, and the encodings of its structured fields;

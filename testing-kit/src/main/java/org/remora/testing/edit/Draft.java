@@ -110,9 +110,13 @@ public final class Draft {
   }
 
   /** Applies {@link Quotes}. */
-public void quote(Map<Value, Part> history, boolean completes) { set(new Quotes(history, completes).in(message), () -> "quoting its messages as it has sent them"); }
+  public void quote(Map<Value, Part> history, boolean completes) {
+    set(
+        new Quotes(history, completes).in(message),
+        () -> "quoting its messages as it has sent them");
+  }
 
-/** Makes the later edits work for an input. */
+  /** Makes the later edits work for an input. */
   public void favour(Value input) {
     favourite = input;
   }

@@ -161,12 +161,16 @@ public final class Part {
   }
 
   /** The first signature among its own fields; ⊥ for none. */
-public Value signature() {
- for (Part field : fields()) { if (field.value instanceof Signed signed) { return signed.bytes; } }
- return Value.BOTTOM;
-}
+  public Value signature() {
+    for (Part field : fields()) {
+      if (field.value instanceof Signed signed) {
+        return signed.bytes;
+      }
+    }
+    return Value.BOTTOM;
+  }
 
-/** Whether one of its own fields has this input. */
+  /** Whether one of its own fields has this input. */
   public boolean states(Value input) {
     return fields().stream().anyMatch(field -> field.value.equals(input));
   }

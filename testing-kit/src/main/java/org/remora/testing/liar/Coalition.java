@@ -1,15 +1,15 @@
 package org.remora.testing.liar;
 
-import java.util.function.Supplier;
-import java.util.Set;
-import java.util.HashSet;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
@@ -51,7 +51,7 @@ public final class Coalition implements Network.Observer {
   private final List<Liar> liars = new ArrayList<>();
   private final Map<Envelope, Queue<Route>> routes = new HashMap<>();
   private final List<Waiting> waiting = new ArrayList<>();
-private final Set<Integer> toldSides = new HashSet<>();
+  private final Set<Integer> toldSides = new HashSet<>();
 
   /** The input of each side's copies. */
   private final List<Value> claims = new ArrayList<>();
@@ -160,25 +160,39 @@ private final Set<Integer> toldSides = new HashSet<>();
     if (!network.isLiar(to)) {
       int liar = from.liar.self();
       Route route = new Route(network.shared(liar, to), network.loses());
-Runnable departure = () -> { told(from, to); from.liar.transmit(to, channel, links, message); };
-Reordering order = from.liar.reordering;
-Supplier<String> text = from.liar.text(channel, message);
-if (order == null) { pass(route, new Waiting(from.side, liar, to, departure));
-} else if ((route.sides >> from.side & 1) == 1 || !order.cross(from, to, message, text, departure)) {
-pass(route, new Waiting(from.side, liar, to, () -> order.send(from, to, message, text, departure))); }
-}
+      Runnable departure =
+          () -> {
+            told(from, to);
+            from.liar.transmit(to, channel, links, message);
+          };
+      Reordering order = from.liar.reordering;
+      Supplier<String> text = from.liar.text(channel, message);
+      if (order == null) {
+        pass(route, new Waiting(from.side, liar, to, departure));
+      } else if ((route.sides >> from.side & 1) == 1
+          || !order.cross(from, to, message, text, departure)) {
+        pass(
+            route,
+            new Waiting(from.side, liar, to, () -> order.send(from, to, message, text, departure)));
+      }
+    }
   }
 
   /** Marks the first message of each further story in the trace. */
-private void told(Copy copy, int to) {
- if (toldSides.add(copy.side) && toldSides.size() > 1) { copy.liar.process.mark("lies: tells p" + to + " another story"); }
-}
+  private void told(Copy copy, int to) {
+    if (toldSides.add(copy.side) && toldSides.size() > 1) {
+      copy.liar.process.mark("lies: tells p" + to + " another story");
+    }
+  }
 
-private void whisper(Copy from, int to, int channel, Value message) {
-// Without the numbers of the other copies, a copy would wait for ever at the first gap.
-boolean sharesCounter = forgery != null && forgery.counters.areShared;
-boolean counts = forgery != null && forgery.counters.areUsed();
- for (Copy copy : copies) { if ((copy.side == from.side || (counts && (sharesCounter || copy.hearsAll()))) && copy.self() == to && (copy.liar == from.liar || copy.isOwn())) {
+  private void whisper(Copy from, int to, int channel, Value message) {
+    // Without the numbers of the other copies, a copy would wait for ever at the first gap.
+    boolean sharesCounter = forgery != null && forgery.counters.areShared;
+    boolean counts = forgery != null && forgery.counters.areUsed();
+    for (Copy copy : copies) {
+      if ((copy.side == from.side || (counts && (sharesCounter || copy.hearsAll())))
+          && copy.self() == to
+          && (copy.liar == from.liar || copy.isOwn())) {
         copy.receive(channel, from.self(), message);
       }
     }
@@ -193,7 +207,9 @@ boolean counts = forgery != null && forgery.counters.areUsed();
             : known.remove();
     for (Copy copy : copies) {
       if (copy.liar == liar) {
-        pass(copy.hearsAll() ? new Route(-1, true) : route, new Waiting(copy.side, liar.self(), from, () -> copy.receive(channel, from, message)));
+        pass(
+            copy.hearsAll() ? new Route(-1, true) : route,
+            new Waiting(copy.side, liar.self(), from, () -> copy.receive(channel, from, message)));
       }
     }
   }

@@ -27,10 +27,10 @@ public record Colluder(Trick trick) implements Behaviour {
     EDITS,
     /** Never stops. */
     ENDLESS,
-/** Holds back, reorders and moves. */
-REORDERS;
+    /** Holds back, reorders and moves. */
+    REORDERS;
 
- boolean edits() {
+    boolean edits() {
       return this == EDITS || this == ENDLESS;
     }
   }

@@ -50,17 +50,24 @@ final class Copy extends ForwardingProcess {
     stepsLeft = isOwn() ? Long.MAX_VALUE : STEPS_OF_ROLE_MAX;
   }
 
-  boolean hearsAll() { return liar.reordering != null && liar.reordering.hearsAll(this); }
+  boolean hearsAll() {
+    return liar.reordering != null && liar.reordering.hearsAll(this);
+  }
 
-boolean isOwn() {
+  boolean isOwn() {
     return role == process.self();
   }
 
   /** Runs a step of the algorithm, unless this copy has stopped. */
   void guarded(Runnable step) {
-if (liar.reordering == null) { take(step); } else { liar.reordering.step(this, () -> take(step)); } }
+    if (liar.reordering == null) {
+      take(step);
+    } else {
+      liar.reordering.step(this, () -> take(step));
+    }
+  }
 
-private void take(Runnable step) {
+  private void take(Runnable step) {
     if (stepsLeft-- > 0
         && (!liar.coalition.network.hasEnded()
             || (liar.forger != null && liar.forger.grantsStep()))) {
@@ -76,10 +83,16 @@ private void take(Runnable step) {
 
   void receive(int channel, int from, Value message) {
     Runnable arrival = () -> channels.computeIfAbsent(channel, Channel::new).receive(from, message);
-if (liar.reordering == null || from == role) { arrival.run(); } else { liar.reordering.receive(this, from, message, liar.text(channel, message), arrival); } }
+    if (liar.reordering == null || from == role) {
+      arrival.run();
+    } else {
+      liar.reordering.receive(this, from, message, liar.text(channel, message), arrival);
+    }
+  }
 
-/** The phases of several copies would only confuse the reader of a trace. */
-@Override public void mark(String text) {}
+  /** The phases of several copies would only confuse the reader of a trace. */
+  @Override
+  public void mark(String text) {}
 
   @Override
   public int self() {
@@ -253,11 +266,33 @@ if (liar.reordering == null || from == role) { arrival.run(); } else { liar.reor
     @Override
     public void write(Region region, int register, Value value, Completion completion) {
       Value changed = liar.written(region, register, value);
-      Consumer<Completion> write = done -> stories.write(Copy.this, memory, region, register, region.holds(changed) ? changed : value, done);
-if (liar.reordering == null) { write.accept(outcome -> guarded(() -> completion.completed(outcome))); } else {
-// The copy goes on, so that its later steps can overtake this write.
-clock().after(2 * Clock.DELAY_NANOS, () -> completion.completed(Outcome.ACK));
-liar.reordering.send(Copy.this, -number(), value, () -> Outlet.quote(region.notation(), value) + " for " + region.name() + "[" + register + "]", () -> write.accept(outcome -> {})); }
+      Consumer<Completion> write =
+          done ->
+              stories.write(
+                  Copy.this,
+                  memory,
+                  region,
+                  register,
+                  region.holds(changed) ? changed : value,
+                  done);
+      if (liar.reordering == null) {
+        write.accept(outcome -> guarded(() -> completion.completed(outcome)));
+      } else {
+        // The copy goes on, so that its later steps can overtake this write.
+        clock().after(2 * Clock.DELAY_NANOS, () -> completion.completed(Outcome.ACK));
+        liar.reordering.send(
+            Copy.this,
+            -number(),
+            value,
+            () ->
+                Outlet.quote(region.notation(), value)
+                    + " for "
+                    + region.name()
+                    + "["
+                    + register
+                    + "]",
+            () -> write.accept(outcome -> {}));
+      }
     }
   }
 }

@@ -36,16 +36,16 @@ public final class Forgery {
   private static final int NUMBERS = 10_000_000;
   private static final int UNREAD_MAX = 64;
   private static final int WRITTEN_MAX = 10_000;
-private static final int PARSED_MAX = 2_000;
+  private static final int PARSED_MAX = 2_000;
 
   private record Seen(Value message, int sender) {}
 
   final SimWorld world;
   final long seed;
-final Tactic tactic;
+  final Tactic tactic;
 
-/** The trusted counters of the run. */
-public final Counters counters;
+  /** The trusted counters of the run. */
+  public final Counters counters;
 
   /** The number of edited messages and operations that each liar may submit. */
   final long budget;
@@ -60,9 +60,9 @@ public final Counters counters;
   private final Map<Value, Part> parsed = new HashMap<>();
   private final Map<Integer, Supplier<String>> made = new LinkedHashMap<>();
   private final Set<Value> written = new HashSet<>();
-private long arrived;
-private long ignored;
-private long events;
+  private long arrived;
+  private long ignored;
+  private long events;
   private @Nullable Throwable unreadable;
 
   /** Prepares a run, before any process has signed. */
@@ -72,13 +72,20 @@ private long events;
     seed = new SplittableRandom(~plan.seed()).nextLong();
     budget = Math.min(2_000, eventsMax / 8) / Math.max(1, plan.byzantine().size());
     tactic = Tactic.of(plan);
-counters = new Counters(plan, world, tactic == Tactic.TAKE_TURNS || (tactic == Tactic.MIX && random(-104).nextBoolean()));
-kept = new HashSet<>(plan.edits());
+    counters =
+        new Counters(
+            plan,
+            world,
+            tactic == Tactic.TAKE_TURNS || (tactic == Tactic.MIX && random(-104).nextBoolean()));
+    kept = new HashSet<>(plan.edits());
     formats = new Formats(codecs);
     knowledge = new Knowledge(plan.liars(), plan.processes());
     if (plan.byzantine().values().stream()
-        .anyMatch(each -> each instanceof Colluder liar && (liar.trick().edits() || liar.trick() == Colluder.Trick.REORDERS))) {
-world.audience().onReceived(this::received);
+        .anyMatch(
+            each ->
+                each instanceof Colluder liar
+                    && (liar.trick().edits() || liar.trick() == Colluder.Trick.REORDERS))) {
+      world.audience().onReceived(this::received);
       world.signatures().onSigned(formats::addSignature);
     }
   }
@@ -207,18 +214,28 @@ world.audience().onReceived(this::received);
 
   @Nullable Value write(Draft draft) {
     Value bytes = draft.write(world.signatures()::blank);
-if (bytes != null && written.size() < WRITTEN_MAX) { written.add(bytes); }
-return bytes; }
+    if (bytes != null && written.size() < WRITTEN_MAX) {
+      written.add(bytes);
+    }
+    return bytes;
+  }
 
-private void received(Value message, boolean hasReacted) {
- if (written.contains(message)) { arrived++; ignored += hasReacted ? 0 : 1; }
-}
+  private void received(Value message, boolean hasReacted) {
+    if (written.contains(message)) {
+      arrived++;
+      ignored += hasReacted ? 0 : 1;
+    }
+  }
 
-/** The edited messages that have reached a correct process. */
-public long arrived() { return arrived; }
+  /** The edited messages that have reached a correct process. */
+  public long arrived() {
+    return arrived;
+  }
 
-/** Those of them upon which the process did nothing. */
-public long ignored() { return ignored; }
+  /** Those of them upon which the process did nothing. */
+  public long ignored() {
+    return ignored;
+  }
 
   boolean allows(int number) {
     return kept.isEmpty() || kept.contains(number);

@@ -1,6 +1,5 @@
 package org.remora.testing.liar;
 
-import java.util.function.Supplier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -11,6 +10,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Coin;
@@ -38,10 +38,10 @@ final class Liar {
   final ProcessContext process;
   final Tweaks tweaks;
   final @Nullable Forger forger;
-final @Nullable Reordering reordering;
-private final @Nullable Mover mover;
-private final @Nullable CertifiedEditor certified;
-private final Map<Integer, Function<Value, String>> notations = new HashMap<>();
+  final @Nullable Reordering reordering;
+  private final @Nullable Mover mover;
+  private final @Nullable CertifiedEditor certified;
+  private final Map<Integer, Function<Value, String>> notations = new HashMap<>();
   private final List<Integer> correct;
   private final Colluder.Trick trick;
   private final Coin coin;
@@ -85,11 +85,12 @@ private final Map<Integer, Function<Value, String>> notations = new HashMap<>();
     Forgery forgery = coalition.forgery;
     forger =
         forgery != null && trick.edits()
-            ? new Forger(this, forgery, trick == Colluder.Trick.ENDLESS, values, regions) : null;
-Forgery own = trick == Colluder.Trick.REORDERS ? forgery : null;
-reordering = own == null ? null : new Reordering(this, own);
-mover = own == null ? null : new Mover(this, own, regions);
-certified = own == null ? null : new CertifiedEditor(this, own, values);
+            ? new Forger(this, forgery, trick == Colluder.Trick.ENDLESS, values, regions)
+            : null;
+    Forgery own = trick == Colluder.Trick.REORDERS ? forgery : null;
+    reordering = own == null ? null : new Reordering(this, own);
+    mover = own == null ? null : new Mover(this, own, regions);
+    certified = own == null ? null : new CertifiedEditor(this, own, values);
   }
 
   /** The processes that are not Byzantine. */
@@ -140,7 +141,8 @@ certified = own == null ? null : new CertifiedEditor(this, own, values);
   void open(int channel, Function<Value, String> notation) {
     if (!channels.containsKey(channel)) {
       Links links = process.links(channel, notation);
-      channels.put(channel, links); notations.put(channel, notation);
+      channels.put(channel, links);
+      notations.put(channel, notation);
       if (forger != null) {
         forger.open(channel, links, notation);
       }
@@ -149,19 +151,28 @@ certified = own == null ? null : new CertifiedEditor(this, own, values);
   }
 
   /** A message in the program's notation. */
-Supplier<String> text(int channel, Value message) { return () -> Outlet.quote(notations.getOrDefault(channel, Value::toString), message); }
+  Supplier<String> text(int channel, Value message) {
+    return () -> Outlet.quote(notations.getOrDefault(channel, Value::toString), message);
+  }
 
-boolean isCertified(Value message) { return certified != null && certified.isCertified(message); }
+  boolean isCertified(Value message) {
+    return certified != null && certified.isCertified(message);
+  }
 
-private boolean isTweaking() {
+  private boolean isTweaking() {
     return trick == Colluder.Trick.TWEAKS
         && (tweakedSplit < 0 || tweakedSplit == coalition.network.index());
   }
 
   /** Sends the message of a copy to the processes from {@code first} to {@code last}. */
   void send(Copy copy, int first, int last, int channel, Value original) {
-if (reordering != null && reordering.suppresses(copy, original)) { return; }
-Value message = certified == null ? original : certified.edit(original, Objects.requireNonNull(notations.get(channel)));
+    if (reordering != null && reordering.suppresses(copy, original)) {
+      return;
+    }
+    Value message =
+        certified == null
+            ? original
+            : certified.edit(original, Objects.requireNonNull(notations.get(channel)));
     if (forger != null) {
       forger.learn(channel, message);
     }
@@ -181,9 +192,13 @@ Value message = certified == null ? original : certified.edit(original, Objects.
 
   /** Sends the message of a correct process to all, or variants of it. */
   void passOn(Copy copy, int channel, int from, Value message) {
-    if (mover != null) { mover.seen(message); }
-if (certified != null) { certified.learn(message); }
-if (passesOn && !coalition.network.isLiar(from)) {
+    if (mover != null) {
+      mover.seen(message);
+    }
+    if (certified != null) {
+      certified.learn(message);
+    }
+    if (passesOn && !coalition.network.isLiar(from)) {
       if (isTweaking()) {
         sendVariants(copy, 1, process.processes(), channel, message);
       } else if (trick == Colluder.Trick.REPEATS && spends()) {
@@ -232,7 +247,10 @@ if (passesOn && !coalition.network.isLiar(from)) {
   /** Keeps the content of a register, to write it elsewhere. */
   void remember(Value value) {
     if (forger != null) {
-      forger.read(value); } else if (mover != null) { mover.seen(value); }
+      forger.read(value);
+    } else if (mover != null) {
+      mover.seen(value);
+    }
     if (value.length() > 0 && read.size() < REMEMBERED_MAX && !read.contains(value)) {
       read.add(value);
     }
@@ -241,7 +259,11 @@ if (passesOn && !coalition.network.isLiar(from)) {
   /** The value to write in place of that of a copy. */
   Value written(Region region, int register, Value value) {
     if (forger != null) {
-      return forger.written(region, register, value); } else if (mover != null && certified != null) { mover.written(region, register, value); return certified.edit(value, region.notation()); }
+      return forger.written(region, register, value);
+    } else if (mover != null && certified != null) {
+      mover.written(region, register, value);
+      return certified.edit(value, region.notation());
+    }
     if (!value.equals(lastWritten)) {
       lastWritten = value;
       boolean copies = (trick == Colluder.Trick.REPEATS || isTweaking()) && passesOn;

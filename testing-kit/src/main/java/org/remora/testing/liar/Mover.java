@@ -12,7 +12,8 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * Lets a liar put valid contents where they do not belong. It writes values that it has written, read or received, unchanged, to any of the registers that it may write.
+ * Lets a liar put valid contents where they do not belong. It writes values that it has written,
+ * read or received, unchanged, to any of the registers that it may write.
  */
 final class Mover {
   private static final int MOVES_MAX = 48;
@@ -36,7 +37,7 @@ final class Mover {
     this.forgery = forgery;
     regions = all.stream().filter(region -> region.initial().mayWrite(liar.self())).toList();
     int dice = forgery.random(-102).nextInt(3);
-share = forgery.tactic == Tactic.MOVE ? 2 + dice : forgery.tactic == Tactic.MIX ? 2 * dice : 0;
+    share = forgery.tactic == Tactic.MOVE ? 2 + dice : forgery.tactic == Tactic.MIX ? 2 * dice : 0;
   }
 
   void written(Region region, int register, Value value) {
@@ -45,24 +46,47 @@ share = forgery.tactic == Tactic.MOVE ? 2 + dice : forgery.tactic == Tactic.MIX 
   }
 
   void seen(Value value) {
-    if (share == 0 || moves == MOVES_MAX || value.length() == 0 || regions.isEmpty() || !known.add(value)) { return; }
+    if (share == 0
+        || moves == MOVES_MAX
+        || value.length() == 0
+        || regions.isEmpty()
+        || !known.add(value)) {
+      return;
+    }
     List<Region> fitting = regions.stream().filter(region -> region.holds(value)).toList();
     int number = forgery.number(liar.self(), value.hashCode(), -50);
     SplittableRandom random = forgery.random(number);
-    if (fitting.isEmpty() || random.nextInt(4) >= share || !forgery.allows(number)) { return; }
+    if (fitting.isEmpty() || random.nextInt(4) >= share || !forgery.allows(number)) {
+      return;
+    }
     moves++;
     Region region = fitting.get(random.nextInt(fitting.size()));
     int last = lastWritten.getOrDefault(region.id(), 0);
-    int register = random.nextInt(Math.max(0, last - NEAR), Math.min(region.registers(), last + NEAR + 1));
+    int register =
+        random.nextInt(Math.max(0, last - NEAR), Math.min(region.registers(), last + NEAR + 1));
     forgery.spend(1 + 2 * liar.process.memories());
     // Later than the copy's own write, which would overwrite it.
-    liar.process.clock().after(1 + (random.nextInt(4) == 0 ? random.nextLong(4 * Clock.DELAY_NANOS) : 0), () -> write(number, region, register, value));
+    liar.process
+        .clock()
+        .after(
+            1 + (random.nextInt(4) == 0 ? random.nextLong(4 * Clock.DELAY_NANOS) : 0),
+            () -> write(number, region, register, value));
   }
 
   private void write(int number, Region region, int register, Value value) {
     Network network = liar.coalition.network;
     for (int m = 1; m <= liar.process.memories() && !network.hasEnded(); m++) {
-      forgery.record(number, liar.self(), () -> "moved " + Outlet.quote(region.notation(), value) + " to " + region.name() + "[" + register + "]");
+      forgery.record(
+          number,
+          liar.self(),
+          () ->
+              "moved "
+                  + Outlet.quote(region.notation(), value)
+                  + " to "
+                  + region.name()
+                  + "["
+                  + register
+                  + "]");
       Memory memory = liar.process.memory(m);
       network.unnoticed(() -> memory.write(region, register, value, outcome -> {}));
     }

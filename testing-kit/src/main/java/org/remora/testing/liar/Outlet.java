@@ -17,14 +17,22 @@ record Outlet(String verb, Function<Value, String> notation, Consumer<Value> toA
 
   /** Describes that a liar has said an edited form of a message. */
   String describe(Value message, Part parsed, Object how) {
-    return verb + " " + quote(notation, message, parsed) + ", " + how; }
+    return verb + " " + quote(notation, message, parsed) + ", " + how;
+  }
 
-/** A value in the program's notation, shortened and in quotation marks. */
-static String quote(Function<Value, String> notation, Value value) { return quote(notation, value, value); }
+  /** A value in the program's notation, shortened and in quotation marks. */
+  static String quote(Function<Value, String> notation, Value value) {
+    return quote(notation, value, value);
+  }
 
-private static String quote(Function<Value, String> notation, Value value, Object otherwise) {
-String text;
-try { text = notation.apply(value); } catch (RuntimeException garbage) { text = otherwise.toString(); }
-text = text.startsWith("0x") ? otherwise.toString() : text;
-return '"' + (text.length() > TEXT_MAX ? text.substring(0, TEXT_MAX) + "…" : text) + '"'; }
+  private static String quote(Function<Value, String> notation, Value value, Object otherwise) {
+    String text;
+    try {
+      text = notation.apply(value);
+    } catch (RuntimeException garbage) {
+      text = otherwise.toString();
+    }
+    text = text.startsWith("0x") ? otherwise.toString() : text;
+    return '"' + (text.length() > TEXT_MAX ? text.substring(0, TEXT_MAX) + "…" : text) + '"';
+  }
 }

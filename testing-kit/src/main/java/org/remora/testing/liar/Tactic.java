@@ -11,17 +11,26 @@ public enum Tactic {
   TWO_ACTS,
   /** They withhold messages, and move contents between registers. */
   MOVE,
-  /** The copies take turns at one counter, and each side gets the other's certified messages late. */
+  /**
+   * The copies take turns at one counter, and each side gets the other's certified messages late.
+   */
   TAKE_TURNS,
-  /** One copy certifies, helps one side, and later lies to the other. The second copy only lends its timeouts. */
+  /**
+   * One copy certifies, helps one side, and later lies to the other. The second copy only lends its
+   * timeouts.
+   */
   CHANGE_SIDES,
   /** A random subset of all this. */
   MIX;
 
   private static final List<Tactic> ALL = List.of(values());
 
-  static Tactic of(Plan plan) { return ALL.get(Math.floorMod(plan.seed(), ALL.size())); }
+  static Tactic of(Plan plan) {
+    return ALL.get(Math.floorMod(plan.seed(), ALL.size()));
+  }
 
   /** The plan with a near seed that gives this tactic. */
-  public Plan in(Plan plan) { return plan.withSeed(plan.seed() - ALL.indexOf(of(plan)) + ALL.indexOf(this)); }
+  public Plan in(Plan plan) {
+    return plan.withSeed(plan.seed() - ALL.indexOf(of(plan)) + ALL.indexOf(this));
+  }
 }

@@ -1,10 +1,10 @@
 package org.remora.testing.run;
 
-import java.util.Locale;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -48,8 +48,8 @@ public final class Tally {
   private Trial.Seen seen = Trial.Seen.NOTHING;
   private boolean liarsAskedFor;
   private boolean active;
-private long edits;
-private long ignoredEdits;
+  private long edits;
+  private long ignoredEdits;
 
   /** The counts so far. */
   public Trial.Seen seen() {
@@ -74,10 +74,15 @@ private long ignoredEdits;
     run.plan().byzantine().forEach((process, behaviour) -> add(run, process, behaviour));
   }
 
-  /** Counts the edited messages that correct processes have received, and those without a reaction. */
-public void addEdits(long arrived, long ignored) { edits += arrived; ignoredEdits += ignored; }
+  /**
+   * Counts the edited messages that correct processes have received, and those without a reaction.
+   */
+  public void addEdits(long arrived, long ignored) {
+    edits += arrived;
+    ignoredEdits += ignored;
+  }
 
-private void add(Run run, int process, Behaviour behaviour) {
+  private void add(Run run, int process, Behaviour behaviour) {
     Count count = behaviours.computeIfAbsent(behaviour.name(), any -> new Count());
     count.mayRunStub =
         ONLY_RUNNING.contains(behaviour)
@@ -114,8 +119,12 @@ private void add(Run run, int process, Behaviour behaviour) {
     if (!heard.isEmpty()) {
       text.append("\n  liars heard: ").append(String.join(", ", heard));
     }
-    if (edits > 0) { text.append(String.format(Locale.ROOT, "\n  edits: %,d arrived, %,d were refused unseen", edits, ignoredEdits)); }
-situations.forEach((name, runs) -> text.append("\n  " + name + ": in " + runs));
+    if (edits > 0) {
+      text.append(
+          String.format(
+              Locale.ROOT, "\n  edits: %,d arrived, %,d were refused unseen", edits, ignoredEdits));
+    }
+    situations.forEach((name, runs) -> text.append("\n  " + name + ": in " + runs));
     Count worst =
         behaviours.values().stream()
             .max(Comparator.comparingDouble(count -> (double) count.threw / count.appeared))

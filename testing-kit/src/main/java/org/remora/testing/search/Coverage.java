@@ -32,8 +32,8 @@ public final class Coverage implements Network.Listener {
   private final Map<Long, Set<Integer>> speakers = new LinkedHashMap<>();
   final Course course = new Course();
 
-/** Whether the program has used a trusted counter. */
-public boolean usesCounters;
+  /** Whether the program has used a trusted counter. */
+  public boolean usesCounters;
 
   private Value lastValue = Value.BOTTOM;
   private long lastContent;

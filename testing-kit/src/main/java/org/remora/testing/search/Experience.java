@@ -83,9 +83,11 @@ final class Experience {
   }
 
   /** Whether its runs often have several rounds. Otherwise there is little to cut. */
-boolean hasRounds() { return rounds.stream().filter(count -> count > 1).count() > rounds.size() / 8; }
+  boolean hasRounds() {
+    return rounds.stream().filter(count -> count > 1).count() > rounds.size() / 8;
+  }
 
-/** Whether the algorithm goes through many rounds even in its calmest runs. */
+  /** Whether the algorithm goes through many rounds even in its calmest runs. */
   boolean isLog() {
     return rounds.stream().filter(count -> count < ROUNDS_OF_LOG).count() < rounds.size() / 8;
   }

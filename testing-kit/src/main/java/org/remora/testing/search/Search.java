@@ -1,11 +1,11 @@
 package org.remora.testing.search;
 
-import java.util.function.Function;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.remora.sim.Fault;
 import org.remora.testing.Behaviour;
@@ -18,7 +18,8 @@ import org.remora.testing.liar.Forgery;
 
 /**
  * Chooses the plans of a search. It mixes three kinds: the {@link SideSearch} finds weak quorums
- * within few runs, plans with {@link Cuts} reach the rules for changing a leader, and {@link Reorderings} those for the order of messages.
+ * within few runs, plans with {@link Cuts} reach the rules for changing a leader, and {@link
+ * Reorderings} those for the order of messages.
  *
  * <p>The percentages here and in Cuts were tuned on the corpus. Run {@code testing-kit/corpus}
  * after a change.
@@ -32,7 +33,9 @@ public final class Search {
 
   private enum Source {
     SIDES,
-    CUTS, REORDERINGS, OTHER
+    CUTS,
+    REORDERINGS,
+    OTHER
   }
 
   private final SplittableRandom random;
@@ -41,7 +44,7 @@ public final class Search {
   private final Set<Integer> fixed;
   private final SideSearch sides;
   private final Experience experience;
-private final Reorderings reorderings;
+  private final Reorderings reorderings;
 
   /** The behaviours that generated plans have had. The search adds no others. */
   private final Set<Behaviour> available = new HashSet<>();
@@ -50,35 +53,49 @@ private final Reorderings reorderings;
   private boolean varied;
 
   private boolean usesCounters;
-private long all;
-private long runs;
+  private long all;
+  private long runs;
   private Source source = Source.OTHER;
 
   /**
    * A search that begins with the plans that {@code plans} generates from seeds.
    *
    * @param fixed the liars that must keep their behaviour
- * @param reorders whether the liars may reorder even if no generated plan has such a one
- */
-public Search(long seed, Function<SplittableRandom, Splits> generators, LongFunction<Plan> plans, Set<Integer> fixed, boolean reorders) {
-random = new SplittableRandom(seed);
-splits = generators.apply(random);
-SplittableRandom other = new SplittableRandom(~seed);
-reorderings = new Reorderings(other, generators.apply(other), plans, fixed);
-if (reorders) { available.add(Behaviours.REORDERS); }
+   * @param reorders whether the liars may reorder even if no generated plan has such a one
+   */
+  public Search(
+      long seed,
+      Function<SplittableRandom, Splits> generators,
+      LongFunction<Plan> plans,
+      Set<Integer> fixed,
+      boolean reorders) {
+    random = new SplittableRandom(seed);
+    splits = generators.apply(random);
+    SplittableRandom other = new SplittableRandom(~seed);
+    reorderings = new Reorderings(other, generators.apply(other), plans, fixed);
+    if (reorders) {
+      available.add(Behaviours.REORDERS);
+    }
     this.plans = plans;
     this.fixed = fixed;
     List<Behaviour> stopping =
-        Behaviours.colluding().stream().filter(each -> !each.equals(Behaviours.ENDLESS) && !each.equals(Behaviours.REORDERS)).toList();
+        Behaviours.colluding().stream()
+            .filter(each -> !each.equals(Behaviours.ENDLESS) && !each.equals(Behaviours.REORDERS))
+            .toList();
     sides = new SideSearch(random, splits, each -> draw(each, stopping));
     experience = new Experience(random);
   }
 
   /** The next plan to run. */
   public Plan next() {
-all++;
-if (available.contains(Behaviours.REORDERS) && (usesCounters ? all % 4 > 0 : all > FIRST_RUNS && all % (experience.hasRounds() ? 12 : 2) == 0)) {
-source = Source.REORDERINGS; return reorderings.next(usesCounters, experience.usesMemories); }
+    all++;
+    if (available.contains(Behaviours.REORDERS)
+        && (usesCounters
+            ? all % 4 > 0
+            : all > FIRST_RUNS && all % (experience.hasRounds() ? 12 : 2) == 0)) {
+      source = Source.REORDERINGS;
+      return reorderings.next(usesCounters, experience.usesMemories);
+    }
     if (chance(++runs <= FIRST_RUNS ? 80 : runs <= NEXT_RUNS ? 10 : 40)) {
       source = Source.SIDES;
       return sides.next();
@@ -162,7 +179,8 @@ source = Source.REORDERINGS; return reorderings.next(usesCounters, experience.us
   /** Learns from the run of the last plan. */
   public void learn(Plan plan, Coverage coverage) {
     usesCounters |= coverage.usesCounters;
-if (source != Source.REORDERINGS && plan.order() instanceof Order.InTime
+    if (source != Source.REORDERINGS
+        && plan.order() instanceof Order.InTime
         && (plan.flights() == Flights.ONE_DELAY || plan.flights() == Flights.JITTERED)) {
       experience.learn(plan, coverage.course, source == Source.CUTS);
     }

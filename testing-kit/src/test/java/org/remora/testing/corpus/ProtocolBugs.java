@@ -11,7 +11,9 @@ final class ProtocolBugs {
     return Stream.of(
             PlantedBug.allOf(Rounds.Flaw.NONE, Rounds::trial),
             PlantedBug.allOf(FastPath.Flaw.NONE, FastPath::trial),
-            PlantedBug.allOf(Chain.Flaw.NONE, Chain::trial), PlantedBug.allOf(CountedViews.Flaw.NONE, CountedViews::trial), PlantedBug.allOf(TailBroadcast.Flaw.NONE, TailBroadcast::trial))
+            PlantedBug.allOf(Chain.Flaw.NONE, Chain::trial),
+            PlantedBug.allOf(CountedViews.Flaw.NONE, CountedViews::trial),
+            PlantedBug.allOf(TailBroadcast.Flaw.NONE, TailBroadcast::trial))
         .flatMap(bugs -> bugs)
         .toList();
   }

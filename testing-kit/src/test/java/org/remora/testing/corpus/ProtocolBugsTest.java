@@ -50,7 +50,9 @@ class ProtocolBugsTest {
     Stream.of(
             Rounds.trial(Rounds.Flaw.NONE),
             FastPath.trial(FastPath.Flaw.NONE),
-            Chain.trial(Chain.Flaw.NONE), CountedViews.trial(CountedViews.Flaw.NONE), TailBroadcast.trial(TailBroadcast.Flaw.NONE))
+            Chain.trial(Chain.Flaw.NONE),
+            CountedViews.trial(CountedViews.Flaw.NONE),
+            TailBroadcast.trial(TailBroadcast.Flaw.NONE))
         .forEach(Trials.of(Seeds.SEED, 500)::check);
   }
 

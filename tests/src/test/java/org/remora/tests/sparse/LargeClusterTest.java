@@ -1,5 +1,9 @@
 package org.remora.tests.sparse;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,9 +22,6 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.tests.support.Integration;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.remora.tests.support.Await.await;
 
 /** Clusters of more than 1,000 nodes, and plans that exceed one message. */
 @Integration
@@ -39,19 +40,27 @@ class LargeClusterTest {
   }
 
   private static Neighbourhoods ring(int size) {
-    return Neighbourhoods.of(IntStream.rangeClosed(1, size).mapToObj(node -> new int[] {node % size + 1, (node + size - 2) % size + 1}).toArray(int[][]::new));
+    return Neighbourhoods.of(
+        IntStream.rangeClosed(1, size)
+            .mapToObj(node -> new int[] {node % size + 1, (node + size - 2) % size + 1})
+            .toArray(int[][]::new));
   }
 
   private List<Endpoint> sockets(int size, String kind) {
-    return IntStream.rangeClosed(1, size).mapToObj(node -> Endpoint.unix(folder.resolve(kind + node))).toList();
+    return IntStream.rangeClosed(1, size)
+        .mapToObj(node -> Endpoint.unix(folder.resolve(kind + node)))
+        .toList();
   }
 
   private SparseCluster cluster(int size) {
-    return SparseCluster.overSockets(ring(size), sockets(size, "p"), sockets(size, "m"), new byte[16]);
+    return SparseCluster.overSockets(
+        ring(size), sockets(size, "p"), sockets(size, "m"), new byte[16]);
   }
 
   private void start(SparseCluster cluster, IntStream numbers) throws IOException {
-    for (int number : numbers.toArray()) { nodes.add(cluster.node(number, folder).start()); }
+    for (int number : numbers.toArray()) {
+      nodes.add(cluster.node(number, folder).start());
+    }
   }
 
   /** Guests call under the number 4,095. */
@@ -62,7 +71,12 @@ class LargeClusterTest {
     for (int run = 0; run < 2; run++) {
       start(cluster, some.stream());
       try (SparseClient client = cluster.client(some, TIMEOUT)) {
-        await("two memories at each node").until(client::statuses, all -> all.size() == 4 && all.values().stream().allMatch(status -> status.voters() >= 2));
+        await("two memories at each node")
+            .until(
+                client::statuses,
+                all ->
+                    all.size() == 4
+                        && all.values().stream().allMatch(status -> status.voters() >= 2));
       }
       assertThatThrownBy(() -> nodes.get(0).join(1)).hasMessageContaining("no numbered instances");
       stop();
@@ -73,12 +87,18 @@ class LargeClusterTest {
   void aClientFindsTheOnlyRunningNode() throws Exception {
     SparseCluster cluster = cluster(300);
     start(cluster, IntStream.of(77));
-    try (SparseClient client = cluster.client(TIMEOUT)) { assertThat(client.decisions(0)).isEmpty(); }
+    try (SparseClient client = cluster.client(TIMEOUT)) {
+      assertThat(client.decisions(0)).isEmpty();
+    }
   }
 
   @Test
   void aSmallClusterKeepsItsLimit() {
-    assertThatThrownBy(() -> cluster(1_000).next(ring(1_001), sockets(1_001, "p"), sockets(1_001, "m"), ProcessSet.none())).hasMessageContaining("at most 1,000 are possible in a cluster that began with no more");
+    assertThatThrownBy(
+            () ->
+                cluster(1_000)
+                    .next(ring(1_001), sockets(1_001, "p"), sockets(1_001, "m"), ProcessSet.none()))
+        .hasMessageContaining("at most 1,000 are possible in a cluster that began with no more");
   }
 
   /** An address of two million characters stands for many nodes. */
@@ -92,7 +112,8 @@ class LargeClusterTest {
     try (SparseClient client = first.client(TIMEOUT)) {
       assertThat(client.change(next).index()).isOne();
       start(first, IntStream.of(6));
-      await("the next plan").until(() -> nodes.stream().allMatch(node -> node.cluster().generation() == 1));
+      await("the next plan")
+          .until(() -> nodes.stream().allMatch(node -> node.cluster().generation() == 1));
       assertThat(client.cluster().processes().equals(processes)).isTrue();
       assertThat(client.propose(Value.of("red")).index()).isEqualTo(2);
     }
@@ -104,10 +125,18 @@ class LargeClusterTest {
     start(first, IntStream.rangeClosed(490, 1_001));
     try (SparseClient client = first.client(TIMEOUT)) {
       assertThat(client.propose(Value.of("red")).index()).isOne();
-      assertThat(client.change(first.next(ring(1_002), sockets(1_002, "p"), sockets(1_002, "m"), ProcessSet.of(1))).index()).isEqualTo(2);
+      assertThat(
+              client
+                  .change(
+                      first.next(
+                          ring(1_002), sockets(1_002, "p"), sockets(1_002, "m"), ProcessSet.of(1)))
+                  .index())
+          .isEqualTo(2);
       assertThat(client.propose(Value.of("blue")).index()).isEqualTo(3);
       assertThat(client.statuses()).hasSize(nodes.size());
     }
-    for (SparseNode node : nodes) { assertThat(node.decision(3).get().value()).isEqualTo(Value.of("blue")); }
+    for (SparseNode node : nodes) {
+      assertThat(node.decision(3).get().value()).isEqualTo(Value.of("blue"));
+    }
   }
 }

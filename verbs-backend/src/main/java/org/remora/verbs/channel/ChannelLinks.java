@@ -1,7 +1,5 @@
 package org.remora.verbs.channel;
 
-import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -10,11 +8,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -126,12 +126,12 @@ public final class ChannelLinks implements AutoCloseable {
   private volatile LinkPeer[] peers;
   private final LinkRefusals refusals;
   private final Set<LinkConnection> pending = new LinkedHashSet<>();
-  
-/** The addresses of the start. */
-private List<InetSocketAddress> given = List.of();
 
-/** By number, the peers that the thread looks after. On demand, only those that were in use. */
-private final Map<Integer, NamedAddress> addresses = new ConcurrentSkipListMap<>();
+  /** The addresses of the start. */
+  private List<InetSocketAddress> given = List.of();
+
+  /** By number, the peers that the thread looks after. On demand, only those that were in use. */
+  private final Map<Integer, NamedAddress> addresses = new ConcurrentSkipListMap<>();
 
   /** This run of the process; set by {@link #start}, as is what to do when it is replaced. */
   private Run run = Run.UNNUMBERED;
@@ -289,13 +289,16 @@ private final Map<Integer, NamedAddress> addresses = new ConcurrentSkipListMap<>
     }
     lock.lock();
     try {
-      if (!given.isEmpty()) { throw new IllegalStateException("the links were already started");
+      if (!given.isEmpty()) {
+        throw new IllegalStateException("the links were already started");
       }
       given = List.copyOf(all);
-for (int to = 1; to <= processes; to++) {
- LinkDemand demand = peers[to].demand;
- if (demand == null || !demand.isIdle(System.nanoTime())) { var unused = address(to); }
-}
+      for (int to = 1; to <= processes; to++) {
+        LinkDemand demand = peers[to].demand;
+        if (demand == null || !demand.isIdle(System.nanoTime())) {
+          var unused = address(to);
+        }
+      }
       this.run = Objects.requireNonNull(run);
       this.replaced = Objects.requireNonNull(replaced);
       long now = System.nanoTime();
@@ -326,9 +329,11 @@ for (int to = 1; to <= processes; to++) {
     selector.wakeup();
   }
 
-  private NamedAddress address(int peer) { return addresses.computeIfAbsent(peer, any -> NamedAddress.of(given.get(peer - 1))); }
+  private NamedAddress address(int peer) {
+    return addresses.computeIfAbsent(peer, any -> NamedAddress.of(given.get(peer - 1)));
+  }
 
-private void move(int number, @Nullable InetSocketAddress address) {
+  private void move(int number, @Nullable InetSocketAddress address) {
     if (number == processes + 1) {
       LinkPeer[] more = Arrays.copyOf(peers, number + 1);
       more[number] = new LinkPeer(self, number, settings);
@@ -336,7 +341,9 @@ private void move(int number, @Nullable InetSocketAddress address) {
       processes = number;
       refusals.growTo(number);
     }
-    if (address != null && !given.isEmpty()) { addresses.put(number, NamedAddress.of(address)); }
+    if (address != null && !given.isEmpty()) {
+      addresses.put(number, NamedAddress.of(address));
+    }
     peers[number].isDisconnected = address == null;
     peers[number].hasMoved = true;
   }
@@ -429,7 +436,11 @@ private void move(int number, @Nullable InetSocketAddress address) {
                 && peer.demand.sent(System.nanoTime())
                 && peer.connection == null) {
               peer.retryAt = System.nanoTime();
-              peer.lostAt = peer.retryAt; if (!given.isEmpty()) { var unused = address(to); } selector.wakeup();
+              peer.lostAt = peer.retryAt;
+              if (!given.isEmpty()) {
+                var unused = address(to);
+              }
+              selector.wakeup();
             }
             if (peer.outbox.add(channel, message)) {
               flushTo(to);
@@ -575,7 +586,9 @@ private void move(int number, @Nullable InetSocketAddress address) {
     try {
       millis = pending.isEmpty() ? Long.MAX_VALUE : settings.greetingMillis();
       long now = System.nanoTime();
-      for (int to : addresses.keySet()) { LinkPeer peer = peers[to]; if (peer.hasMoved) {
+      for (int to : addresses.keySet()) {
+        LinkPeer peer = peers[to];
+        if (peer.hasMoved) {
           peer.hasMoved = false;
           Stream.of(peer.connection, peer.attempt).filter(Objects::nonNull).forEach(this::drop);
         }
