@@ -58,7 +58,8 @@ public final class Overhead {
     for (Replicated<Overhead> member : members) {
       member.awaitReady(Duration.ofMinutes(2));
     }
-    row(members, args, 5); // Warms up.
+    row(members, args, 5); // Warms up. Spinning members leave little time to the compiler.
+    row(members, args, 3);
     Object[] row;
     long term;
     do { // The leader may change on a busy machine.

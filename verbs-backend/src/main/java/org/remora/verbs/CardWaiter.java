@@ -48,6 +48,12 @@ final class CardWaiter implements Waiter {
   /** A loop that never runs out of work polls the links once in this many rounds. */
   private static final int LINK_ROUNDS = 4;
 
+  /**
+   * On a small machine, a loop without work yields after so many polls. Otherwise the awaited
+   * thread may wait a whole time slice for its processor.
+   */
+  private static final int YIELD_PAUSES = 4;
+
   // The positions in fds.
   private static final int QUEUE = 0;
   private static final int WAKEUP = 1;
@@ -76,6 +82,9 @@ final class CardWaiter implements Waiter {
   private final AtomicReference<State> state = new AtomicReference<>(State.AWAKE);
   private @Nullable LinkPoller links;
   private int rounds;
+
+  /** Since the last work. */
+  private int pauses;
 
   /** The event and the number of completions that {@link #look} has taken for {@link #poll}. */
   private @Nullable ConnectionEvent event;
@@ -137,9 +146,14 @@ final class CardWaiter implements Waiter {
   }
 
   @Override
+  @SuppressWarnings("ThreadPriorityCheck") // yields only for speed
   public void pause() {
     budget.spins();
-    Thread.onSpinWait();
+    if (SpinBudget.FEW_PROCESSORS && ++pauses % YIELD_PAUSES == 0) {
+      Thread.yield();
+    } else {
+      Thread.onSpinWait();
+    }
   }
 
   @Override
@@ -162,6 +176,7 @@ final class CardWaiter implements Waiter {
   @Override
   public boolean poll() throws IOException {
     budget.works();
+    pauses = 0;
     // The loop may skip look() while it has tasks. Steady submissions must not starve the card.
     boolean worked = ++rounds % LINK_ROUNDS == 0 && pollLinks();
     if (!pollCard()) {

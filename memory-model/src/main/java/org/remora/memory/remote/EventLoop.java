@@ -339,6 +339,12 @@ public final class EventLoop implements Clock {
    * @return whether anything was run
    */
   public boolean help(long nanosMax) {
+    return help(nanosMax, false);
+  }
+
+  /** With {@code pauses}, the caller is spinning, and pauses as the loop would. */
+  @SuppressWarnings("ThreadPriorityCheck") // yields only for speed
+  private boolean help(long nanosMax, boolean pauses) {
     if (nanosMax < 0) {
       throw new IllegalArgumentException("nanosMax must not be negative: " + nanosMax);
     }
@@ -355,6 +361,9 @@ public final class EventLoop implements Clock {
     if (!WATCHER.compareAndSet(this, null, current)) {
       called = true;
       waiter.wake(thread);
+      if (pauses) {
+        Thread.yield(); // The watcher may need this processor to step aside.
+      }
       LockSupport.parkNanos(this, Math.min(WATCH_NANOS, nanosMax));
       return false;
     }
@@ -363,7 +372,7 @@ public final class EventLoop implements Clock {
     }
     helps.lazySet(helps.get() + 1); // written by the watcher only
     try {
-      return watchOnce(nanosMax);
+      return watchOnce(nanosMax, pauses);
     } catch (Throwable bug) { // reported to the process, not thrown at the caller
       broken(bug);
       return false;
@@ -391,9 +400,7 @@ public final class EventLoop implements Clock {
         recall();
         return;
       }
-      if (!help(0)) {
-        Thread.onSpinWait();
-      }
+      help(0, true);
     }
     if (hasBlockedCallers) { // They cannot poll for their own answers.
       hasBlockedCallers = false;
@@ -402,13 +409,16 @@ public final class EventLoop implements Clock {
   }
 
   /** Polls, and waits at most once, until there was something to run. */
-  private boolean watchOnce(long nanosMax) throws IOException {
+  private boolean watchOnce(long nanosMax, boolean pauses) throws IOException {
     boolean ran = false;
     boolean slept = false;
     for (int idle = 0; !stopped && !ran; idle++) {
       if (isDue() || waiter.look()) {
         ran = runOnHelper();
       } else if (nanosMax == 0 || slept) {
+        if (pauses) {
+          waiter.pause();
+        }
         break;
       } else if (spins(idle, nanosMax)) {
         waiter.pause();

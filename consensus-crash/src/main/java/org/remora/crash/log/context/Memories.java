@@ -113,10 +113,16 @@ public final class Memories {
   }
 
   private ProcessSet emptied(Configuration named) {
-    return ProcessSet.of(
-        reachable(named).stream()
-            .filter(m -> process.memory(m, Membership.incarnation(named, m)).successor() != null)
-            .toArray());
+    // No streams: a follower that polls comes here at each look.
+    ProcessSet deciding = named.deciding();
+    ProcessSet emptied = ProcessSet.none();
+    for (int m = 1; m <= process.memories(); m++) {
+      if (deciding.contains(m)
+          && process.memory(m, Membership.incarnation(named, m)).successor() != null) {
+        emptied = emptied.union(ProcessSet.of(m));
+      }
+    }
+    return emptied;
   }
 
   /**
