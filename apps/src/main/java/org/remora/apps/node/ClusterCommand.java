@@ -135,6 +135,29 @@ public final class ClusterCommand implements Runnable {
     return cluster.client(asked, Duration.ofSeconds(timeout));
   }
 
+  /**
+   * The cluster's present plan. A client may miss the few running nodes of a large cluster, so then
+   * all are asked.
+   */
+  private SparseCluster newest(SparseClient client)
+      throws IOException, InterruptedException, TimeoutException {
+    try {
+      return client.cluster();
+    } catch (TimeoutException none) {
+      int[] running =
+          node != null
+              ? new int[0]
+              : client.statuses().keySet().stream().mapToInt(each -> each).toArray();
+      if (running.length == 0) {
+        throw none;
+      }
+      try (SparseClient few =
+          files().read().client(ProcessSet.of(running), Duration.ofSeconds(timeout))) {
+        return few.cluster();
+      }
+    }
+  }
+
   private int print(JsonText.Fields fields, List<String> lines) {
     PrintWriter out = spec.commandLine().getOut();
     (json ? List.of(JsonText.object(fields)) : lines).forEach(out::println);
@@ -217,7 +240,7 @@ public final class ClusterCommand implements Runnable {
     return ask(
         "is a node running?",
         first -> {
-          SparseCluster cluster = first.cluster();
+          SparseCluster cluster = newest(first);
           save(cluster);
           SortedMap<Integer, NodeStatus> all;
           try (SparseClient client = connect(cluster)) {
@@ -278,7 +301,7 @@ public final class ClusterCommand implements Runnable {
               names = "--replace",
               split = ",",
               paramLabel = "N",
-              description = "The nodes that get a new machine, without a directory.")
+              description = "The nodes that get a new machine, without a directory; such as 3,7.")
           @Nullable List<Integer> replaced,
       @Option(
               names = "--listen",
@@ -373,7 +396,7 @@ public final class ClusterCommand implements Runnable {
     return ask(
         "start the nodes that are left, and run this again",
         first -> {
-          SparseCluster cluster = first.cluster();
+          SparseCluster cluster = newest(first);
           SortedMap<Integer, NodeStatus> all;
           try (SparseClient client = connect(cluster)) {
             all = client.statuses();

@@ -111,7 +111,11 @@ final class PlanText {
         "queue pairs at the busiest node: %d%s",
         plan.queuePairs().needed(plan.graph()),
         plan.queuePairs().budget() > 0 ? " of " + plan.queuePairs().budget() : "");
-    line(out, "TCP connections for messages at each node: %d at most", plan.messageConnections());
+    line(
+        out,
+        "TCP connections for messages at each node: %d at most%s",
+        plan.messageConnections(),
+        plan.graph().nodes() > 20 ? "; about 34 at a relay of a calm cluster" : "");
     printNotes(out, plan);
     line(out, "%.2f seconds", seconds);
   }

@@ -296,6 +296,7 @@ class ClusterCommandTest {
     refused("change " + renamed, 2, "node 3 is 3, but 4 in");
     refused("propose " + "x".repeat(1_025), 2, "1,024 bytes at most");
     refused("decisions --after -1", 2, "at least 0");
+    refused("decisions --node 2 --timeout 1", 1, "process 2 at unix:");
     refused("status --node 6", 2, "from 1 to 5");
     assertThat(files.current()).doesNotExist();
     Files.writeString(files.current(), "edited by hand, and no plan");

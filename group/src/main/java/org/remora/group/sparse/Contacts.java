@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import org.remora.memory.ProcessSet;
@@ -32,6 +33,9 @@ final class Contacts {
   /** The place of the node that is asked first. */
   private int preferred;
 
+  /** Why no node could be asked at the last attempt; else empty. Read by any thread. */
+  volatile String trouble = "";
+
   Contacts(SocketGuest guest, ProcessSet asked) {
     this.guest = guest;
     List<Integer> order = new ArrayList<>(asked.stream().boxed().toList());
@@ -52,16 +56,19 @@ final class Contacts {
     if (answer.isDone()) {
       return;
     }
+    Optional<String> why = guest.troubles().stream().findFirst();
     replaceUnreachable();
     for (int turn = 0; turn < nodes.length; turn++) {
       int place = (first + turn) % nodes.length;
       if (guest.isConnected(nodes[place])) {
+        trouble = "";
         guest.ask(
             nodes[place], call, bytes -> preferred = answer.complete(bytes) ? place : preferred);
         guest.clock().after(TURN_NANOS, () -> askInTurn(call, place + 1, answer));
         return;
       }
     }
+    trouble = why.orElse(trouble);
     guest.clock().after(POLL_NANOS, () -> askInTurn(call, first, answer));
   }
 
@@ -70,8 +77,12 @@ final class Contacts {
     for (int place = 0; place < nodes.length && !spare.isEmpty(); place++) {
       int node = nodes[place];
       if (node != 0) {
-        if (guest.isConnected(node)
-            || now - since[place] < (guest.hasFailed(node) ? 10 * POLL_NANOS : CONNECT_NANOS)) {
+        // No node is called again within a second or so.
+        long pause =
+            guest.hasFailed(node)
+                ? TURN_NANOS * nodes.length / (nodes.length + spare.size())
+                : CONNECT_NANOS;
+        if (guest.isConnected(node) || now - since[place] < pause) {
           continue;
         }
         guest.disconnect(node);

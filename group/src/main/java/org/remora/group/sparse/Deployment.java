@@ -86,7 +86,7 @@ public record Deployment(Path plan) {
    * @param decided a cluster whose plan is decided
    */
   public void save(SparseCluster decided) throws IOException {
-    if (decided.generation() > read().generation()) {
+    if (decided.generation() > 0 && decided.generation() > read().generation()) {
       NodeDirectory.writePlan(decided, current());
     }
   }

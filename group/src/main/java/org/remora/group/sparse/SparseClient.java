@@ -184,8 +184,12 @@ public final class SparseClient implements AutoCloseable {
     try {
       return accepted(answer.get(timeoutNanos, TimeUnit.NANOSECONDS));
     } catch (ExecutionException | TimeoutException e) {
+      String why = contacts.trouble;
       throw new TimeoutException(
-          "no answer within " + TimeUnit.NANOSECONDS.toSeconds(timeoutNanos) + " s");
+          "no answer within "
+              + TimeUnit.NANOSECONDS.toSeconds(timeoutNanos)
+              + " s"
+              + (why.isEmpty() ? "" : " (" + why + ")"));
     } finally {
       answer.cancel(false);
     }
