@@ -301,7 +301,7 @@ public record Measurement(
         }
         return all;
       }
-      for (int n : claim.processFactor() > 2 ? new int[] {4, 7} : PROCESS_COUNTS) {
+      for (int n : claim.processFactor() > 2 ? new int[] {4, 5, 6, 7} : PROCESS_COUNTS) {
         int[] memories = claim.usesMemories() ? new int[] {1, MEMORIES, 5} : new int[] {0};
         for (int m : memories) {
           all.add(lab.agree(agree + world(n, m)));

@@ -97,11 +97,9 @@ public final class MinimalCounterexample implements AroundPropertyHook, AroundTr
         && runs.tally.seen().runs() > 0
         && !trials.isReplay()) {
       List<Throwable> failures = new ArrayList<>();
-      runs.search(trials, context.label(), plan -> holds(plan, failures));
+      runs.search(trials, name, plan -> holds(plan, failures));
       result =
-          failures.isEmpty()
-              ? reported(result, runs, context.label())
-              : result.mapToFailed(failures.get(0));
+          failures.isEmpty() ? reported(result, runs, name) : result.mapToFailed(failures.get(0));
     }
     return result.throwable().orElse(null) instanceof CounterexampleError error
         ? result.mapToFailed(trials.failure(error.counterexample()))

@@ -41,7 +41,14 @@ public interface Requirement {
 
   /** A custom requirement whose violations are described by the decisions of the run. */
   static Requirement holds(String name, Predicate<Run> condition) {
-    return of(name, run -> condition.test(run) ? null : "decided: " + run.decisions());
+    return of(
+        name,
+        run ->
+            condition.test(run)
+                ? null
+                : "decided: "
+                    + run.decisions()
+                    + (run.commits().isEmpty() ? "" : ", committed: " + run.commits()));
   }
 
   /**

@@ -82,7 +82,7 @@ class AgreeErrorsTest {
           agree --algorithm paxos --transport pigeons | --transport: must be tcp, unix or rdma, not pigeons
           agree --algorithm paxos --transport unix --backend sim | --transport unix implies --backend socket, not sim; give only one of the two options
           agree --algorithm paxos --transport rdma --backend socket | --transport rdma implies --backend verbs, not socket; give only one of the two options
-          agree --algorithm paxos --trace x.png  | --trace: the name x.png ends neither in .svg nor in .jsonl
+          agree --algorithm paxos --trace x.png  | --trace: the name x.png does not end in .svg, .html or .jsonl
           agree --algorithm paxos --trace /nowhere/x.svg | --trace: /nowhere/x.svg cannot be written: there is no such directory
           """)
   void isToldInOneLine(String command, String message) {
@@ -129,7 +129,7 @@ class AgreeErrorsTest {
     assertThat(Ran.remora(PMP + "--trace", ""))
         .isEqualTo(
             new Ran(
-                2, "", "remora agree: --trace: the name  ends neither in .svg nor in .jsonl\n"));
+                2, "", "remora agree: --trace: the name  does not end in .svg, .html or .jsonl\n"));
   }
 
   @Test

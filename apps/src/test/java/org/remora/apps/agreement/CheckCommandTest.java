@@ -229,7 +229,7 @@ class CheckCommandTest {
     "paxos --collude, '--collude needs an algorithm that tolerates Byzantine faults, not paxos'",
     "log --collude, '--collude needs an algorithm that tolerates Byzantine faults, not log'",
     "cheap-quorum --collude --exhaustive, --exhaustive cannot be combined with --collude",
-    "pbft --processes 7, --processes cannot be combined with --algorithm pbft",
+    "hybster --processes 7, --processes cannot be combined with --algorithm hybster",
     "hybster --replay n=5, a plan needs all of the fields",
     "paxos --trace x.jsonl, --trace: the name x.jsonl does not end in .svg",
     "paxos --trace /nowhere/x.svg, /nowhere/x.svg cannot be written: there is no such directory",

@@ -35,6 +35,7 @@ class TableTest {
   @CsvSource({
     "paxos, n ≥ 2f+1, -, 2",
     "cheap-quorum, n ≥ f+1, m ≥ 2f+1, 2",
+    "pbft, n ≥ 3f+1, -, 3",
   })
   void anAlgorithmIsMeasuredAndItsEvidenceRepeats(
       String algorithm, String processes, String memories, double delays) {

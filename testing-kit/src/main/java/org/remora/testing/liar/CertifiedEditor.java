@@ -92,7 +92,9 @@ final class CertifiedEditor {
     }
     edits.add(bytes);
     forgery.record(
-        number, liar.self(), () -> "certified " + Outlet.quote(notation, message) + ", " + draft);
+        number,
+        liar.self(),
+        () -> "certified " + Outlet.quote(notation, bytes) + " after the edit " + draft);
     return bytes;
   }
 

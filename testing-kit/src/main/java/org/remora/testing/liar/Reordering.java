@@ -140,7 +140,7 @@ final class Reordering {
       if (hold(
           number,
           sleep,
-          () -> "all steps of story " + (sleeper + 1),
+          () -> "all steps of its copy for side " + (sleeper + 1),
           () -> {
             asleep = null;
             steps.forEach(Runnable::run);
@@ -191,7 +191,7 @@ final class Reordering {
           forgery.record(
               number,
               liar.self(),
-              () -> "sent " + text.get() + " of story " + (copy.side + 1) + " to p" + to);
+              () -> "sent " + text.get() + " of side " + (copy.side + 1) + " to p" + to);
           departure.run();
         };
     if (crossing == null) {

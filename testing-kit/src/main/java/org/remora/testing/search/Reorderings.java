@@ -1,11 +1,14 @@
 package org.remora.testing.search;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.LongFunction;
+import org.remora.memory.Clock;
+import org.remora.memory.ProcessSet;
 import org.remora.testing.Behaviour;
 import org.remora.testing.Behaviours;
 import org.remora.testing.Plan;
@@ -48,7 +51,7 @@ final class Reorderings {
   Plan next(boolean withCounters, boolean withMemories) {
     List<Tactic> tactics = withCounters && random.nextInt(8) > 0 ? WITH_COUNTERS : WITHOUT_COUNTERS;
     Tactic tactic =
-        withMemories && random.nextInt(4) == 0
+        withMemories && random.nextInt(3) == 0
             ? Tactic.MOVE
             : tactics.get(random.nextInt(tactics.size()));
     Plan plan = plans.apply(random.nextLong());
@@ -63,6 +66,9 @@ final class Reorderings {
         plan = plan.withByzantine(liar.getKey(), Behaviours.REORDERS);
       }
     }
+    if (splits.allowsCuts(plan) && random.nextInt(tactic == Tactic.MOVE ? 2 : 16) == 0) {
+      return stalled(tactic.in(plan));
+    }
     // With n = 2f + 1, the liars and one correct process are a quorum.
     boolean isApart = random.nextInt(8) < (withCounters ? 7 : 1);
     Splits.Style style =
@@ -73,5 +79,29 @@ final class Reorderings {
     return tactic
         .in(plan)
         .withSplits(Collections.nCopies(ROUNDS, new Plan.Split(kind, splits.nanosMax, sides)));
+  }
+
+  /**
+   * One correct process is cut off after a few steps, so that stale contents can pass for its next
+   * ones.
+   */
+  private Plan stalled(Plan plan) {
+    List<Integer> correct = plan.correct();
+    ProcessSet one =
+        ProcessSet.of(correct.get(random.nextInt(4) > 0 ? 0 : random.nextInt(correct.size())));
+    ProcessSet all = ProcessSet.all(plan.processes());
+    Plan.Split.Side rest = new Plan.Split.Side(all.without(one), ProcessSet.all(plan.memories()));
+    List<Plan.Split> list =
+        new ArrayList<>(
+            Collections.nCopies(
+                ROUNDS, new Plan.Split(Plan.Split.Kind.HOLD, splits.nanosMax, List.of(rest))));
+    long nanos = 1 + random.nextLong((random.nextBoolean() ? 2 : 8) * Clock.DELAY_NANOS);
+    list.set(
+        0,
+        new Plan.Split(
+            Plan.Split.Kind.OPEN,
+            Math.min(nanos, splits.nanosMax),
+            List.of(new Plan.Split.Side(all, ProcessSet.none()))));
+    return plan.withSplits(list);
   }
 }

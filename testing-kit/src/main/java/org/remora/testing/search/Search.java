@@ -96,7 +96,8 @@ public final class Search {
       source = Source.REORDERINGS;
       return reorderings.next(usesCounters, experience.usesMemories);
     }
-    if (chance(++runs <= FIRST_RUNS ? 80 : runs <= NEXT_RUNS ? 10 : 40)) {
+    if (chance(
+        ++runs <= FIRST_RUNS ? 80 : runs > NEXT_RUNS ? 40 : experience.hasRounds() ? 10 : 25)) {
       source = Source.SIDES;
       return sides.next();
     }
