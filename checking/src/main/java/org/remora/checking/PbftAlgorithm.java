@@ -1,15 +1,18 @@
 package org.remora.checking;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.RestartedException;
 import org.remora.byzantine.adversary.Behaviour;
 import org.remora.checking.program.PbftDecision;
 import org.remora.crash.Bounds;
 import org.remora.crash.Consensus;
 import org.remora.crash.Omega;
 import org.remora.memory.Clock;
+import org.remora.memory.EarlierRuns;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
@@ -66,7 +69,24 @@ public record PbftAlgorithm(long timeoutNanos) implements AgreeAlgorithm {
 
   @Override
   public Consensus join(ProcessContext process, Omega omega, @Nullable String mutation) {
-    return new PbftDecision(process, timeoutNanos);
+    return process.earlierRuns() == EarlierRuns.SOME
+        ? new Restarted(process.self())
+        : new PbftDecision(process, timeoutNanos);
+  }
+
+  /**
+   * A restarted process has forgotten its votes, so it takes no part and counts as one of the f.
+   */
+  private record Restarted(int process) implements Consensus {
+    @Override
+    public CompletableFuture<Value> propose(Value value) {
+      return decision();
+    }
+
+    @Override
+    public CompletableFuture<Value> decision() {
+      return CompletableFuture.<Value>failedFuture(new RestartedException(process, 1)).copy();
+    }
   }
 
   @Override

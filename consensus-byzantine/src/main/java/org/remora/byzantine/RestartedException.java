@@ -9,7 +9,8 @@ package org.remora.byzantine;
 public final class RestartedException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 
-  RestartedException(int process, int instance) {
+  /** The failure of a process in an instance. */
+  public RestartedException(int process, int instance) {
     super(
         "process "
             + process

@@ -44,7 +44,8 @@ final class PropertyRuns {
   Plan generated(Worlds from, Plan plan) {
     // jqwik computes a value several times, also after its try.
     if (!plan.equals(tried)) {
-      isRestricted |= generated != null && !generated.equals(plan);
+      // Before the first try it may skip values, on its way to an earlier failure.
+      isRestricted |= tried != null && generated != null && !generated.equals(plan);
       generated = plan;
     }
     worlds = from;

@@ -59,8 +59,9 @@ class PlanTest {
   @Test
   void everythingIsDrawn() {
     Set<String> seen = new TreeSet<>();
+    var search = ALL.search(1, ALL::drawAttack);
     for (long seed = 1; seed <= 2_000; seed++) {
-      ALL.drawAttack(seed).byzantine().values().stream()
+      search.next().byzantine().values().stream()
           .filter(Behaviours.colluding()::contains)
           .forEach(behaviour -> seen.add(behaviour.name()));
       Plan plan = ALL.draw(seed);

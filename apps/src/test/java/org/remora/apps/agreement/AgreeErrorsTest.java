@@ -26,11 +26,11 @@ class AgreeErrorsTest {
       delimiter = '|',
       textBlock =
           """
-          agree                                  | --algorithm is needed; known: paxos, disk-paxos, protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup, preferential-paxos, cheap-quorum, fast-and-robust
-          agree --algorithm raft                 | unknown algorithm raft; known: paxos, disk-paxos, protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup, preferential-paxos, cheap-quorum, fast-and-robust
-          agree --algorithm log                  | unknown algorithm log; known: paxos, disk-paxos, protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup, preferential-paxos, cheap-quorum, fast-and-robust
-          agree --algorithm hybrid               | unknown algorithm hybrid; known: paxos, disk-paxos, protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup, preferential-paxos, cheap-quorum, fast-and-robust
-          agree --algorithm PAXOS                | unknown algorithm PAXOS; known: paxos, disk-paxos, protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup, preferential-paxos, cheap-quorum, fast-and-robust
+          agree                                  | --algorithm is needed; known: paxos, disk-paxos, protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup, preferential-paxos, cheap-quorum, fast-and-robust, pbft
+          agree --algorithm raft                 | unknown algorithm raft; known: paxos, disk-paxos, protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup, preferential-paxos, cheap-quorum, fast-and-robust, pbft
+          agree --algorithm log                  | unknown algorithm log; known: paxos, disk-paxos, protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup, preferential-paxos, cheap-quorum, fast-and-robust, pbft
+          agree --algorithm hybrid               | unknown algorithm hybrid; known: paxos, disk-paxos, protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup, preferential-paxos, cheap-quorum, fast-and-robust, pbft
+          agree --algorithm PAXOS                | unknown algorithm PAXOS; known: paxos, disk-paxos, protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup, preferential-paxos, cheap-quorum, fast-and-robust, pbft
           agree --algorithm paxos --algorithm paxos | option '--algorithm' (NAME) should be specified only once
           agree --algorithm paxos --nope         | unknown option --nope; see --help
           agree --algorithm paxos nope           | unexpected argument nope; see --help
@@ -151,7 +151,7 @@ class AgreeErrorsTest {
         .isEqualTo(
             "remora agree: unknown algorithm a?b?[31m?; known: paxos, disk-paxos,"
                 + " protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup,"
-                + " preferential-paxos, cheap-quorum, fast-and-robust\n");
+                + " preferential-paxos, cheap-quorum, fast-and-robust, pbft\n");
     assertThat(Ran.of("agree", "--algorithm", "x".repeat(5_000)).err()).hasSizeLessThan(400);
   }
 

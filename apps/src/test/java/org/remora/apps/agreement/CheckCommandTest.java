@@ -184,7 +184,7 @@ class CheckCommandTest {
   @ParameterizedTest
   @CsvSource({
     "x, unknown algorithm x",
-    "x, 'fast-and-robust, log'",
+    "x, 'fast-and-robust, pbft, log'",
     "log --mutation x, unknown mutation x; known: decide-on-minority",
     "log --degree 4 --coin local, '--degree, --coin cannot be combined with --algorithm log'",
     "log --crash-process 1@0, --crash-process needs --processes",

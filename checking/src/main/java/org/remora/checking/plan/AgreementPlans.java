@@ -93,12 +93,16 @@ public final class AgreementPlans {
   private int drawnProcesses() {
     if (byzantine) {
       int dice = random.nextInt(40);
-      return Math.max(2, smallest.bounds().processFactor()) * (dice == 0 ? 3 : dice < 4 ? 2 : 1)
-          + 1;
+      return factor() * (dice == 0 ? 3 : dice < 4 ? 2 : 1) + 1;
     }
     return smallest.needsGraph()
         ? 1 + random.nextInt(6)
         : random.nextInt(8) == 0 ? 1 + random.nextInt(5) : 2 + random.nextInt(2);
+  }
+
+  /** A Byzantine algorithm runs with more than so many processes for each faulty one. */
+  private int factor() {
+    return Math.max(2, smallest.bounds().processFactor());
   }
 
   private int drawnMemories() {
@@ -153,14 +157,13 @@ public final class AgreementPlans {
     if (!leavesFaults(given)) {
       return worlds;
     }
-    if (smallest instanceof PbftAlgorithm) {
-      return worlds.byzantine(n -> (n - 1) / 3, behaviours);
-    } else if (byzantine) {
+    if (byzantine) {
+      int factor = factor();
       return worlds
-          .byzantine(Worlds.minority(), behaviours)
-          .restarts(Worlds.minority())
-          .tolerating(plan -> 2 * (plan.byzantine().size() + restarts(plan)) < processes)
-          .memoryCrashes(Worlds.minority())
+          .byzantine(n -> (n - 1) / factor, behaviours)
+          .restarts(n -> (n - 1) / factor)
+          .tolerating(plan -> factor * (plan.byzantine().size() + restarts(plan)) < processes)
+          .memoryCrashes(smallest.usesMemories() ? Worlds.minority() : m -> m)
           .memoriesComeBack();
     }
     worlds =

@@ -191,7 +191,7 @@ final class NodeDirectory {
     return read;
   }
 
-  void keepPlan(SparseCluster cluster) throws IOException {
+  synchronized void keepPlan(SparseCluster cluster) throws IOException {
     writePlan(cluster, planFile(cluster.planId()));
     keepNote(planFile(cluster.planId()));
     recent = cluster;
