@@ -52,6 +52,12 @@ public final class Follower {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(2);
 
   /**
+   * An exchange goes on after the wait for it, so that the next one finds its connection. Otherwise
+   * busy members would begin slow TLS handshakes for ever, and keep each other busy.
+   */
+  private static final Duration EXCHANGE_MAX = Duration.ofSeconds(12);
+
+  /**
    * The time for a part of a state to begin, or to make progress. Other sources go on meanwhile.
    */
   private static final Duration PART_SILENCE = Duration.ofSeconds(5);
@@ -77,7 +83,7 @@ public final class Follower {
     label = Successions.label(this.group);
     ports(this.group); // a missing address is an error now
     access = Access.ofClient(group);
-    http = access.connections(group.replicas().size(), PART_SILENCE);
+    http = access.connections(group.replicas().size(), EXCHANGE_MAX);
   }
 
   /**
@@ -287,7 +293,7 @@ public final class Follower {
     }
     group = found.next;
     // The successor may refuse more certificates.
-    http = Access.ofClient(group).connections(group.replicas().size(), PART_SILENCE);
+    http = Access.ofClient(group).connections(group.replicas().size(), EXCHANGE_MAX);
     keys = ByzantineGroup.of(group);
     label = Successions.label(group);
   }
@@ -344,7 +350,7 @@ public final class Follower {
       return CompletableFuture.completedFuture(Value.EMPTY);
     }
     if (replica > http.size()) {
-      http = Access.ofClient(group).connections(among.replicas().size(), PART_SILENCE);
+      http = Access.ofClient(group).connections(among.replicas().size(), EXCHANGE_MAX);
     }
     HttpRequest.Builder request = HttpRequest.newBuilder();
     try {
@@ -361,7 +367,7 @@ public final class Follower {
     int bytesMax = keys.log().chunkBytes() + PROOF_BYTES_MAX;
     var exchange =
         claim.isEmpty()
-            ? AdminClient.exchange(client, request.build(), bytesMax, ANSWER_MAX)
+            ? AdminClient.exchange(client, request.build(), bytesMax, EXCHANGE_MAX)
             : BoundedBody.exchange(client, request, bytesMax, PART_SILENCE);
     return exchange.thenApply(
         answer -> answer.statusCode() == 200 ? Value.of(answer.body()) : Value.EMPTY);
