@@ -203,7 +203,7 @@ record CountedViews(Flaw flaw) implements Program {
       process
           .clock()
           .after(
-              12 * Clock.DELAY_NANOS << Math.min(next - 1, 10),
+              (12 * Clock.DELAY_NANOS) << Math.min(next - 1, 10),
               () -> {
                 if (view == next && settled < next) {
                   send(Type.TIMEOUT, Value.EMPTY, 0, List.of());
