@@ -82,7 +82,7 @@ public final class RunPage implements Consumer<TraceEvent> {
       drawn.add(event);
     }
     boolean isLie = false;
-    boolean isMinor = Set.of(Kind.REQUEST, Kind.ANSWER, Kind.TIMER).contains(event.kind());
+    boolean isMinor = List.of(Kind.REQUEST, Kind.ANSWER, Kind.TIMER).contains(event.kind());
     if (event.kind() == Kind.EFFECT) {
       isLie = effect(event.process(), event.peer(), event.text(), event.outcome());
       isMinor = event.text().startsWith("read ") && isPoll(event);
