@@ -52,7 +52,12 @@ final class LinkSender implements Network.Ticking {
     destination = new Destination(endpoint, SILENCE_NANOS);
     outbox = new LinkOutbox(process.self(), to, process.linkBytesMax(), LOG::warn);
     demand = new LinkDemand(process.linksOnDemand(), outbox);
-    backoff = new Backoff(RETRY_NANOS_MIN, RETRY_NANOS_MAX, process.network().jitter::nextLong);
+    // A link on demand often calls a crashed process for a single message.
+    backoff =
+        process.linksOnDemand()
+            ? new Backoff(
+                20 * RETRY_NANOS_MIN, 4 * RETRY_NANOS_MAX, process.network().jitter::nextLong)
+            : new Backoff(RETRY_NANOS_MIN, RETRY_NANOS_MAX, process.network().jitter::nextLong);
   }
 
   void start() {

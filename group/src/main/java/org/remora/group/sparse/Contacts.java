@@ -47,12 +47,12 @@ final class Contacts {
     since = new long[nodes.length];
   }
 
-  /** Asks a further node each second, until {@code answer} is done. */
-  void ask(Value call, CompletableFuture<Value> answer) {
-    askInTurn(call, preferred, answer);
+  /** Asks a further node after each turn of at least a second, until {@code answer} is done. */
+  void ask(Value call, long turnNanos, CompletableFuture<Value> answer) {
+    askInTurn(call, Math.max(turnNanos, TURN_NANOS), preferred, answer);
   }
 
-  private void askInTurn(Value call, int first, CompletableFuture<Value> answer) {
+  private void askInTurn(Value call, long turnNanos, int first, CompletableFuture<Value> answer) {
     if (answer.isDone()) {
       return;
     }
@@ -64,12 +64,12 @@ final class Contacts {
         trouble = "";
         guest.ask(
             nodes[place], call, bytes -> preferred = answer.complete(bytes) ? place : preferred);
-        guest.clock().after(TURN_NANOS, () -> askInTurn(call, place + 1, answer));
+        guest.clock().after(turnNanos, () -> askInTurn(call, turnNanos, place + 1, answer));
         return;
       }
     }
     trouble = why.orElse(trouble);
-    guest.clock().after(POLL_NANOS, () -> askInTurn(call, first, answer));
+    guest.clock().after(POLL_NANOS, () -> askInTurn(call, turnNanos, first, answer));
   }
 
   private void replaceUnreachable() {

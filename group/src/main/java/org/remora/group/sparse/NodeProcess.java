@@ -36,6 +36,7 @@ final class NodeProcess {
   /** Whether this process stops only for a change of plan. */
   volatile boolean isReplaced;
 
+  private final long firstPlan;
   private final NodeDirectory directory;
   private final DecisionFile decisions;
   private final HybridSequence sequence;
@@ -58,6 +59,7 @@ final class NodeProcess {
       HybridSequence sequence,
       Consumer<SparseCluster> successor) {
     this.cluster = cluster;
+    firstPlan = cluster.firstPlanId();
     this.node = node;
     this.directory = directory;
     this.decisions = decisions;
@@ -119,8 +121,8 @@ final class NodeProcess {
 
   /** A new machine has its plan before the decision that names it, and keeps to that plan. */
   private Optional<SparseCluster> nextPlan() throws IOException {
-    long named = decisions.plan(cluster.firstPlanId());
-    if (named == cluster.planId() || named == cluster.firstPlanId()) {
+    long named = decisions.plan(firstPlan);
+    if (named == cluster.planId() || named == firstPlan) {
       return Optional.empty();
     }
     Optional<SparseCluster> plan = directory.plan(cluster, named);
@@ -176,7 +178,7 @@ final class NodeProcess {
           "it lacks decision "
               + (decisions.complete() + 1)
               + ", and asks the others for it. If its machines are lost, see 'remora cluster accept-loss'";
-    } else if (decisions.plan(cluster.firstPlanId()) != cluster.planId()) {
+    } else if (decisions.plan(firstPlan) != cluster.planId()) {
       health = Health.BEHIND;
       detail = "its plan is not that of its last decision";
     } else if (!view.hasRoom()) {

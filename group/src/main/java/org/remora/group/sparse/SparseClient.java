@@ -108,7 +108,10 @@ public final class SparseClient implements AutoCloseable {
   /** As {@link SparseNode#change}. After a timeout, call it again with an equal plan. */
   public Entry change(SparseCluster next) throws InterruptedException, TimeoutException {
     for (int offset = 0; ; offset += PlanParts.BYTES_MAX) {
-      ValueReader answer = ask(PlanParts.Part.of(next, offset).put(call(Commands.CHANGE)));
+      // Each node that is asked offers the plan to the whole cluster, so the next one is asked
+      // late.
+      ValueReader answer =
+          ask(PlanParts.Part.of(next, offset).put(call(Commands.CHANGE)), timeoutNanos / 4);
       if (!answer.isAtEnd()) {
         return Entry.take(answer);
       }
@@ -178,9 +181,14 @@ public final class SparseClient implements AutoCloseable {
   }
 
   private ValueReader ask(ValueWriter call) throws InterruptedException, TimeoutException {
+    return ask(call, 0);
+  }
+
+  private ValueReader ask(ValueWriter call, long turnNanos)
+      throws InterruptedException, TimeoutException {
     CompletableFuture<Value> answer = new CompletableFuture<>();
     Value bytes = call.toValue();
-    guest.execute(() -> contacts.ask(bytes, answer));
+    guest.execute(() -> contacts.ask(bytes, turnNanos, answer));
     try {
       return accepted(answer.get(timeoutNanos, TimeUnit.NANOSECONDS));
     } catch (ExecutionException | TimeoutException e) {

@@ -21,6 +21,7 @@ import org.remora.group.sparse.SparseNode;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
+import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
 
 /** Clusters of more than 1,000 nodes, and plans that exceed one message. */
@@ -31,9 +32,28 @@ class LargeClusterTest {
 
   @TempDir private Path folder;
   private final List<SparseNode> nodes = new ArrayList<>();
+  private final List<Jvm> others = new ArrayList<>();
+
+  /** Runs some of 1,001 nodes until the input ends. Takes the folder, the first and the last. */
+  public static void main(String[] args) throws Exception {
+    LargeClusterTest part = new LargeClusterTest();
+    part.folder = Path.of(args[0]);
+    part.start(
+        part.cluster(1_001),
+        IntStream.rangeClosed(Integer.parseInt(args[1]), Integer.parseInt(args[2])));
+    System.out.println("started");
+    System.out.println("third " + part.thirdDecisions());
+    System.in.readAllBytes();
+    Runtime.getRuntime().halt(0);
+  }
+
+  private List<String> thirdDecisions() {
+    return nodes.stream().map(node -> node.decision(3).join().value().asText()).distinct().toList();
+  }
 
   @AfterEach
   void stop() {
+    others.forEach(Jvm::close);
     nodes.forEach(SparseNode::stopProcess);
     nodes.forEach(SparseNode::close);
     nodes.clear();
@@ -122,7 +142,14 @@ class LargeClusterTest {
   @Test
   void aMajorityOf1001NodesDecidesAndChangesItsPlan() throws Exception {
     SparseCluster first = cluster(1_001);
-    start(first, IntStream.rangeClosed(490, 1_001));
+    // All 512 nodes would need more descriptors than one process may have.
+    for (int from : List.of(490, 618, 746)) {
+      others.add(Jvm.start("-Xmx2g", LargeClusterTest.class.getName(), folder, from, from + 127));
+    }
+    start(first, IntStream.rangeClosed(874, 1_001));
+    for (Jvm other : others) {
+      other.await("started");
+    }
     try (SparseClient client = first.client(TIMEOUT)) {
       assertThat(client.propose(Value.of("red")).index()).isOne();
       assertThat(
@@ -133,10 +160,11 @@ class LargeClusterTest {
                   .index())
           .isEqualTo(2);
       assertThat(client.propose(Value.of("blue")).index()).isEqualTo(3);
-      assertThat(client.statuses()).hasSize(nodes.size());
+      assertThat(client.statuses()).hasSize(512);
     }
-    for (SparseNode node : nodes) {
-      assertThat(node.decision(3).get().value()).isEqualTo(Value.of("blue"));
+    assertThat(thirdDecisions()).containsExactly("blue");
+    for (Jvm other : others) {
+      assertThat(other.await("third ")).isEqualTo("[blue]");
     }
   }
 }
