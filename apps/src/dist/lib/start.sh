@@ -26,8 +26,46 @@ find_java() {
   [ "${major:-0}" -ge 17 ] || fail "needs Java 17 or later, but $java is ${version:-of unknown version}"
 }
 
-# Adds the options of a server to $options, such that those of the user take precedence: server_options FILE..
-server_options() {
+# Sets $classes to this JDK's class data archive for the jar, or to nothing: find_classes JAR
+# Its classes are parsed and verified already, which makes the start quicker. Everything works without it too.
+find_classes() {
+  local file name=${1%.jar}-$version
+  classes=
+  for file in "$name-"*.jsa; do
+    # The size is part of the name because the JVM crashes on an archive that was cut off.
+    if [ -r "$file" ] && [ "$file" = "$name-$(($(wc -c <"$file"))).jsa" ]; then classes=$file; fi
+  done
+}
+
+# Whether the user's own options say which class data to use.
+chooses_classes() {
+  [[ "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${REMORA_JAVA_OPTIONS:-}" =~ -Xshare|SharedArchive|ArchiveClasses|-XX:AOT ]]
+}
+
+# Writes the class data archive of a typical run beside the jar, unless a usable one is there, or the directory is not
+# writable: write_classes JAR CLASS ARGUMENT..
+# A static archive: a dynamic one (-XX:ArchiveClassesAtExit) of Java 17 leaves out picocli, whose classes are of an old format.
+write_classes() (
+  local jar=$1 name=${1%.jar}-$version jvm=("$java" -XX:TieredStopAtLevel=1 -cp "$1")
+  shift
+  if chooses_classes || [ ! -w "${jar%/*}" ]; then return 0; fi
+  unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS # Agents would run too.
+  exec </dev/null >/dev/null 2>&1
+  find_classes "$jar"
+  # The JVM refuses an archive after the jars were moved or replaced.
+  if [ -n "$classes" ] && "${jvm[@]}" -Xshare:on -XX:SharedArchiveFile="$classes" -version; then return 0; fi
+  # Written elsewhere and moved: a concurrent start must not see half of it.
+  new=$(mktemp -d "$name.XXXXXX") || return
+  trap 'rm -rf "$new"' EXIT
+  "${jvm[@]}" -Djava.io.tmpdir="$new" -XX:DumpLoadedClassList="$new/loaded" "$@" || return
+  # Java 17 fails on the lambdas of classes that it cannot archive: those that use picocli, and signed ones.
+  grep -vE '^@lambda-proxy .*(picocli|org/remora/apps|com/amazon|org/bouncycastle)' "$new/loaded" >"$new/list" &&
+    "${jvm[@]}" -Xshare:dump -XX:SharedClassListFile="$new/list" -XX:SharedArchiveFile="$new/archive" &&
+    sync "$new/archive" && rm -f "$name-"*.jsa && mv -f "$new/archive" "$name-$(($(wc -c <"$new/archive"))).jsa"
+)
+
+# Adds the options in these files to $options, such that those of the user take precedence: add_options FILE..
+add_options() {
   local word words=() collector='-XX:\+(Use[A-Za-z0-9]+GC)( |$)'
   for word in "$@"; do
     [ -r "$word" ] || fail "cannot read $word"
@@ -87,14 +125,21 @@ choose_locale() {
 start() {
   local conf=$1 jar=$2 name=$0 terminal=false own=()
   shift 2
+  find_classes "$jar"
+  if [ -n "$classes" ] && ! chooses_classes; then
+    # The JVM would warn on the standard output of an archive that it cannot use. Without relocation, the file's pages
+    # are shared, and only those in use take memory.
+    options+=(-XX:SharedArchiveFile="$classes" '-Xlog:cds*=off' -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
+  fi
   case ${1:-} in
+    client) add_options "$conf/client.options" ;;
     replica | memory | coordination | up | node)
       local files=("$conf/server.options")
       if uses_rdma "$@"; then files+=("$conf/rdma.options"); fi
-      server_options "${files[@]}"
+      add_options "${files[@]}"
       ;;
-    ordering) server_options "$conf/server.options" "$conf/ordering.options" ;;
-    qualify) server_options "$conf/server.options" "$conf/rdma.options" ;;
+    ordering) add_options "$conf/server.options" "$conf/ordering.options" ;;
+    qualify) add_options "$conf/server.options" "$conf/rdma.options" ;;
   esac
   read -r -d '' -a own <<<"${REMORA_JAVA_OPTIONS:-}" || true
   choose_locale 2>/dev/null

@@ -12,6 +12,7 @@ import java.security.Security;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.agreement.AgreeCommand;
 import org.remora.apps.agreement.CampaignCommand;
@@ -220,8 +221,11 @@ public final class Main implements Runnable {
   private static List<Class<?>> commandsFor(String[] args) {
     for (Class<?> command : COMMANDS) {
       if (args.length > 0 && command.getAnnotation(Command.class).name().equals(args[0])) {
-        if (command == ClientCommand.class) {
-          return List.of(command, CertificatesCommand.class); // A replacement runs it.
+        // A change of machines runs that command. Its signed libraries take long to load.
+        if (command == ClientCommand.class
+            && Stream.of(args)
+                .anyMatch(word -> word.equals("machine") || word.startsWith("replace"))) {
+          return List.of(command, CertificatesCommand.class);
         }
         return command == CompletionCommand.class ? COMMANDS : List.of(command);
       }

@@ -9,10 +9,13 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +63,8 @@ class ArchiveTest {
     assertThat(Processes.start(tar.directory(into.toFile())).waitFor()).isZero();
     home = into.resolve(name);
     tools = Files.createDirectory(installed.resolve("tools"));
-    for (String tool : List.of("bash", "dirname", "readlink", "sed")) {
+    for (String tool :
+        List.of("bash", "dirname", "readlink", "sed", "grep", "mktemp", "mv", "rm", "sync", "wc")) {
       Files.createSymbolicLink(
           tools.resolve(tool),
           Stream.of(System.getenv("PATH").split(":"))
@@ -224,6 +228,29 @@ class ArchiveTest {
       assertThat(output("remora up")).contains("-Dboth=own").doesNotContain("secret");
     } finally {
       Files.writeString(conf, shipped);
+    }
+  }
+
+  @Test
+  void theClassDataArchiveIsUsedOnlyWhileItFits() throws Exception {
+    String shared = "ClientCommand source: shared objects file";
+    String loaded = "REMORA_JAVA_OPTIONS=-Xlog:class+load remora client --help";
+    assertThat(run("remora --version").err).isEmpty();
+    assertThat(output(loaded)).contains(shared);
+
+    Files.setLastModifiedTime(home.resolve("remora-apps.jar"), FileTime.fromMillis(1_000_000));
+    assertThat(output("remora client --help")).startsWith("Usage:");
+    assertThat(output(loaded)).doesNotContain(shared);
+    output("remora --version");
+    assertThat(output(loaded)).contains(shared);
+
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(home, "*.jsa")) {
+      Path classes = files.iterator().next();
+      byte[] whole = Files.readAllBytes(classes);
+      Files.delete(classes);
+      Files.write(classes, Arrays.copyOf(whole, whole.length / 2));
+      assertThat(output(loaded)).doesNotContain(shared);
+      Files.write(classes, whole);
     }
   }
 

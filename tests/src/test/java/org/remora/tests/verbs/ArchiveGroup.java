@@ -242,11 +242,12 @@ final class ArchiveGroup {
     command.environment().remove("JAVA_TOOL_OPTIONS");
     command.environment().put("JAVA_HOME", System.getProperty("java.home"));
     // The heap is smaller than a region, so a member needs the archive's limit for direct memory.
+    // With -Xshare, init writes no class data archive, which would take minutes under emulation.
     command
         .environment()
         .put(
             "REMORA_JAVA_OPTIONS",
-            "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Xmx200m");
+            "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Xmx200m -Xshare:auto");
     command.redirectError(ProcessBuilder.Redirect.appendTo(directory.resolve("log").toFile()));
     return command.directory(folder.toFile()).start();
   }

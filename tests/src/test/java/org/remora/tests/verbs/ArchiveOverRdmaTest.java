@@ -18,7 +18,7 @@ import org.remora.tests.support.SoftRoce;
  * has the default sizes, and longer timeouts for the emulated machine.
  */
 @SoftRoce
-@Timeout(value = 25, unit = TimeUnit.MINUTES) // ten JVMs start for each log, under emulation
+@Timeout(value = 40, unit = TimeUnit.MINUTES) // Beside the load, one start takes three minutes.
 class ArchiveOverRdmaTest {
   /** The file {@code apps/target/remora-*.tar.gz} of a build of the previous release. */
   private static final String EARLIER = System.getProperty("remora.earlier.archive");
