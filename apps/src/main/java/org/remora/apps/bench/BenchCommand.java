@@ -169,7 +169,8 @@ public final class BenchCommand implements Callable<Integer> {
       description =
           "For 'bench log': measures three members as a program starts them, in place of Remora's"
               + " other rows. With 'typed' they run a map of 1,000 keys as a Service, and with"
-              + " 'bytes' a StateMachine. --byzantine adds the Byzantine log. With --durable, each"
+              + " 'bytes' a StateMachine. With 'client', a Client calls that map. --byzantine adds four"
+              + " untrusted members of the Byzantine log. With --durable, each"
               + " group is measured with and without disks.",
       converter = MachineConverter.class)
   private List<LogSubjects.Machine> services = List.of();

@@ -26,11 +26,14 @@ public final class LogSubjects {
     /** A hash of the commands' bytes, through {@code Member.log()}. */
     BYTES,
     /** The README's map, through {@code Replicated}. */
-    TYPED
+    TYPED,
+    /** The same map, through a {@code Client}. */
+    CLIENT
   }
 
   /**
-   * Three members over sockets, with a client that submits as a program does: it never polls.
+   * Three members over sockets, or four that trust no machine, with a client that submits as a
+   * program does: it never polls.
    *
    * @param disks whether they use the disk of the load, which must then have one
    */
@@ -40,7 +43,9 @@ public final class LogSubjects {
             + Names.of(machine)
             + (way == Way.UNIX ? ", Unix" : "")
             + (disks ? ", disks" : ", no disks"),
-        "three members with their default settings; latency measured at a member",
+        (byzantine ? "four untrusted" : "three")
+            + " members with their default settings; latency measured at a "
+            + (machine == Machine.CLIENT ? "client" : "member"),
         MembersSubject.class,
         Map.of(
             SocketLogSubject.TRANSPORT,

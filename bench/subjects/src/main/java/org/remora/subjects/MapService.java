@@ -9,6 +9,7 @@ import org.remora.group.Command;
 import org.remora.group.Query;
 import org.remora.group.Replicated;
 import org.remora.group.Service;
+import org.remora.group.ServiceAccess;
 
 /** The README's replicated map as a typed service, and a client that writes 1,000 keys in turn. */
 final class MapService {
@@ -51,7 +52,7 @@ final class MapService {
   }
 
   /** Puts a value of so many bytes under the next key. */
-  CompletableFuture<?> put(Replicated<State> member, int bytes) {
+  CompletableFuture<?> put(ServiceAccess<State> member, int bytes) {
     if (value.length() != bytes) {
       value = "v".repeat(bytes);
     }
@@ -59,7 +60,7 @@ final class MapService {
   }
 
   /** Reads the next key. */
-  CompletableFuture<?> get(Replicated<State> member) {
+  CompletableFuture<?> get(ServiceAccess<State> member) {
     return member.read(new Get(nextKey()));
   }
 

@@ -1,5 +1,6 @@
 package org.remora.subjects;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -15,18 +16,21 @@ import org.remora.bench.Digest;
 import org.remora.bench.Operation;
 import org.remora.bench.Subject;
 import org.remora.bench.Upkeep;
+import org.remora.group.Client;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.Replicated;
+import org.remora.group.ServiceAccess;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
+import org.remora.subjects.LogSubjects.Machine;
 
 /**
- * Runs three members of one of Remora's logs for the benchmark, with the settings that a program
- * gets by default: each hosts a memory and a replica, which force their writes if there is a disk.
- * They run in this JVM, as the other benchmarked systems do.
+ * Runs the members of one of Remora's logs for the benchmark, with the settings that a program gets
+ * by default: each hosts a memory and a replica, which force their writes if there is a disk. They
+ * run in this JVM, as the other benchmarked systems do.
  */
 public final class MembersSubject implements Subject {
   /** Option key; the value is the size of the state in MiB. */
@@ -48,7 +52,7 @@ public final class MembersSubject implements Subject {
   static final String VOLATILE = "volatile";
 
   private static final Value QUESTION = Value.of("the hash");
-  private static final int MEMBERS = 3;
+
   private static final long WAIT_NANOS = 1_000_000;
 
   private final List<Digest> digests = new ArrayList<>();
@@ -60,6 +64,7 @@ public final class MembersSubject implements Subject {
   private final MapService map = new MapService();
   private @Nullable UpkeepCounter upkeep;
   private @Nullable Member entry;
+  private @Nullable Client<MapService.State> client;
   private boolean reads;
   private boolean polls;
 
@@ -80,24 +85,9 @@ public final class MembersSubject implements Subject {
 
   @Override
   public void start(Path directory, Map<String, String> options) throws Exception {
-    boolean unix = "unix".equals(options.get(SocketLogSubject.TRANSPORT));
-    byte[] key = new byte[32];
-    new SecureRandom().nextBytes(key);
-    String card = options.get(CARD);
     String disk = Boolean.parseBoolean(options.get(VOLATILE)) ? null : options.get(DISK);
-    GroupBuilder builder = Group.builder().key(key).set("directory", disk == null ? "none" : disk);
-    for (int p = 1; p <= MEMBERS; p++) {
-      builder.member(
-          on(card, MemoryProcess.address(directory, unix, "replica-" + p)),
-          on(card, MemoryProcess.address(directory, unix, "memory-" + p)));
-    }
-    if (card != null) {
-      builder.set("transport", "rdma");
-    }
-    if (Boolean.parseBoolean(options.get(BYZANTINE))) {
-      TrialKeys.add(builder, MEMBERS, key, directory.resolve("keys"));
-    }
-    Group group = builder.build();
+    Group group = group(directory, disk, options);
+    Machine machine = Machine.valueOf(options.getOrDefault(MACHINE, Machine.BYTES.name()));
     // The replicas share these bytes in the heap, but each writes them into its own snapshots.
     List<Value> ballast = new ArrayList<>();
     byte[] part = new byte[1 << 18];
@@ -106,9 +96,9 @@ public final class MembersSubject implements Subject {
       random.nextBytes(part);
       ballast.add(Value.of(part));
     }
-    for (int p = 1; p <= MEMBERS; p++) {
+    for (int p = 1; p <= group.replicas().size(); p++) {
       MemberStarter starter = group.member(p).withMemory(true);
-      if (LogSubjects.Machine.TYPED.name().equals(options.get(MACHINE))) {
+      if (machine != Machine.BYTES) {
         typed.add(starter.start(MapService.SERVICE));
         members.add(typed.get(p - 1));
       } else {
@@ -120,18 +110,43 @@ public final class MembersSubject implements Subject {
       member.awaitReady(Duration.ofSeconds(60));
     }
     entry = members.get(0);
+    client = machine == Machine.CLIENT ? group.client(MapService.SERVICE, 1) : null;
     send(new byte[Long.BYTES]).get(60, TimeUnit.SECONDS); // Waits for a leader.
     select(Operation.WRITE);
     polls = disk == null && !options.containsKey(MACHINE);
     upkeep = disk == null ? null : new UpkeepCounter(members);
   }
 
+  private static Group group(Path directory, @Nullable String disk, Map<String, String> options)
+      throws IOException {
+    boolean byzantine = Boolean.parseBoolean(options.get(BYZANTINE));
+    int count = byzantine && options.containsKey(MACHINE) ? 4 : 3;
+    boolean unix = "unix".equals(options.get(SocketLogSubject.TRANSPORT));
+    byte[] key = new byte[32];
+    new SecureRandom().nextBytes(key);
+    String card = options.get(CARD);
+    GroupBuilder builder = Group.builder().key(key).set("directory", disk == null ? "none" : disk);
+    for (int p = 1; p <= count; p++) {
+      builder.member(
+          on(card, MemoryProcess.address(directory, unix, "replica-" + p)),
+          on(card, MemoryProcess.address(directory, unix, "memory-" + p)));
+    }
+    if (card != null) {
+      builder.set("transport", "rdma");
+    }
+    if (byzantine) {
+      TrialKeys.add(builder, count, key, directory.resolve("keys"));
+      builder.set("byzantine.lying-memories", count - 3);
+    }
+    return builder.build();
+  }
+
   @Override
   public boolean select(Operation operation) {
     int leader = Math.max(1, members.get(0).log().summary().join().leader());
-    entry = members.get(operation.isAtFollower() ? leader % MEMBERS : leader - 1);
+    entry = members.get(operation.isAtFollower() ? leader % members.size() : leader - 1);
     reads = operation.reads();
-    return true;
+    return client == null || !operation.isAtFollower(); // A client chooses its member.
   }
 
   @Override
@@ -163,7 +178,8 @@ public final class MembersSubject implements Subject {
     if (typed.isEmpty()) {
       return reads ? member.log().read(QUESTION) : member.log().append(Value.of(command));
     }
-    Replicated<MapService.State> service = typed.get(member.number() - 1);
+    ServiceAccess<MapService.State> service =
+        client != null ? client : typed.get(member.number() - 1);
     return reads ? map.get(service) : map.put(service, command.length);
   }
 
