@@ -436,7 +436,8 @@ public final class Replica
   /**
    * Keeps the entries in the ring at about this many bytes while this replica leads, to save heap
    * here and in the memories. The leader then follows large entries with empty ones. The bound is
-   * at least a thirty-second of a full ring; by default there is none.
+   * at least a thirty-second of a full ring; by default there is none. With forced writes and a
+   * small state, the ring takes an eighth in any case, or at least 8 KiB for each position.
    *
    * @throws IllegalArgumentException if the number is not positive
    */

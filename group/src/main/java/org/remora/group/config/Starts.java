@@ -372,7 +372,7 @@ public final class Starts {
             ? FileArchive.openOnlyCopy(store, file.forcesStores())
             : FileArchive.open(store, file.forcesStores());
     if (file.byzantine() == null) {
-      archive.preferSnapshots(8L << 20); // Fewer bytes cost less than a snapshot's four forces.
+      archive.preferSnapshots(3L << 20); // Less than a quarter of the ring of a small state.
     }
     return archive;
   }

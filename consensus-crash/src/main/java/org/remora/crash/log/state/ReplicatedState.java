@@ -321,7 +321,11 @@ public final class ReplicatedState implements StatePersister.Owner {
     }
     backlog.add(index, batch);
     keeper.decided(index, batch);
-    keeper.turns.announce();
+    if (pausedBytes() > 0) {
+      // The pause of a small state is short. An announcement would make all others spill their
+      // entries.
+      keeper.turns.announce();
+    }
     backlog.keepUp(batch.length());
   }
 

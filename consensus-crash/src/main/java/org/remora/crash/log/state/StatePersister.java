@@ -89,6 +89,9 @@ public final class StatePersister {
   /** The last entry of the newest snapshot in the archive; 0 for none. */
   private long snapshotAt;
 
+  /** The bytes of the state in that snapshot; while it is written, those of the one before it. */
+  private volatile long stateBytes;
+
   private boolean snapshotRequested;
 
   /** The operator's decision, until the archive gets a snapshot of the state that it leads to. */
@@ -126,7 +129,7 @@ public final class StatePersister {
               public void snapshot(long number, Iterator<Value> parts) {
                 if (resolution == null) {
                   snapshotAt = number;
-                  owner.recover(number, parts.next(), parts);
+                  owner.recover(number, parts.next(), measured(parts));
                 }
               }
 
@@ -273,6 +276,8 @@ public final class StatePersister {
       allowsDeferral = mayDefer;
       archive.allowDeferral(mayDefer);
     }
+    // Beside a forced write, empty entries cost little.
+    core.padding().follow(mayDefer ? stateBytes : -1);
     archive.append(index, record);
     snapshotIfDue();
     lookLater();
@@ -352,7 +357,7 @@ public final class StatePersister {
     }
     try {
       // The frame is encoded here, because only this thread may read the sessions.
-      Iterator<Value> parts = new Parts(owner.frame(), owner.capture());
+      Iterator<Value> parts = new Parts(owner.frame(), measured(owner.capture()));
       archive.snapshot(index, owner.pausedBytes() == 0 ? parts : cancelling(parts));
       lacksSnapshot = false;
       snapshotRequested = false;
@@ -365,6 +370,29 @@ public final class StatePersister {
       noSnapshotUntil = now + RETRY_NANOS;
       warnOfNoSnapshot(thrown);
     }
+  }
+
+  /** Sets {@link #stateBytes} when the last part is taken. */
+  private Iterator<Value> measured(Iterator<Value> parts) {
+    return new Iterator<>() {
+      private long bytes;
+
+      @Override
+      public boolean hasNext() {
+        boolean hasNext = parts.hasNext();
+        if (!hasNext) {
+          stateBytes = bytes;
+        }
+        return hasNext;
+      }
+
+      @Override
+      public Value next() {
+        Value part = parts.next();
+        bytes += part.length();
+        return part;
+      }
+    };
   }
 
   private void warnOfNoSnapshot(Throwable thrown) {
