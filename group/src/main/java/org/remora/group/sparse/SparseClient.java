@@ -38,6 +38,7 @@ import org.remora.socket.SocketGuest;
  */
 public final class SparseClient implements AutoCloseable {
   private static final long POLL_NANOS = 10_000_000;
+  private static final long CHANGE_TURN_NANOS = 15_000_000_000L;
 
   /** A question to all nodes has at most so many connections at a time. */
   private static final int WAVE = 1_000;
@@ -111,7 +112,9 @@ public final class SparseClient implements AutoCloseable {
       // Each node that is asked offers the plan to the whole cluster, so the next one is asked
       // late.
       ValueReader answer =
-          ask(PlanParts.Part.of(next, offset).put(call(Commands.CHANGE)), timeoutNanos / 4);
+          ask(
+              PlanParts.Part.of(next, offset).put(call(Commands.CHANGE)),
+              Math.min(timeoutNanos / 4, CHANGE_TURN_NANOS));
       if (!answer.isAtEnd()) {
         return Entry.take(answer);
       }
