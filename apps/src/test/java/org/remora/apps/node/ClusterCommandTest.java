@@ -159,6 +159,19 @@ class ClusterCommandTest {
     assertThat(files.read().generation()).isOne();
   }
 
+  /** A client tries only some of the nodes within its timeout. */
+  @Integration
+  @Test
+  void statusFindsTheOnlyRunningNodeOfManyThousands() throws Exception {
+    files = new Deployment(folder.resolve("large.json"));
+    assertThat(Ran.remora("plan --nodes 20000 --degree 4 --output " + files.plan()).code())
+        .isZero();
+    assertThat(Ran.remora("plan deploy " + files.plan() + " --listen unix:" + folder).code())
+        .isZero();
+    start(12_345);
+    assertThat(cluster("status --timeout 3").out()).contains("node 12345: CUT_OFF");
+  }
+
   @Integration
   @Test
   void theClusterGrowsAndShrinks() throws Exception {
