@@ -233,7 +233,9 @@ class ArchiveTest {
 
   @Test
   void theClassDataArchiveIsUsedOnlyWhileItFits() throws Exception {
-    String shared = "ClientCommand source: shared objects file";
+    // Under a path with a space, Java 17 archives only its own classes. Its default archive lacks
+    // this one.
+    String shared = "EventHelper source: shared objects file";
     String loaded = "REMORA_JAVA_OPTIONS=-Xlog:class+load remora client --help";
     assertThat(run("remora --version").err).isEmpty();
     assertThat(output(loaded)).contains(shared);

@@ -33,8 +33,9 @@ import org.remora.socket.Endpoint;
 import org.remora.tests.support.Integration;
 
 /**
- * Counts the costs of typed commands at three members with disks, in all their threads. Timers and
- * snapshots only add to a count, so the cheapest block of commands counts.
+ * Counts the costs of typed commands at three members with disks, in all their threads. The
+ * cheapest block of commands counts. Heartbeats and polls cost by time, so a slow block has a
+ * higher bound.
  */
 @Integration
 @Isolated
@@ -86,13 +87,13 @@ class CommandCostsTest {
 
   @Test
   void atTheLeader() throws Exception {
-    assertCosts(leader(), 32, 32, 20_000);
+    assertCosts(leader(), 28, 28, 20_000);
   }
 
   @Test
   void throughAClient() throws Exception {
     try (Client<State> client = group.client(SERVICE)) {
-      assertCosts(client, 44, 36, 30_000);
+      assertCosts(client, 36, 32, 30_000);
     }
   }
 
@@ -115,21 +116,32 @@ class CommandCostsTest {
 
   private static void assertCosts(
       ServiceAccess<State> access, int wakeUpsMax, int copiesMax, int bytesMax) throws Exception {
-    long wakeUps = each(access, 64, CommandCostsTest::wakeUps);
-    long bytes = each(access, 64, CommandCostsTest::allocated);
-    long copies = (each(access, 64 + 2_000, CommandCostsTest::allocated) - bytes) / 2_000;
-    System.out.println(wakeUps + " wake-ups, " + copies + " copies, " + bytes + " bytes");
-    assertThat(wakeUps).as("wake-ups").isBetween(1L, (long) wakeUpsMax);
-    assertThat(copies).as("copies of the value on the heap").isBetween(3L, (long) copiesMax);
-    assertThat(bytes).as("allocated bytes").isBetween(64L, (long) bytesMax);
+    Cost wakeUps = each(access, 64, CommandCostsTest::wakeUps);
+    Cost small = each(access, 64, CommandCostsTest::allocated);
+    Cost large = each(access, 64 + 2_000, CommandCostsTest::allocated);
+    System.out.printf(
+        "%d wake-ups, %d copies, %d bytes%n",
+        wakeUps.count, (large.count - small.count) / 2_000, small.count);
+    wakeUps.assertAtMost("wake-ups", wakeUpsMax, 8);
+    small.assertAtMost("allocated bytes", bytesMax, 4_000);
+    large.assertAtMost(
+        "allocated bytes with the copies of the value", bytesMax + copiesMax * 2_000L, 4_000);
+  }
+
+  /** The count for one command, and its time in whole milliseconds. */
+  private record Cost(long count, long millis) {
+    void assertAtMost(String name, long most, long perMillisecond) {
+      assertThat(count).as(name).isBetween(1L, most + millis * perMillisecond);
+    }
   }
 
   /** The counter has a number for each thread, because threads may end. */
-  private static long each(
+  private static Cost each(
       ServiceAccess<State> access, int bytes, Callable<Map<Long, Long>> counter) throws Exception {
     Put put = new Put("key", "v".repeat(bytes));
-    long least = Long.MAX_VALUE;
+    Cost least = new Cost(Long.MAX_VALUE, 0);
     for (int block = 0; block < 20; block++) {
+      long began = System.nanoTime();
       Map<Long, Long> before = counter.call();
       for (int i = 0; i < BLOCK; i++) {
         access.submit(put).get();
@@ -138,7 +150,9 @@ class CommandCostsTest {
           counter.call().entrySet().stream()
               .mapToLong(now -> Math.max(0, now.getValue() - before.getOrDefault(now.getKey(), 0L)))
               .sum();
-      least = Math.min(least, sum / BLOCK);
+      if (sum / BLOCK < least.count) {
+        least = new Cost(sum / BLOCK, (System.nanoTime() - began) / 1_000_000 / BLOCK);
+      }
     }
     return least;
   }
