@@ -101,7 +101,8 @@ class SparseOverRdmaTest {
       // Only 2 and 4 can vote for the new memory, and the majority needs it.
       nodes.running.get(3).stopProcess();
       nodes.stop(1, 5);
-      nodes.decide(DECISIONS, 2, 4);
+      // With a minority of the processes, the memories have room for at most 15 such values.
+      nodes.decide(Math.min(DECISIONS, 8), 2, 4);
       nodes.stop(3);
       nodes.start(1, 3, 5);
 
