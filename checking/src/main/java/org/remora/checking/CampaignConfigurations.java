@@ -16,7 +16,10 @@ public final class CampaignConfigurations {
     List<String> all = new ArrayList<>();
     if (smallest instanceof PbftAlgorithm) {
       // Without a size, the name means its log.
-      return List.of("--algorithm pbft --processes 4", "--algorithm pbft --processes 7");
+      return List.of(
+          "--algorithm pbft --processes 4",
+          "--algorithm pbft --processes 5",
+          "--algorithm pbft --processes 7");
     }
     // No options: any size, and any faults that are tolerated.
     all.add("");

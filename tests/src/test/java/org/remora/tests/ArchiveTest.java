@@ -44,6 +44,7 @@ class ArchiveTest {
   private static final String QUICK = "-XX:TieredStopAtLevel=1 -XX:-UsePerfData";
 
   @TempDir static Path installed;
+  private static Path archive;
   private static Path home;
   private static Path tools;
 
@@ -56,7 +57,7 @@ class ArchiveTest {
   @BeforeAll
   static void unpack() throws Exception {
     String name = "remora-" + Release.CURRENT.version();
-    Path archive = ROOT.resolve("apps/target/" + name + ".tar.gz");
+    archive = ROOT.resolve("apps/target/" + name + ".tar.gz");
     assertThat(archive).as("made by the phase 'package' of apps").exists();
     Path into = Files.createDirectory(installed.resolve("my programs"));
     ProcessBuilder tar = new ProcessBuilder("tar", "-xzf", archive.toString());
@@ -233,26 +234,28 @@ class ArchiveTest {
 
   @Test
   void theClassDataArchiveIsUsedOnlyWhileItFits() throws Exception {
-    // Under a path with a space, Java 17 archives only its own classes. Its default archive lacks
-    // this one.
-    String shared = "EventHelper source: shared objects file";
-    String loaded = "REMORA_JAVA_OPTIONS=-Xlog:class+load remora client --help";
-    assertThat(run("remora --version").err).isEmpty();
+    // Under a path with a space, Java 17 archives only its own classes.
+    Path plain = Files.createDirectory(work.resolve("plain"));
+    ProcessBuilder tar =
+        new ProcessBuilder("tar", "-xzf", archive.toString(), "--strip-components=1");
+    assertThat(Processes.start(tar.directory(plain.toFile())).waitFor()).isZero();
+    String shared = "ClientCommand source: shared objects file";
+    String loaded = "REMORA_JAVA_OPTIONS=-Xlog:class+load plain/bin/remora client --help";
+    assertThat(run("plain/bin/remora --version").err).isEmpty();
     assertThat(output(loaded)).contains(shared);
 
-    Files.setLastModifiedTime(home.resolve("remora-apps.jar"), FileTime.fromMillis(1_000_000));
-    assertThat(output("remora client --help")).startsWith("Usage:");
+    Files.setLastModifiedTime(plain.resolve("remora-apps.jar"), FileTime.fromMillis(1_000_000));
+    assertThat(output("plain/bin/remora client --help")).startsWith("Usage:");
     assertThat(output(loaded)).doesNotContain(shared);
-    output("remora --version");
+    output("plain/bin/remora --version");
     assertThat(output(loaded)).contains(shared);
 
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(home, "*.jsa")) {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(plain, "*.jsa")) {
       Path classes = files.iterator().next();
       byte[] whole = Files.readAllBytes(classes);
       Files.delete(classes);
       Files.write(classes, Arrays.copyOf(whole, whole.length / 2));
       assertThat(output(loaded)).doesNotContain(shared);
-      Files.write(classes, whole);
     }
   }
 
