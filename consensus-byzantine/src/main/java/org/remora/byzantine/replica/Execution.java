@@ -116,7 +116,7 @@ public final class Execution {
       signed.add(new TreeMap<>());
       told.add(new TreeMap<>());
     }
-    links = process.links(CHANNEL, Packet::notation);
+    links = process.links(CHANNEL, Execution::describe);
     transfer = new SnapshotTransfer(this);
   }
 
@@ -404,5 +404,21 @@ public final class Execution {
   private void fail(Throwable why) {
     stop();
     protocol.failed(why);
+  }
+
+  /** A message in a trace. */
+  private static String describe(Value bytes) {
+    Packet packet = Packet.decode(bytes);
+    return packet == null
+        ? Packet.notation(bytes)
+        : switch (packet.kind()) {
+          case CHECKPOINT -> "checkpoint";
+          case STABLE -> "stable checkpoint";
+          case WANT -> "asks for batches from " + packet.index();
+          case EXECUTED -> "executed " + packet.index();
+          case FETCH -> "asks for a part of a snapshot";
+          case CHUNK -> "part of a snapshot";
+          default -> Packet.notation(bytes);
+        };
   }
 }

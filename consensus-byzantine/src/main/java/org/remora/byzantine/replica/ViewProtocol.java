@@ -145,7 +145,7 @@ public abstract class ViewProtocol implements Execution.Protocol {
   private String describe(Value bytes) {
     Packet packet = Packet.decode(bytes);
     if (packet != null && (packet.kind() == REQUEST || packet.kind() == STATUS)) {
-      return packet.kind() == REQUEST ? "request" : "asks for view " + packet.view();
+      return packet.kind() == REQUEST ? "request" : "has view " + packet.view() + " begun?";
     } else if (packet == null || packet.kind() > kinds().size()) {
       return Packet.notation(bytes);
     }

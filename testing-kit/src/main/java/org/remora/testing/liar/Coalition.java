@@ -26,6 +26,8 @@ import org.remora.testing.Program;
  * So each side hears one consistent story from all liars.
  */
 public final class Coalition implements Network.Observer {
+  private static final int STORY_MESSAGES_MAX = 64;
+
   /** Liars reach each other faster than correct processes do. */
   private static final long WHISPER_NANOS = Clock.DELAY_NANOS / 10;
 
@@ -52,6 +54,8 @@ public final class Coalition implements Network.Observer {
   private final Map<Envelope, Queue<Route>> routes = new HashMap<>();
   private final List<Waiting> waiting = new ArrayList<>();
   private final Set<Integer> toldSides = new HashSet<>();
+  private final Set<Value> firstStory = new HashSet<>();
+  private int firstSide = -1;
 
   /** The input of each side's copies. */
   private final List<Value> claims = new ArrayList<>();
@@ -162,7 +166,7 @@ public final class Coalition implements Network.Observer {
       Route route = new Route(network.shared(liar, to), network.loses());
       Runnable departure =
           () -> {
-            told(from, to);
+            told(from, to, message);
             from.liar.transmit(to, channel, links, message);
           };
       Reordering order = from.liar.reordering;
@@ -178,9 +182,14 @@ public final class Coalition implements Network.Observer {
     }
   }
 
-  /** Marks the first message of each further story in the trace. */
-  private void told(Copy copy, int to) {
-    if (toldSides.add(copy.side) && toldSides.size() > 1) {
+  /** Marks in the trace where each further story departs from the first one. */
+  private void told(Copy copy, int to, Value message) {
+    firstSide = firstSide < 0 ? copy.side : firstSide;
+    if (copy.side == firstSide) {
+      if (firstStory.size() < STORY_MESSAGES_MAX) {
+        firstStory.add(message);
+      }
+    } else if (!firstStory.contains(message) && toldSides.add(copy.side)) {
       copy.liar.process.mark("lies: tells p" + to + " another story");
     }
   }
