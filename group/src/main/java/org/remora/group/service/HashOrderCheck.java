@@ -20,7 +20,7 @@ final class HashOrderCheck {
   private static final int STEPS_MAX = 2000;
 
   /** Each copy has other hash codes for its enum constants, and by chance another order. */
-  private static final int COPIES_WITH_ENUMS = 8;
+  private static final int COPIES_WITH_ENUMS = 16;
 
   private final Recording recording;
   private final Program program;
