@@ -160,7 +160,8 @@ class LargeClusterTest {
                   .index())
           .isEqualTo(2);
       assertThat(client.propose(Value.of("blue")).index()).isEqualTo(3);
-      assertThat(client.statuses()).hasSize(512);
+      // A node refuses calls while its process restarts for the new plan.
+      await("all statuses").within(TIMEOUT).until(() -> client.statuses().size() == 512);
     }
     assertThat(thirdDecisions()).containsExactly("blue");
     for (Jvm other : others) {
