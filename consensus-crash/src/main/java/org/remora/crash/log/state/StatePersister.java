@@ -89,7 +89,7 @@ public final class StatePersister {
   /** The last entry of the newest snapshot in the archive; 0 for none. */
   private long snapshotAt;
 
-  /** The bytes of the state in that snapshot; while it is written, those of the one before it. */
+  /** The size of the state in the last snapshot that was read or written to its end. */
   private volatile long stateBytes;
 
   private boolean snapshotRequested;
