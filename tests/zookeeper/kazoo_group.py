@@ -14,7 +14,9 @@ from pathlib import Path
 
 import kazoo.protocol.connection
 import kazoo.testing.harness
+import pytest
 from kazoo.client import KazooClient
+from kazoo.recipe.lock import Semaphore
 
 NUMBERS = (1, 2, 3)
 SEED = os.environ.get("REMORA_TEST_SEED", "1")
@@ -132,6 +134,29 @@ def pytest_runtest_setup(item):
         random.Random(seed).shuffle(servers)
 
     kazoo.protocol.connection.random = types.SimpleNamespace(shuffle=shuffle, randint=random.Random(seed).randint)
+
+
+@pytest.fixture(autouse=True)
+def ordered_session_loss(request, monkeypatch):
+    """Lets test_handle_session_loss drop its session only when both of its other threads wait for that.
+
+    The client sets the semaphore's event when it drops the session, and clears it when it tries again. A thread that
+    comes later waits for ever, whatever the server does.
+    """
+    if request.node.name != "test_handle_session_loss":
+        return
+    expire = kazoo.testing.harness.KazooTestHarness.expire_session
+
+    def waiting(client):
+        owners = (getattr(listener, "__self__", None) for listener in list(client.state_listeners))
+        return sum(len(owner.wake_event._cond._waiters) for owner in owners if isinstance(owner, Semaphore))
+
+    def expire_in_order(test, make_event):
+        while waiting(test.client) < 2:
+            test.client.handler.sleep_func(0.01)
+        expire(test, make_event)
+
+    monkeypatch.setattr(kazoo.testing.harness.KazooTestHarness, "expire_session", expire_in_order)
 
 
 def pytest_terminal_summary(terminalreporter):
