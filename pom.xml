@@ -86,6 +86,7 @@
     <test.options></test.options>
     <!-- For what hangs: a busy machine is many times slower than an idle one. -->
     <test.timeout>5 m</test.timeout>
+    <test.process.seconds>3000</test.process.seconds>
     <test.heap>1g</test.heap>
     <!-- The JVM's optimising compiler costs short runs more than it gains. -->
     <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm>
@@ -459,7 +460,7 @@
               <build.sizes>${test.sizes}</build.sizes>
             </systemPropertyVariables>
             <!-- The last resort, for what the time-outs of single tests do not reach (jqwik properties). -->
-            <forkedProcessTimeoutInSeconds>3000</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${test.process.seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
             <properties>
               <!-- A test in a thread of its own can be given up even when it spins. jqwik gets no database, so an
@@ -833,6 +834,7 @@
         <test.forks>2</test.forks>
         <test.tags.excluded>exhaustive,soft-roce</test.tags.excluded>
         <test.sizes></test.sizes>
+        <test.process.seconds>172800</test.process.seconds>
         <test.timeout>30 m</test.timeout>
         <test.jvm></test.jvm>
       </properties>
@@ -874,6 +876,31 @@
       <id>release</id>
       <build>
         <plugins>
+          <plugin>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>licence</id>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <phase>process-resources</phase>
+                <configuration>
+                  <!-- In META-INF itself are the files of the libraries that some jars contain. -->
+                  <outputDirectory>${project.build.outputDirectory}/META-INF/licenses/remora</outputDirectory>
+                  <resources>
+                    <resource>
+                      <directory>${maven.multiModuleProjectDirectory}</directory>
+                      <includes>
+                        <include>LICENSE</include>
+                        <include>NOTICE</include>
+                      </includes>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
             <executions>

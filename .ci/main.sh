@@ -143,7 +143,7 @@ sources() {
   { git diff --binary HEAD && git ls-files -oz --exclude-standard | xargs -0r sha256sum; } | sha256sum
 }
 
-# Runs the named parts, or all. Each runs once, with the fixed seed; nothing runs again because it failed. They run one
+# Runs the named parts, or all. Each runs once, and all but the campaign with the fixed seed. They run one
 # after another, because tests with real processes have time limits. Only $beside uses the time in which they wait.
 main() {
   if [ "${1:-}" = --inside ]; then

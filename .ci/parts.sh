@@ -54,6 +54,7 @@ part_default() {
 }
 
 part_lint() {
+  /usr/bin/python3 -m pyflakes .ci/site/{build,*.py} tests/browser/{run,site,*.py} tests/zookeeper/*.py
   # Without that property, -q would hide the compiler's warnings, which fail this build.
   ./mvnw -q -Dorg.slf4j.simpleLogger.log.org.apache.maven.plugin.compiler=warn -Plint,peers,outside verify
 }
@@ -128,13 +129,39 @@ part_fabric() {
   return "$status"
 }
 
+# Installs those of these Debian packages that the machine lacks.
+packages() {
+  dpkg -s "$@" >/dev/null 2>&1 && return
+  apt-get -qq update
+  apt-get -qq install -y --no-install-recommends "$@" </dev/null >/dev/null
+}
+
 # The page of a run, in Chromium.
 part_browser() {
-  if ! command -v chromedriver >/dev/null || ! /usr/bin/python3 -c 'import selenium' 2>/dev/null; then
-    apt-get -qq update
-    apt-get -qq install -y --no-install-recommends chromium chromium-driver python3-selenium </dev/null >/dev/null
-  fi
+  packages chromium chromium-driver python3-selenium
   tasks tests/browser/run
+}
+
+# The manual with the Javadoc: its links, and its searches in Chromium.
+part_site() {
+  packages python3-sphinx python3-myst-parser furo chromium chromium-driver python3-selenium
+  ./mvnw -q -DskipTests verify
+  .ci/site/build
+  tasks tests/browser/site
+}
+
+# Two builds of the release must give the same bytes.
+part_release() {
+  REMORA_SIGNING_KEY='' .ci/release "$out/first"
+  REMORA_SIGNING_KEY='' .ci/release "$out/second"
+  diff "$out"/{first,second}/SHA256SUMS
+  count 1 0 0
+}
+
+# The whole product, on seeds that no earlier run had.
+part_campaign() {
+  tests -Pcampaign verify -pl tests -am -Dtest='ProductCampaignTest#manySeeds' \
+    -Dremora.campaign.runs="${REMORA_CAMPAIGN_RUNS:-500}"
 }
 
 # The Helm chart, under a real API server.

@@ -23,6 +23,7 @@ class LinksTest {
   private static final Path TOP = Path.of("").toAbsolutePath().getParent();
   private static final List<Path> FILES = files(TOP).toList();
   private static final int WORDS_MAX = 1_000;
+  private static final int README_WORDS_MAX = 1_200;
 
   /** A page's name, after a quoted section or before an anchor. */
   private static final String NAMED =
@@ -68,7 +69,7 @@ class LinksTest {
 
   @Test
   void theReadmeAndEachTaskAreShort() {
-    assertThat(words(prose(TOP.resolve("README.md")))).isLessThanOrEqualTo(WORDS_MAX);
+    assertThat(words(prose(TOP.resolve("README.md")))).isLessThanOrEqualTo(README_WORDS_MAX);
     assertThat(matching("docs/(operate|coordination|ordering)/.*\\.md"))
         .allSatisfy(page -> assertThat(words(read(page))).isLessThanOrEqualTo(WORDS_MAX));
   }

@@ -21,6 +21,7 @@ class VersionTest {
 
   @Test
   void theManualNamesIt() {
+    assertThat(TOP.resolve("CHANGELOG.md")).content().contains("\n## " + VERSION + "\n");
     assertThat(TOP.resolve("README.md")).content().contains("This is " + VERSION + ".");
     assertThat(TOP.resolve("docs/UPGRADING.md")).content().contains("This is " + VERSION + ".");
     assertThat(TOP.resolve("docs/LOG.md")).content().contains("remora-bom:" + VERSION + "`");
