@@ -144,7 +144,7 @@ part_browser() {
 
 # The manual with the Javadoc: its links, and its searches in Chromium.
 part_site() {
-  packages python3-sphinx python3-myst-parser furo chromium chromium-driver python3-selenium
+  packages python3-sphinx python3-myst-parser python3-sphinx-rtd-theme chromium chromium-driver python3-selenium
   ./mvnw -q -DskipTests verify
   .ci/site/build
   tasks tests/browser/site

@@ -13,7 +13,8 @@ myst_heading_anchors = 6
 highlight_language = "text"
 smartquotes = False  # It would turn the hyphens of an option into a dash.
 suppress_warnings = ["misc.highlighting_failure"]  # Examples leave out parts by "…".
-html_theme = "furo"
+html_theme = "sphinx_rtd_theme"
+html_static_path = html_css_files = ["wide.css"]
 html_copy_source = html_show_copyright = html_use_index = False
 
 
