@@ -54,7 +54,7 @@ public final class Decisions implements AutoCloseable {
 
   /**
    * The bytes of entries in the crash log's ring. Forgotten decisions stay there until they are
-   * overwritten. A full ring would take 128 MiB of each heap, and eight times that in each journal.
+   * overwritten. A ring with the usual bounds would take 16 to 128 MiB of each heap.
    */
   private static final long RING_BYTES = 4 << 20;
 
