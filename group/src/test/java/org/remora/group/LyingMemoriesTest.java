@@ -38,7 +38,7 @@ class LyingMemoriesTest {
     assertThat(group("abc", "abcd").lyingMemories(1).build().trusts())
         .isEqualTo("no single machine: 1 of 3 replicas and 1 of 4 memories may lie");
     assertThat(group("aac", "abdD").lyingMemories(1).build().trusts())
-        .endsWith("more than that run on a.invalid and d.invalid");
+        .endsWith("it trusts a.invalid and d.invalid, where more of them run");
   }
 
   @Test

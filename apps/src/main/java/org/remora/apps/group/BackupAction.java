@@ -110,6 +110,7 @@ final class BackupAction implements Callable<Integer> {
       }
       throw new AdminException(
           e.getMessage()
+              + GroupStatus.closedPorts(group)
               + (group.toleratesLies() || fromSurvivor
                   ? ". If the memories are lost, stop the replicas and add --from-stores"
                   : ". If the majority is lost, add --from-survivor or --from-stores"));
@@ -135,15 +136,15 @@ final class BackupAction implements Callable<Integer> {
     try (OutputStream out = Files.newOutputStream(to)) {
       offline = OfflineBackup.write(group, machine, named, out);
     } catch (GroupException e) {
-      throw mayBeOwnProgram(group)
+      throw isStore()
           ? new BadInputException(
               e.getMessage()
                   + ". These must be stores of the key-value store: for a program of your own, call OfflineBackup.write")
           : e;
     }
-    // The store skips the commands of another program, so its state would be empty.
-    if (mayBeOwnProgram(group)
-        && KeyValueStore.Summary.decode(machine.query(Value.BOTTOM)).isNew()) {
+    // The store skips the commands of another program, so its state would be empty. Such a
+    // program has stores without an admin port too.
+    if (isStore() && KeyValueStore.Summary.decode(machine.query(Value.BOTTOM)).isNew()) {
       throw new BadInputException(
           "--from-stores: the stores have no command of the key-value store. For a program of your own, call OfflineBackup.write with its state machine");
     }

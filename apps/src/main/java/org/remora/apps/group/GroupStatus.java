@@ -44,11 +44,18 @@ record GroupStatus(
     Optional<Confirmed> confirmed = mayLie ? Confirmed.by(statuses, removed) : Optional.empty();
     Optional<String> lack = Optional.empty();
     if (statuses.stream().allMatch(Optional::isEmpty)) {
-      lack = Optional.of("no replica answers");
+      lack = Optional.of("no replica answers" + closedPorts(group));
     } else if (mayLie && confirmed.isEmpty()) {
       lack = Optional.of("too few replicas answer: all of them could be Byzantine");
     }
     return new GroupStatus(group, all, confirmed, Confirmed.liars(statuses, removed), lack);
+  }
+
+  /** A further sentence for a group that does not answer, if its file may be the cause. */
+  static String closedPorts(Group group) {
+    return BackupAction.isStore(group) && !group.opensAdmin()
+        ? ". A member in your own program answers only with 'open-admin: true', from release 0.5 on"
+        : "";
   }
 
   private static String noAnswer(int replica, String why) {

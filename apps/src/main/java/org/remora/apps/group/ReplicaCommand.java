@@ -111,6 +111,8 @@ public final class ReplicaCommand implements Callable<Integer> {
     StoreService store = new StoreService(file, number, restore, spec.commandLine().getErr());
     if (liar != null) {
       member.liar(Names.of(liar), store::machine);
+      Hosting.say(
+          spec.commandLine().getErr(), "replica " + number + " lies on purpose: " + Names.of(liar));
     }
     try {
       ServiceHost host = ServiceHost.start(restore == null ? member : member.forRestore(), store);

@@ -418,9 +418,21 @@ class EmbeddedMemberTest {
   }
 
   @Test
-  void theStoresOfAProgramGiveNoEmptyBackupOfTheKeyValueStore() throws Exception {
+  void theStatusOfAnEarlierGroupNamesTheSettingForItsPorts() throws Exception {
+    init("--members 1");
+    own(asOfEarlierReleases().member(1).start(COUNTER)).awaitReady(WAIT);
+    assertThat(Ran.remora("client --group " + file() + " --patience 1 status").err())
+        .contains("no replica answers", "open-admin: true");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theStoresOfAProgramGiveNoEmptyBackupOfTheKeyValueStore(boolean isEarlier) throws Exception {
+    Group group = init("--members 1");
     try (Member member =
-        init("--members 1").member(1).start(new DigestMachine(new Digest(), List.of()))) {
+        (isEarlier ? asOfEarlierReleases() : group)
+            .member(1)
+            .start(new DigestMachine(new Digest(), List.of()))) {
       member.log().append(Value.of("a command of the program")).get();
     }
     Path backup = directory.resolve("backup");

@@ -57,8 +57,9 @@ public record Trust(
         ? "no single machine: " + bounds
         : "no single member: "
             + bounds
-            + "; but more than that run on "
-            + String.join(" and ", crowded);
+            + "; but it trusts "
+            + String.join(" and ", crowded)
+            + ", where more of them run";
   }
 
   /** The hosts with more replicas or memories than may lie. Each of them can fork the log. */

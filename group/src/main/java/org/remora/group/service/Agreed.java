@@ -58,7 +58,7 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
               + change.get()
               + ", but has the group's version "
               + frame.version
-              + ": upgrade this member, or declare the change with Service.version");
+              + ": declare the change with Service.version. If the group has a newer program, upgrade this member");
     }
     Optional<String> aliasing = schema.aliasing(shape);
     if (aliasing.isPresent()) {

@@ -80,7 +80,7 @@ public final class SnapshotCodec {
     int holds = reader.takeByte();
     if (holds > 31) {
       throw new MalformedValueException(
-          "the snapshot was written by a newer release, and has parts that this one cannot read");
+          "a snapshot of a newer release, with parts that this one cannot read");
     }
     if ((holds & 1) != 0) {
       sessions.decodeFrom(reader);

@@ -162,7 +162,7 @@ public final class UserMachine {
       core.leave(
           "the state machine's restore() threw "
               + Thrown.text(thrown)
-              + " for the snapshot taken at log index "
+              + ". The snapshot is that of entry "
               + index,
           thrown);
       return false;
