@@ -349,6 +349,9 @@ public final class BenchCommand implements Callable<Integer> {
         }
       }
     }
+    if (durable && !against.isEmpty()) {
+      contenders.add(Contender.durableFloor());
+    }
     return contenders;
   }
 

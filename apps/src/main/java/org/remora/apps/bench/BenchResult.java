@@ -2,6 +2,7 @@ package org.remora.apps.bench;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -40,8 +41,14 @@ final class BenchResult {
    * @param median the median of each figure over the successful rounds
    * @param p50Min the lowest median latency of a round
    * @param p50Max the highest
+   * @param perSecond the throughputs of the rounds
    */
-  private record Row(Contender contender, Measurement median, double p50Min, double p50Max) {}
+  private record Row(
+      Contender contender,
+      Measurement median,
+      double p50Min,
+      double p50Max,
+      DoubleSummaryStatistics perSecond) {}
 
   /** Creates the result from the runs of each contender, in the same order. */
   BenchResult(List<Contender> contenders, List<List<Run>> runs) {
@@ -108,7 +115,8 @@ final class BenchResult {
             new Upkeep(
                 (long) median(rounds, round -> round.upkeep().compactions()),
                 (long) median(rounds, round -> round.upkeep().snapshots())));
-    return new Row(contender, median, p50[0], p50[p50.length - 1]);
+    var perSecond = rounds.stream().mapToDouble(Measurement::perSecond).summaryStatistics();
+    return new Row(contender, median, p50[0], p50[p50.length - 1], perSecond);
   }
 
   private static <T> double median(List<T> rounds, ToDoubleFunction<T> figure) {
@@ -240,6 +248,8 @@ final class BenchResult {
             generator.writeNumberField("p999Micros", row.median.p999());
             generator.writeNumberField("maxMicros", row.median.max());
             generator.writeNumberField("perSecond", row.median.perSecond());
+            generator.writeNumberField("perSecondMin", row.perSecond.getMin());
+            generator.writeNumberField("perSecondMax", row.perSecond.getMax());
             generator.writeNumberField("failed", row.median.failed());
             generator.writeNumberField("diskBytesPerCommand", row.median.diskBytes());
             generator.writeNumberField("residentBytes", row.median.residentBytes());
