@@ -53,7 +53,9 @@ build() {
   shift 2
   # SANITIZE=address,undefined builds with sanitizers; their symbols are resolved when the libraries are loaded.
   if [ -n "${SANITIZE:-}" ]; then defs=; else defs=-Wl,-z,defs; fi
+  # The debug information names no folder of this build, so that another build gives the same bytes.
   "$cc" -std=c11 -D_GNU_SOURCE -O2 -g -fPIC -shared -fvisibility=hidden \
+    -ffile-prefix-map="$PWD"=. -ffile-prefix-map="$here"=. -ffile-prefix-map="$java"=jdk \
     -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wformat=2 -Werror \
     -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fstack-clash-protection -fno-strict-aliasing \
     ${SANITIZE:+-fsanitize=$SANITIZE -fno-omit-frame-pointer} \
