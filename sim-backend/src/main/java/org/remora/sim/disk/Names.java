@@ -76,6 +76,21 @@ final class Names {
     unforced.add(change);
   }
 
+  /**
+   * Removes a name. A new file that is deleted while it is empty returns empty, if a power cut
+   * undoes that. It is a temporary file, whose later contents would otherwise stay on the heap
+   * until its directory is forced.
+   */
+  void delete(Inode file, Entry entry) {
+    move(file, entry, null);
+    if (!file.isDirectory
+        && file.data.size() == 0
+        && unforced.contains(new Change(file, null, entry))) {
+      Inode empty = new Inode(file.number, false, new Sectors());
+      unforced.replaceAll(each -> each.file == file ? new Change(empty, each.from, each.to) : each);
+    }
+  }
+
   /** Forces the changes in a directory, and the earlier changes of the names that they involve. */
   void force(Inode directory) {
     Set<Entry> involved = new HashSet<>();

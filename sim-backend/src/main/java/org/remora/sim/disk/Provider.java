@@ -185,7 +185,7 @@ final class Provider extends FileSystemProvider {
       if (!find(path).entries.isEmpty()) {
         throw new DirectoryNotEmptyException(path.toString());
       }
-      mount(path).disk().names.move(find(path), entry(path), null);
+      mount(path).disk().names.delete(find(path), entry(path));
     }
   }
 
