@@ -11,12 +11,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.memory.release.Release;
+import org.remora.tests.support.Nightly;
 import org.remora.tests.support.SoftRoce;
 
 /**
  * An {@link ArchiveGroup} loses no answered command through an operator's tasks, on both logs. It
  * has the default sizes, and longer timeouts for the emulated machine.
  */
+@Nightly
 @SoftRoce
 @Timeout(value = 40, unit = TimeUnit.MINUTES) // Beside the load, one start takes three minutes.
 class ArchiveOverRdmaTest {
