@@ -110,6 +110,19 @@ class BatchTest {
   }
 
   @Test
+  void commandsThatWaitForTheirOrderShareARequest() {
+    ByzantineClient client = scene.client(1, 1);
+    client.keepOrder();
+    List<String> sent = IntStream.range(0, 100).mapToObj(number -> "c" + number).toList();
+    for (String command : sent) {
+      client.append(Value.of(command));
+      scene.pass(1);
+    }
+    scene.pass(30); // A request for each command would take hundreds of delays.
+    assertThat(scene.journals.get(0).applied).isEqualTo(sent);
+  }
+
+  @Test
   void aCommandOfAReplicaIsNoBatch() {
     scene.await(scene.replicas.get(0).append(commands(1, 3).command()));
     assertThat(scene.journals.get(0).applied).hasSize(1);

@@ -92,6 +92,9 @@ public final class Exchanges {
 
   private int underWay;
 
+  /** The new ordered calls behind those. They will share requests, also if their turns differ. */
+  private final List<Call> gathered = new ArrayList<>(0);
+
   /** The calls of this turn, which are not signed yet. */
   private final List<Call> unsigned = new ArrayList<>();
 
@@ -162,6 +165,11 @@ public final class Exchanges {
         new Exchange(batch).begin();
       }
     }
+    if (underWay == 0 && !gathered.isEmpty()) {
+      // Safety: none of these was ever signed, so no replica knows them as another batch.
+      send(gathered, together);
+      gathered.clear();
+    }
   }
 
   private void begin(List<Call> batch) {
@@ -180,7 +188,12 @@ public final class Exchanges {
       (call.number == 0 ? questions : ordered).add(call);
     }
     unsigned.clear();
-    send(ordered, together);
+    if (keepsOrder) {
+      gathered.addAll(ordered);
+      sendHeld();
+    } else {
+      send(ordered, together);
+    }
     send(questions, keepsOrder ? questionsTogether : together);
   }
 
@@ -435,7 +448,7 @@ public final class Exchanges {
         }
         openBytes -= request.length();
         cancel();
-        if (ordered && --underWay == 0 && !held.isEmpty()) {
+        if (ordered && --underWay == 0 && !(held.isEmpty() && gathered.isEmpty())) {
           var unused = clock.after(0, Exchanges.this::sendHeld);
         }
       }
