@@ -65,6 +65,14 @@ class BenchResultTest {
   }
 
   @Test
+  void theThroughputHasTheRangeOfItsRounds() {
+    Measurement slow = new Measurement(writes(1), 5, 40, 90, 200, 900, 0, 0, 0, Upkeep.UNKNOWN);
+
+    assertThat(beside(round(ONE), round(slow), round(ONE)).json())
+        .contains("\"perSecond\":20000.0,\"perSecondMin\":5.0,\"perSecondMax\":20000.0");
+  }
+
+  @Test
   void compactionsAndSnapshotsAreShownWhereTheyWereCounted() {
     BenchResult result = beside(round(ONE));
 

@@ -81,6 +81,15 @@ final class SimDiskTest {
   }
 
   @Test
+  void aTemporaryFileReturnsOnlyEmpty() throws IOException {
+    FileChannel temporary = open("t", WRITE);
+    Files.delete(disk.path("t"));
+    temporary.write(sectors("a"));
+    assertThat(temporary.size()).isEqualTo(512);
+    assertThat(outcomes()).containsOnly("", "/t=");
+  }
+
+  @Test
   void aNewDirectoryNeedsItsParentForced() throws IOException {
     Files.createFile(Files.createDirectories(disk.path("/d")).resolve("f"));
     FileChannel.open(disk.path("d")).force(true);
