@@ -12,14 +12,15 @@ public interface Reconfigurable {
   /**
    * Changes the membership, one replica or memory at a time. A replica that is added must be
    * running. One that is removed may be closed afterwards, and must not restart under its number
-   * unless it is added again. A new member can be added only at a replica that knows its address. A
-   * process that has no place in the log yet gets one first, as by {@link #resize}.
+   * unless it is added again. Replicas of release 0.1 cannot read a change: upgrade them first. A
+   * new member can be added only at a replica that knows its address. A process that has no place
+   * in the log yet gets one first, as by {@link #resize}.
    *
    * <p>The replica first asks the members that would remain. It refuses the change unless a
    * majority of these memories, or one of these replicas, answers within 20 {@code silenceNanos}.
-   * The changes of one replica are checked in turn; those that two replicas make at once are not
-   * checked together. A memory that is added counts only once the leader has filled it ({@link
-   * Configuration#deciding}).
+   * The changes of one replica are checked in turn. A change is checked again if one of another
+   * replica comes first, unless commands are limited to less than 13 bytes. A memory that is added
+   * counts only once the leader has filled it ({@link Configuration#deciding}).
    *
    * @return whether anything changed; completes as {@link Log#append} does, or exceptionally with
    *     an {@link IllegalArgumentException} that gives the reason for a refusal
@@ -29,7 +30,6 @@ public interface Reconfigurable {
   /**
    * As {@link #change(Configuration.Change)}, but without effect if any change of the members has
    * come after {@code expected}. So a change that reaches the log late cannot undo a later one.
-   * Replicas of release 0.1 cannot read this command: upgrade all of them first.
    *
    * @param expected a result of {@link #members}
    */

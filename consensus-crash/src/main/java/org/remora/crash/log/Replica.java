@@ -167,17 +167,17 @@ public final class Replica
     if (Membership.addsUnknown(change, process.processes(), process.memories())) {
       return CompletableFuture.completedFuture(false);
     }
-    Value command = request.encode();
-    Arguments.checkCommand(command, commandBytes());
-    int place = change.kind() == Configuration.Change.Kind.ADD_REPLICA ? change.number() : 1;
-    return this.<Value>ask(
-            result -> {
-              Runnable append =
-                  () -> core.requests.appends().append(Command.Kind.CONFIGURE, command, result);
-              core.guard.check(
-                  request, result, () -> core.resizing.makeRoomFor(place, result, append));
-            })
+    Arguments.checkCommand(request.encode(), commandBytes());
+    return this.<Value>ask(result -> core.guard.check(request, result, this::appendChange))
         .thenApply(value -> value.word() == 1);
+  }
+
+  private void appendChange(Membership.Request request, CompletableFuture<Value> result) {
+    Change change = request.change();
+    core.resizing.makeRoomFor(
+        change.kind() == Change.Kind.ADD_REPLICA ? change.number() : 1,
+        result,
+        () -> core.requests.appends().append(Command.Kind.CONFIGURE, request.encode(), result));
   }
 
   @Override

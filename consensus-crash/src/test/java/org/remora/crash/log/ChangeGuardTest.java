@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.Configuration.Change;
 import org.remora.crash.log.Configuration.Change.Kind;
 import org.remora.memory.ProcessSet;
@@ -80,6 +82,27 @@ class ChangeGuardTest {
     CompletableFuture<Boolean> second = change(log, 2, Kind.REMOVE_MEMORY, 2);
     assertThat(log.await(first)).isTrue();
     assertThatThrownBy(() -> log.await(second)).hasMessageContaining("cannot remove memory 2");
+    assertThat(answers(log, 2)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aChangeIsCheckedAgainAfterOneAtAnotherReplica(boolean isOneDead) {
+    LogWorld log = log(4, null);
+
+    if (isOneDead) {
+      log.world.crashMemory(4);
+    }
+    CompletableFuture<Boolean> first = change(log, 1, Kind.REMOVE_MEMORY, 1);
+    CompletableFuture<Boolean> second = change(log, 2, Kind.REMOVE_MEMORY, 2);
+
+    assertThat(log.await(first)).isTrue();
+    if (isOneDead) {
+      assertThatThrownBy(() -> log.await(second)).hasMessageContaining("cannot remove memory 2");
+    } else {
+      assertThat(log.await(second)).isTrue();
+      assertThat(deciding(log)).isEqualTo(ProcessSet.of(3, 4));
+    }
     assertThat(answers(log, 2)).isTrue();
   }
 

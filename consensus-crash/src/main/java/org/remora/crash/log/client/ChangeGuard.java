@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.Configuration.Change;
@@ -26,6 +27,10 @@ import org.remora.memory.Value;
  * as soon as a majority of these memories, or one of these replicas, has answered. If entries must
  * be {@linkplain LogContext#isKeptByMajority kept by a majority} of the replicas, so many must
  * answer. Only progress depends on this check: a member may still fail a moment later.
+ *
+ * <p>Two changes at different replicas can each pass, and together take away the majority. So an
+ * entry has an effect only on the members that were checked. If they have changed meanwhile, the
+ * check begins again.
  */
 public final class ChangeGuard {
   /** How often the members are asked, once in each {@code silenceNanos}. */
@@ -37,6 +42,7 @@ public final class ChangeGuard {
   private final LogContext core;
   private final Requests requests;
   private final Memories memories;
+
   private final Queue<Check> checks = new ArrayDeque<>();
 
   /** A guard without pending changes. */
@@ -47,17 +53,21 @@ public final class ChangeGuard {
   }
 
   /**
-   * Runs {@code append} if the change passes, which must then complete {@code result}. Otherwise
-   * {@code result} fails, after a refusal with an {@link IllegalArgumentException}.
+   * Calls {@code append} if the change passes, possibly several times. It must append the request
+   * that it is given, and complete the future with its result. Otherwise {@code result} fails,
+   * after a refusal with an {@link IllegalArgumentException}.
    */
-  public void check(Membership.Request request, CompletableFuture<Value> result, Runnable append) {
+  public void check(
+      Membership.Request request,
+      CompletableFuture<Value> result,
+      BiConsumer<Membership.Request, CompletableFuture<Value>> append) {
     enqueue(new Check(request, result, append, false));
   }
 
   /** As {@link #check}, for a member that is away for a while, and still counts in the majority. */
   public void checkAbsence(Change change, CompletableFuture<Value> result, Runnable append) {
-    enqueue(
-        new Check(new Membership.Request(change, Membership.Request.ANY), result, append, true));
+    Membership.Request removal = new Membership.Request(change, Membership.Request.ANY);
+    enqueue(new Check(removal, result, (request, same) -> append.run(), true));
   }
 
   private void enqueue(Check check) {
@@ -99,7 +109,7 @@ public final class ChangeGuard {
     private final Membership.Request request;
     private final Change change;
     private final CompletableFuture<Value> result;
-    private final Runnable append;
+    private final BiConsumer<Membership.Request, CompletableFuture<Value>> append;
     private final boolean adds;
     private final boolean ofReplica;
     private final boolean isAbsence;
@@ -114,7 +124,7 @@ public final class ChangeGuard {
     Check(
         Membership.Request request,
         CompletableFuture<Value> result,
-        Runnable append,
+        BiConsumer<Membership.Request, CompletableFuture<Value>> append,
         boolean isAbsence) {
       this.isAbsence = isAbsence;
       this.request = request;
@@ -133,11 +143,12 @@ public final class ChangeGuard {
       if ((adds && ofReplica && !core.isKeptByMajority())
           || change.number() < 1
           || !core.rules().guardsChanges()) {
-        append.run();
+        append.accept(request, result);
         return;
       }
       question = QUESTIONS + core.process().nonceBelow(StatusProbe.FAR / 4);
-      live = ofReplica ? ProcessSet.of(core.process().self()) : live;
+      passed = false;
+      live = ofReplica ? ProcessSet.of(core.process().self()) : ProcessSet.none();
       CompletableFuture<Long> current = new CompletableFuture<>();
       requests.reads().confirm(current);
       var unused =
@@ -192,9 +203,31 @@ public final class ChangeGuard {
         if (timer != null) {
           timer.cancel();
         }
-        append.run();
+        appendChecked();
       }
       return passed || result.isDone();
+    }
+
+    private void appendChecked() {
+      Membership.Request checked = new Membership.Request(change, core.configuration().index());
+      boolean fits = checked.encode().length() <= core.settings().commandBytes();
+      if (isAbsence || request.expected() != Membership.Request.ANY || !fits) {
+        append.accept(request, result);
+        return;
+      }
+      CompletableFuture<Value> attempt = new CompletableFuture<>();
+      append.accept(checked, attempt);
+      var unused =
+          attempt.whenComplete(
+              (changed, failure) -> {
+                if (failure != null) {
+                  result.completeExceptionally(failure);
+                } else if (changed.word() == 0 && !checked.appliesTo(core.configuration())) {
+                  core.process().execute(this::begin);
+                } else {
+                  result.complete(changed);
+                }
+              });
     }
 
     /** Whether the log will answer that nothing has changed. */
