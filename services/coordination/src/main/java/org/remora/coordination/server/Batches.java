@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.coordination.state.Answer;
 import org.remora.coordination.state.Batch;
@@ -49,18 +50,15 @@ final class Batches {
   /** About how large a batch may be, unless a single command is larger. */
   private static final int BATCH_BYTES_MAX = 1 << 20;
 
-  /** A batch waits for more writes as long as the last one took, but at most this long. */
-  private static final long GATHER_NANOS_MAX = 10_000_000;
-
   private record Waiting(Command command, Consumer<Answer> receiver) {}
 
   private final ProcessContext process;
   private final Log replica;
   private final LongSupplier wallClock;
   private final GroupClock clock;
-
-  /** Only the Byzantine log waits: there each batch costs signatures and forced writes. */
   private final BatchWait wait;
+  private long gatherNanosMax;
+  private LongUnaryOperator dating = LongUnaryOperator.identity();
 
   private long run;
   private final Deque<Waiting> waiting = new ArrayDeque<>();
@@ -71,6 +69,9 @@ final class Batches {
 
   /** How many of them have got their answers. */
   private int answered;
+
+  /** How many of them come from clients. */
+  private int sentWrites;
 
   private boolean underWay;
 
@@ -106,6 +107,18 @@ final class Batches {
 
   GroupClock clock() {
     return clock;
+  }
+
+  /**
+   * Sets the function from this server's clock to the time of a batch. By default both are equal.
+   */
+  void dateBy(LongUnaryOperator time) {
+    dating = time;
+  }
+
+  /** Lets a batch wait for more writes as long as the last one took, but at most this long. */
+  void gatherFor(long nanosMax) {
+    gatherNanosMax = nanosMax;
   }
 
   /** A batch of any server is about to take effect. */
@@ -222,16 +235,18 @@ final class Batches {
     wait.sent();
     sent = new ArrayList<>();
     answered = 0;
+    sentWrites = 0;
     int bytes = 0;
     do {
       Waiting next = waiting.remove();
       sent.add(next);
+      sentWrites += next.command instanceof Command.Request ? 1 : 0;
       bytes += sizeOf(next.command);
       waitingBytes -= OVERHEAD_BYTES + sizeOf(next.command);
     } while (hasNext() && bytes + sizeOf(waiting.element().command) < batchBytes);
     long own = millis();
     Batch batch =
-        new Batch(run, clock.forChanges(own), sent.stream().map(Waiting::command).toList())
+        new Batch(run, dating.applyAsLong(own), sent.stream().map(Waiting::command).toList())
             .withReading(own);
     underWay = true;
     since = process.clock().now();
@@ -296,13 +311,9 @@ final class Batches {
     // Answers are missing if a snapshot has skipped the batch, or if a late fragment of this
     // server's previous run has displaced it.
     boolean isLost = cause != null || answered < sent.size();
-    if (replica.toleratesLies()) {
-      long writes = sent.stream().filter(each -> each.command instanceof Command.Request).count();
-      long now = process.clock().now();
-      wait.expect((int) writes + waiting.size(), now + Math.min(now - since, GATHER_NANOS_MAX));
-    }
     appended++;
     endedAt = process.clock().now();
+    wait.expect(sentWrites + waiting.size(), endedAt + Math.min(endedAt - since, gatherNanosMax));
     underWay = false;
     sent = List.of();
     if (isLost) {

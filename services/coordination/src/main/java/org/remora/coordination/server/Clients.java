@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.remora.coordination.state.Answer;
 import org.remora.coordination.state.Batch;
@@ -19,7 +20,6 @@ import org.remora.coordination.tree.Change;
 import org.remora.coordination.wire.Identity;
 import org.remora.log.Log;
 import org.remora.log.Origin;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.PortBudget;
@@ -53,6 +53,7 @@ final class Clients implements StateObserver {
   private volatile boolean cutOff;
   private String closedWhy = "";
   private long closedAt;
+  private IntPredicate lease = timeoutMillis -> true;
   private final Origin self;
   private final EarlierReleases earlier;
   private final Passwords passwords;
@@ -74,12 +75,7 @@ final class Clients implements StateObserver {
   /** Clients whose next request must wait until there is room for it in {@link Batches}. */
   private final Set<Client> held = new LinkedHashSet<>();
 
-  Clients(
-      ProcessContext process,
-      Log log,
-      ReplicatedState state,
-      Batches batches,
-      ServerSettings settings) {
+  Clients(Log log, ReplicatedState state, Batches batches, ServerSettings settings) {
     budget =
         new Budget(
             new PortBudget(Integer.MAX_VALUE),
@@ -87,7 +83,7 @@ final class Clients implements StateObserver {
             settings.requestBytesMax(),
             Platform.current()::nanoTime);
     self = log.origin();
-    earlier = new EarlierReleases(process, log, state, batches);
+    earlier = new EarlierReleases(log, state, batches);
     passwords = new Passwords(state, earlier);
     reconfiguration = new Reconfiguration(log, settings, state, batches);
     this.state = state;
@@ -192,8 +188,12 @@ final class Clients implements StateObserver {
 
   /** Whether the replicas cannot expire a session with this time-out soon: {@link Rule#LEASE}. */
   boolean hasLease(int timeoutMillis) {
-    return !state.trust().needs(Rule.LEASE)
-        || batches.unconfirmedNanos() < 2_000_000L * timeoutMillis / 3;
+    return lease.test(timeoutMillis);
+  }
+
+  /** Sets the condition of {@link #hasLease}. Without one, a lease never ends. */
+  void limitLeases(IntPredicate condition) {
+    lease = condition;
   }
 
   /** Closes the connections whose sessions the replicas may expire soon. */

@@ -7,7 +7,6 @@ import org.remora.coordination.state.Fragment;
 import org.remora.coordination.state.ReplicatedState;
 import org.remora.crash.log.Reconfigurable;
 import org.remora.log.Log;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -27,16 +26,20 @@ final class EarlierReleases {
   private final Batches batches;
 
   /** Whether the group may have servers of an earlier release. */
-  private final boolean needsNotes;
+  private boolean needsNotes;
 
   private final List<Runnable> waiting = new ArrayList<>();
   private boolean isReady;
 
-  EarlierReleases(ProcessContext process, Log log, ReplicatedState state, Batches batches) {
+  EarlierReleases(Log log, ReplicatedState state, Batches batches) {
     this.log = log;
     this.state = state;
     this.batches = batches;
-    needsNotes = !log.toleratesLies() && process.processes() > 1;
+  }
+
+  /** Declares that the group may have such servers. Call it before {@link #start}. */
+  void requireNotes() {
+    needsNotes = true;
   }
 
   /** Leaves the note of this server. Its answer also shows that the local state is current. */

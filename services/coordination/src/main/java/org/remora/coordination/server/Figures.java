@@ -14,7 +14,6 @@ import org.remora.coordination.tree.Node;
 import org.remora.crash.log.DetailedStatus;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.log.Log;
-import org.remora.log.Origin;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.platform.Platform;
 
@@ -28,6 +27,9 @@ final class Figures {
    * requests are supported.
    */
   static final String VERSION = "3.9.5-remora, built on 2026-01-01 00:00 UTC";
+
+  /** The mode of a single server. */
+  static final String STANDALONE = "standalone";
 
   private final ProcessContext process;
   private final Log log;
@@ -48,15 +50,12 @@ final class Figures {
   }
 
   boolean isAlone() {
-    return process.processes() == 1 && !log.toleratesLies();
+    return mode().equals(STANDALONE);
   }
 
   /** The role of this server. Called on the event loop. */
   String mode() {
-    if (log.origin().kind() == Origin.Kind.CLIENT) {
-      return "observer";
-    }
-    return isAlone() ? "standalone" : tracker.leads() ? "leader" : "follower";
+    return tracker.mode();
   }
 
   long uptimeMillis() {

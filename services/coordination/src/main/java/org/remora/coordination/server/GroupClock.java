@@ -73,7 +73,11 @@ final class GroupClock {
   void start(ServiceClock replicated, long roundMillis) {
     lastStamp = replicated::stamp;
     round = roundMillis;
-    isKnown = log.toleratesLies() || process.processes() == 1;
+  }
+
+  /** Makes the time unknown until this server has compared its clock with those of the others. */
+  void awaitOthers() {
+    isKnown = false;
   }
 
   /**
@@ -102,7 +106,7 @@ final class GroupClock {
     if (!isKnown) {
       return Math.min(own, lastStamp.getAsLong()); // A fast clock must not advance the time.
     }
-    return log.toleratesLies() ? own : clocks(own)[(others.size() + 1) / 2];
+    return clocks(own)[(others.size() + 1) / 2];
   }
 
   /** The time by which nodes expire. */

@@ -34,9 +34,6 @@ public final class Server {
   private final AdminCommands adminCommands;
   private final SocketLoop sockets;
 
-  /** Null unless this server lies. Used on the event loop. */
-  private @Nullable Forger forger;
-
   /** Listens at the address. Nobody gets an answer before {@link #await} or {@link #start}. */
   public Server(
       ProcessContext process,
@@ -57,8 +54,8 @@ public final class Server {
     Platform platform = Platform.current();
     long run = platform.random().nextLong();
     Batches batches = new Batches(process, log, run, platform::currentTimeMillis);
-    clients = new Clients(process, log, state, batches, settings);
-    tracker = new SessionTracker(process, log, clients);
+    clients = new Clients(log, state, batches, settings);
+    tracker = SessionTracker.of(process, log, clients);
     figures = new Figures(process, log, clients, tracker);
     FourLetterCommands fourLetterCommands =
         new FourLetterCommands(process, clients, tracker, figures, () -> address().getPort());
@@ -88,18 +85,7 @@ public final class Server {
 
   /** Appends the commands of a lie in every round from now on. Call it after {@link #start}. */
   public void lie(Function<Forger, List<Value>> lie) {
-    if (!log.toleratesLies()) {
-      throw new IllegalStateException("only the Byzantine log tolerates a server that lies");
-    }
-    process.execute(
-        () -> {
-          if (forger == null) {
-            forger = new Forger(process, log, state, clients.batches()::millis, clients);
-            state.observe(forger);
-          }
-          forger.repeat(
-              lie, 1_000_000L * clients.settings().tickMillis() / SessionTracker.ROUNDS_PER_TICK);
-        });
+    tracker.lie(lie);
   }
 
   /** Where clients connect, with the port that the system chose. */
@@ -187,9 +173,6 @@ public final class Server {
     process.execute(
         () -> {
           tracker.end();
-          if (forger != null) {
-            forger.end();
-          }
           state.observe(null);
         });
   }

@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.remora.coordination.tree.AccessRules;
 import org.remora.coordination.tree.Change;
 import org.remora.coordination.tree.Multi;
 import org.remora.coordination.tree.Node;
@@ -18,7 +17,6 @@ import org.remora.coordination.tree.Transaction;
 import org.remora.coordination.tree.Tree;
 import org.remora.coordination.tree.TreeParts;
 import org.remora.coordination.tree.Write;
-import org.remora.coordination.wire.Access;
 import org.remora.coordination.wire.Errors;
 import org.remora.coordination.wire.Identity;
 import org.remora.coordination.wire.Ops;
@@ -43,8 +41,6 @@ import org.remora.memory.ValueWriter;
  * snapshots must stay the same there, byte for byte.
  */
 public final class ReplicatedState implements StateLimit.Machine {
-  /** The format of snapshots among liars. It adds the owners, the agreed time and the rights. */
-  private static final int FORMAT_WITH_OWNERS = 2;
 
   /**
    * A {@code reconfig} request that was accepted and has not ended yet.
@@ -56,6 +52,7 @@ public final class ReplicatedState implements StateLimit.Machine {
   public record Reconfig(long id, int server, Value record) {}
 
   private final Trust trust;
+  private final Senders senders;
   private final ServiceClock clock;
   private final Owners owners;
   private final Rights rights;
@@ -63,7 +60,7 @@ public final class ReplicatedState implements StateLimit.Machine {
   private final StateLimit limit = new StateLimit();
 
   /** {@link Trust#log} of the log that has applied the last command. */
-  private int log;
+  int log;
 
   private Node root = Tree.empty();
   private long zxid;
@@ -74,8 +71,8 @@ public final class ReplicatedState implements StateLimit.Machine {
   /** The paths of all containers and TTL nodes. */
   private final TreeSet<String> expirable = new TreeSet<>();
 
-  private final PartialBatches partial = new PartialBatches();
-  private final StateImport stateImport = new StateImport();
+  final PartialBatches partial = new PartialBatches();
+  final StateImport stateImport = new StateImport();
   private @Nullable Reconfig reconfig;
   private @Nullable StateObserver observer;
 
@@ -91,6 +88,7 @@ public final class ReplicatedState implements StateLimit.Machine {
     owners = new Owners(trust);
     rights = new Rights(trust);
     room = new StateQuota(trust, limit);
+    senders = trust.toleratesLies() ? new UntrustedSenders(this) : new TrustedSenders(this);
     reindex();
   }
 
@@ -213,63 +211,35 @@ public final class ReplicatedState implements StateLimit.Machine {
    */
   @Override
   public Value apply(Origin sender, long index, Value fragment) {
-    if (sender.equals(Origin.TRUSTED) == trust.toleratesLies()) {
+    if (!senders.includes(sender)) {
       throw new IllegalStateException("this coordination state was made for the other kind of log");
     }
-    if (limit.apply(sender, fragment)) {
-      return Value.EMPTY;
-    }
-    if (!trust.toleratesLies()) {
-      return apply(sender, Fragment.decode(fragment));
-    }
-    if (log != trust.log() && trust.keeps(Rule.SUCCESSOR_FORGETS)) {
-      log = trust.log();
-      clock.forgetReadings();
-      owners.forgetVotes();
-    }
-    if (rights.admits(sender)) { // the sessions of a server that has lost its rights must end
-      owners.heardFrom(sender);
-    }
-    try {
-      return apply(sender, Fragment.decode(fragment));
-    } catch (MalformedValueException malformed) {
-      return result(Errors.MARSHALLING);
-    }
+    return limit.apply(sender, fragment) ? Value.EMPTY : senders.apply(sender, fragment);
   }
 
-  private static Value result(int error) {
-    return new ValueWriter(Integer.BYTES).putInt(error).toValue();
-  }
-
-  private Value apply(Origin sender, Fragment fragment) {
-    boolean lies = trust.toleratesLies();
-    int error = room.checkBatch(rights, sender, fragment.total(), zxid == 0);
-    if (error != Errors.OK) {
-      return result(error);
-    }
-    int server = trust.needs(Rule.FRAGMENTS_BY_SENDER) ? Trust.code(sender) : fragment.member();
+  /**
+   * Adds a fragment of a server. Returns its batch if that is complete and begins now, else null.
+   */
+  @Nullable Batch assemble(int server, Fragment fragment) {
     Value whole = partial.add(server, fragment);
     if (whole == null) {
-      return Value.EMPTY;
+      return null;
     }
     Batch batch = Batch.decode(whole);
     if (observer != null) {
       observer.begins(server, batch);
     }
     step++;
-    clock.read(sender, batch.time());
-    RecordWriter answers = new RecordWriter(lies ? 0 : 32 * batch.commands().size());
-    for (int i = 0; i < batch.commands().size(); i++) {
-      Answer answer = perform(sender, batch.commands().get(i));
-      error = answer.error();
-      if (!lies) {
-        answers.putInt(error).putLong(answer.zxid()).putValue(answer.body());
-      }
-      if (observer != null) {
-        observer.answered(sender, batch.run(), i, answer);
-      }
+    return batch;
+  }
+
+  /** Executes a command of the batch that has begun, and notifies the observer. */
+  Answer perform(Origin sender, Batch batch, int number) {
+    Answer answer = perform(sender, batch.commands().get(number));
+    if (observer != null) {
+      observer.answered(sender, batch.run(), number, answer);
     }
-    return lies ? result(error) : answers.toValue();
+    return answer;
   }
 
   private Answer perform(Origin sender, Command command) {
@@ -294,7 +264,7 @@ public final class ReplicatedState implements StateLimit.Machine {
         owners.vote(sender, vote).forEach(this::end);
       } else if (command instanceof Command.Sweep sweep) {
         Transaction transaction =
-            new Transaction(root, zxid + 1, clock.forSweeps(), 0, List.of(), false);
+            new Transaction(root, zxid + 1, senders.timeForSweeps(), 0, List.of(), false);
         transaction.sweep(sweep.path());
         commit(transaction);
       } else if (command instanceof Command.Allow allow) {
@@ -307,7 +277,7 @@ public final class ReplicatedState implements StateLimit.Machine {
         require(rights.permits(sender, Identity.SUPER), Rule.IMPORT);
         importPiece(sender, piece);
       } else {
-        require(!trust.toleratesLies(), Rule.MEMBERS);
+        senders.checkChangeOfMembers();
         changeMembers(command);
       }
       return new Answer(Errors.OK, zxid, reply.toValue());
@@ -318,7 +288,7 @@ public final class ReplicatedState implements StateLimit.Machine {
     }
   }
 
-  private void require(boolean condition, Rule rule) {
+  void require(boolean condition, Rule rule) {
     if (!condition && trust.keeps(rule)) {
       throw new Refusal(Errors.NO_AUTH);
     }
@@ -389,15 +359,11 @@ public final class ReplicatedState implements StateLimit.Machine {
     root = other.root;
     zxid = other.zxid;
     lastSession = other.lastSession;
-    for (Session each : other.sessions()) {
-      add(
-          new Session(
-              each.id, each.verifier, each.timeoutMillis, each.connection, each.heard, sender));
-    }
+    other.sessions().forEach(session -> add(session.ownedBy(sender)));
     reindex();
   }
 
-  private void add(Session session) {
+  void add(Session session) {
     Session replaced = sessions.put(session.id, session);
     if (replaced != null) { // by a second import, after one that had no transaction
       owners.remove(replaced);
@@ -442,9 +408,8 @@ public final class ReplicatedState implements StateLimit.Machine {
       case Ops.CHECK -> throw new Refusal(Errors.UNIMPLEMENTED);
       default -> {
         Write write = Write.decode(request.op(), record);
-        if (write.op() == Ops.DELETE_CONTAINER && trust.needs(Rule.CONTAINER_PERMISSION)) {
-          List<Access> access = Tree.get(root, Paths.parent(write.path())).access();
-          require(AccessRules.allows(access, Access.DELETE, identities), Rule.CONTAINER_PERMISSION);
+        if (write.op() == Ops.DELETE_CONTAINER) {
+          senders.checkDeleteContainer(write.path(), identities);
         }
         write.perform(transaction, reply);
         room.require(sender, transaction);
@@ -564,9 +529,11 @@ public final class ReplicatedState implements StateLimit.Machine {
    */
   @Override
   public Value query(Value question) {
-    if (trust.toleratesLies() && question.equals(Rights.QUESTION)) {
-      return rights.encode(new RecordWriter()).toValue();
-    }
+    return senders.query(question);
+  }
+
+  /** The last transaction and the source of imported state. */
+  Value content() {
     return new RecordWriter()
         .putLong(zxid)
         .putText(stateImport.origin())
@@ -621,32 +588,14 @@ public final class ReplicatedState implements StateLimit.Machine {
    */
   @Override
   public Iterator<Value> capture() {
-    boolean lies = trust.toleratesLies();
     RecordWriter head =
         new RecordWriter(1 << 12)
-            .putByte(lies ? FORMAT_WITH_OWNERS : Batch.FORMAT)
+            .putByte(senders.format())
             .putLong(zxid)
             .putLong(clock.stamp)
             .putLong(step)
             .putLong(lastSession);
-    if (lies) {
-      clock.encode(head.putInt(log));
-      owners.encode(head);
-      rights.encode(head);
-    }
-    head.putInt(sessions.size());
-    for (Session session : sessions.values()) {
-      head.putLong(session.id)
-          .putValue(session.verifier)
-          .putInt(session.timeoutMillis)
-          .putLong(session.connection)
-          .putLong(session.heard);
-      if (lies) {
-        head.putInt(Trust.code(session.owner));
-      }
-    }
-    partial.encode(head, !lies);
-    stateImport.encode(head, lies || reconfig != null);
+    senders.encode(head);
     if (reconfig != null) {
       head.putLong(reconfig.id).putInt(reconfig.server).putValue(reconfig.record);
     }
@@ -659,30 +608,17 @@ public final class ReplicatedState implements StateLimit.Machine {
   @Override
   public void restore(Iterator<Value> parts) {
     ValueReader head = new ValueReader(limit.restore(parts.next()));
-    boolean lies = Batch.takeFormat(head, FORMAT_WITH_OWNERS) == FORMAT_WITH_OWNERS;
+    // A backup may come from the other log.
+    Senders ofSnapshot =
+        Batch.takeFormat(head, UntrustedSenders.FORMAT) == UntrustedSenders.FORMAT
+            ? new UntrustedSenders(this)
+            : new TrustedSenders(this);
     zxid = head.takeLong();
     clock.stamp = head.takeLong();
     step = head.takeLong();
     lastSession = head.takeLong();
-    if (lies) {
-      log = head.takeInt();
-      clock.restore(head);
-      owners.restore(head);
-      rights.restore(head);
-    }
     sessions.clear();
-    for (int left = Records.takeCount(head); left > 0; left--) {
-      add(
-          new Session(
-              head.takeLong(),
-              Records.takeCopy(head),
-              head.takeInt(),
-              head.takeLong(),
-              head.takeLong(),
-              lies ? Trust.server(head.takeInt()) : Origin.TRUSTED));
-    }
-    partial.restore(head, !lies);
-    stateImport.restore(head, parts);
+    ofSnapshot.restore(head, parts);
     reconfig =
         head.isAtEnd()
             ? null

@@ -40,7 +40,7 @@ public final class Rights {
   }
 
   private boolean mayDoAll(Origin server) {
-    return !trust.toleratesLies() || trust.isAdministrator(server);
+    return server.equals(Origin.TRUSTED) || trust.isAdministrator(server);
   }
 
   private List<Identity> of(Origin server) {

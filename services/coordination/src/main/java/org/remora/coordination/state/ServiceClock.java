@@ -42,21 +42,17 @@ public final class ServiceClock {
     return stamp;
   }
 
-  /** The time by which TTL nodes expire. */
-  long forSweeps() {
-    return trust.needs(Rule.SWEEP_BY_AGREED_TIME) ? agreed : stamp;
+  /** Takes the reading in a batch of a trusted server. */
+  void set(long reading) {
+    // The servers' clocks differ, and that must not make time go back. But if a clock was far
+    // ahead and has been corrected, this time must go back with it.
+    if (reading > stamp || reading < stamp - CORRECTION_MILLIS) {
+      stamp = reading;
+    }
   }
 
-  /** Takes the reading of a batch. */
-  void read(Origin sender, long reading) {
-    if (!trust.toleratesLies()) {
-      // The servers' clocks differ, and that must not make time go back. But if a clock was far
-      // ahead and has been corrected, this time must go back with it.
-      if (reading > stamp || reading < stamp - CORRECTION_MILLIS) {
-        stamp = reading;
-      }
-      return;
-    }
+  /** Takes the reading in a batch of a server that may lie. */
+  void report(Origin sender, long reading) {
     if (trust.isWitness(sender)) {
       readings.put(Trust.code(sender), reading);
       long confirmed = trust.confirmed(readings, Rule.CLOCK_QUORUM);

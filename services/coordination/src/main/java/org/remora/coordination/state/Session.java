@@ -2,8 +2,11 @@ package org.remora.coordination.state;
 
 import java.security.MessageDigest;
 import java.util.TreeSet;
+import org.remora.coordination.wire.RecordWriter;
+import org.remora.coordination.wire.Records;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
 import org.remora.memory.hash.Sha256;
 
 /** The replicated state of a client's session. */
@@ -53,6 +56,30 @@ public final class Session {
   Session imported() {
     Value hashed = verifier.length() == HASH_BYTES ? verifier : hash(verifier);
     return new Session(id, hashed, timeoutMillis, 1, 0, Origin.TRUSTED);
+  }
+
+  /** This session with another owner, without its ephemeral nodes. */
+  Session ownedBy(Origin server) {
+    return new Session(id, verifier, timeoutMillis, connection, heard, server);
+  }
+
+  /** Writes all but the owner and the ephemeral nodes. */
+  RecordWriter encode(RecordWriter head) {
+    return head.putLong(id)
+        .putValue(verifier)
+        .putInt(timeoutMillis)
+        .putLong(connection)
+        .putLong(heard);
+  }
+
+  static Session decode(ValueReader head) {
+    return new Session(
+        head.takeLong(),
+        Records.takeCopy(head),
+        head.takeInt(),
+        head.takeLong(),
+        head.takeLong(),
+        Origin.TRUSTED);
   }
 
   /** Whether this is the password of the session. */

@@ -40,11 +40,6 @@ public record Trust(
     return rule != broken;
   }
 
-  /** Whether a rule that only a group with liars needs is in force. */
-  public boolean needs(Rule rule) {
-    return toleratesLies() && keeps(rule);
-  }
-
   boolean isAdministrator(Origin sender) {
     return sender.kind() == Origin.Kind.CLIENT && sender.number() == administrator;
   }

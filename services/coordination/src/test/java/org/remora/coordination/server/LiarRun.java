@@ -144,8 +144,8 @@ final class LiarRun {
     long skew = (long) random.nextInt(2 * Referee.SKEW + 1) - Referee.SKEW;
     LongSupplier wall = () -> referee.millis() + skew;
     Batches batches = new Batches(process, port, random.nextLong(), wall);
-    Clients served = new Clients(process, port, port.state, batches, SETTINGS);
-    SessionTracker tracker = new SessionTracker(process, port, served);
+    Clients served = new Clients(port, port.state, batches, SETTINGS);
+    SessionTracker tracker = SessionTracker.of(process, port, served);
     Forger forger = new Forger(process, port, port.state, wall, served);
     port.state.observe(forger);
     if (!port.lies || random.nextBoolean()) {

@@ -68,12 +68,12 @@ class ReconfigurationTest {
       ReplicatedState state = states.get(replica.process() - 1);
       Batches batches =
           new Batches(process, replica, (long) replica.process() << 32, System::currentTimeMillis);
-      Clients clients = new Clients(process, replica, state, batches, SETTINGS);
+      Clients clients = new Clients(replica, state, batches, SETTINGS);
       servers.add(clients);
       process.execute(
           () -> {
             state.observe(clients);
-            new SessionTracker(process, replica, clients).start();
+            SessionTracker.of(process, replica, clients).start();
           });
     }
     settle();

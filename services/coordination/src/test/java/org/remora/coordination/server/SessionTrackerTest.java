@@ -61,12 +61,12 @@ class SessionTrackerTest {
       ReplicatedState state = states.get(replica.process() - 1);
       Batches batches =
           new Batches(process, replica, (long) replica.process() << 32, System::currentTimeMillis);
-      Clients clients = new Clients(process, replica, state, batches, SETTINGS);
+      Clients clients = new Clients(replica, state, batches, SETTINGS);
       servers.add(clients);
       process.execute(
           () -> {
             state.observe(clients);
-            new SessionTracker(process, replica, clients).start();
+            SessionTracker.of(process, replica, clients).start();
           });
     }
   }
@@ -176,9 +176,9 @@ class SessionTrackerTest {
           () -> {
             ModelLog.Port port = log.open(Origin.replica(replica), false);
             Batches batches = new Batches(process, port, replica, referee::millis);
-            Clients clients = new Clients(process, port, port.state, batches, SETTINGS);
+            Clients clients = new Clients(port, port.state, batches, SETTINGS);
             port.state.observe(clients);
-            new SessionTracker(process, port, clients).start();
+            SessionTracker.of(process, port, clients).start();
           });
     }
     states.add(referee.state);
