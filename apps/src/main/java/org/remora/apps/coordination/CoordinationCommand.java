@@ -185,6 +185,7 @@ public final class CoordinationCommand implements Callable<Integer> {
         config.answers().forEach(answer -> say(String.valueOf(answer)));
         config.require();
       }
+      data.config = config;
       check();
       Path export = data.export();
       if (export != null) {
@@ -196,7 +197,7 @@ public final class CoordinationCommand implements Callable<Integer> {
           && hosting.isOnlyMemory(file(group), number)) {
         return hosting.runMemory(spec, file(group), number, json);
       }
-      return serve(config);
+      return serve();
     } catch (IOException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
     }
@@ -232,12 +233,10 @@ public final class CoordinationCommand implements Callable<Integer> {
       if (number == null) {
         throw new BadInputException("--number is needed, or --learner in a Byzantine group");
       }
-      boolean isByzantine = file(group).toleratesLies();
-      if (!isByzantine && !liars.isEmpty()) {
+      if (file(group).toleratesLies()) {
+        data.restrictToLearners();
+      } else if (!liars.isEmpty()) {
         throw new BadInputException("--liar: " + group + " has no section 'byzantine'");
-      } else if (isByzantine && data.movesData()) {
-        throw new BadInputException(
-            "a Byzantine group trusts no single replica: import, restore and export with --learner");
       }
     }
   }
@@ -317,22 +316,27 @@ public final class CoordinationCommand implements Callable<Integer> {
     return data.backup() == null ? starter : starter.forRestore();
   }
 
-  private Group byzantine(Path path) {
-    Group file = file(path);
+  private static LearnerFile learnerIn(Group file, Path path, String name) {
     if (!file.toleratesLies()) {
       throw new BadInputException("--learner: " + path + " has no section 'byzantine'");
     }
-    return file;
+    return LearnerFile.read(path, name);
   }
 
   /** Options take precedence over the group's or the learner's file, and that over a zoo.cfg. */
-  private ServiceHost start(CoordinationService service, CoordinationSettings settings)
-      throws IOException {
+  private void configure(CoordinationService service) throws IOException {
+    service.certificate = options.certificate;
+    service.migration = data.migration(group != null, this::say);
     service.admin = admin;
     service.adminByDefault =
         options.find("admin", InetSocketAddress.class, ListenAddress::forClients);
     service.lies = Lies.parse(liars);
+  }
+
+  private ServiceHost start(CoordinationService service, CoordinationSettings settings)
+      throws IOException {
     if (group == null) {
+      configure(service);
       InetSocketAddress address =
           options.value(
               "clients",
@@ -342,25 +346,22 @@ public final class CoordinationCommand implements Callable<Integer> {
       Path directory = directory();
       data.checkSource(directory == null ? null : directory.resolve("replica"));
       return service.start(alone(address, settings), directory);
-    } else if (learner == null) {
+    }
+    Group file = file(group);
+    configure(service);
+    if (learner == null) {
       MemberStarter member = member(group);
       return service.start(member, member.hostsMemory());
     }
-    Group file = byzantine(group);
-    LearnerFile named = LearnerFile.read(group, learner);
+    LearnerFile named = learnerIn(file, group, learner);
     return service.start(
         file,
         clients == null ? named : new LearnerFile(learner, named.client(), clients, named.admin()));
   }
 
-  private int serve(@Nullable ZooConfig config) throws IOException {
+  private int serve() throws IOException {
     CoordinationSettings settings = options.settings();
     CoordinationService service = new CoordinationService(settings, this::say);
-    service.certificate = options.certificate;
-    boolean isByzantine = group != null && file(group).toleratesLies();
-    if (!isByzantine || learner != null) {
-      service.migration = data.migration(config, group != null, this::say);
-    }
     ServiceHost host = start(service, settings);
     // A wait for other members may never end, so it must not keep the command from stopping.
     boolean waits = data.awaits() || learner != null || host.member().isEmpty();
@@ -412,12 +413,12 @@ public final class CoordinationCommand implements Callable<Integer> {
     if (backup != null) {
       Backup.read(backup, copy);
     } else if (group != null) {
+      Group file = file(group);
       try (Member member =
           learner == null
               ? member(group).start(new CoordinationState())
-              : byzantine(group)
-                  .learner(LearnerFile.read(group, learner).client())
-                  .start(LearnerFile.state(file(group)))) {
+              : file.learner(learnerIn(file, group, learner).client())
+                  .start(LearnerFile.state(file))) {
         capture(member, copy);
       }
       say("changes that other servers accept from now on are not in the export");

@@ -204,37 +204,38 @@ public final class CoordinationService implements HostedService {
   private CoordinationServer ofReplica(Member member, boolean withMemory) throws IOException {
     Group file = member.group();
     int self = member.number();
+    CoordinationSettings own =
+        settingsIn(file)
+            .withReportedStores(file.storeOf(self), withMemory ? file.journalOf(self) : null);
+    if (file.toleratesLies()) {
+      return listen(member, file, own);
+    }
     // Clients of ZooKeeper expect that server N has memory N. Only then can they change the
     // members.
     boolean reconfigurable = withMemory && file.memories().size() == file.replicas().size();
-    CoordinationSettings all =
-        (file.toleratesLies()
-                ? settingsIn(file)
-                : settingsIn(file).withServers(servers(file), reconfigurable))
-            .withReportedStores(file.storeOf(self), withMemory ? file.journalOf(self) : null);
+    CoordinationServer listening =
+        listen(member, file, own.withServers(servers(file), reconfigurable));
+    member
+        .machines()
+        .watch(
+            newest -> {
+              try {
+                listening.setServers(servers(newest));
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            });
+    return listening;
+  }
+
+  private CoordinationServer listen(Member member, Group file, CoordinationSettings all)
+      throws IOException {
     // The replica answers once it has restored its state. Until then clients must not wait here:
     // they should connect to another server.
     member.log().summary().join();
-    CoordinationServer listening =
-        CoordinationServer.listen(
-            member.node(),
-            member.log(),
-            state,
-            file.boundClients(self).orElse(file.clients().get(self - 1)),
-            all);
-    if (!file.toleratesLies()) {
-      member
-          .machines()
-          .watch(
-              newest -> {
-                try {
-                  listening.setServers(servers(newest));
-                } catch (IOException e) {
-                  throw new UncheckedIOException(e);
-                }
-              });
-    }
-    return listening;
+    int self = member.number();
+    InetSocketAddress address = file.boundClients(self).orElse(file.clients().get(self - 1));
+    return CoordinationServer.listen(member.node(), member.log(), state, address, all);
   }
 
   /**

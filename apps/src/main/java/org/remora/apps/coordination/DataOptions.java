@@ -62,6 +62,12 @@ final class DataOptions {
               + " With --restore, writes the data of that backup.")
   private @Nullable Path export;
 
+  /**
+   * Names this server's own files of ZooKeeper; null if there is no such file, or they do not
+   * count.
+   */
+  @Nullable ZooConfig config;
+
   DataOptions() {}
 
   /** The directory to export to; null if the command is to serve. */
@@ -77,9 +83,13 @@ final class DataOptions {
     return backup;
   }
 
-  /** Whether an import, a restore or an export is asked for, or is to be waited for. */
-  boolean movesData() {
-    return awaits || Stream.of(data, log, backup, export).anyMatch(given -> given != null);
+  /** Refuses to move data or to wait for that, and leaves the files of {@link #config} alone. */
+  void restrictToLearners() {
+    if (awaits || Stream.of(data, log, backup, export).anyMatch(given -> given != null)) {
+      throw new BadInputException(
+          "a Byzantine group trusts no single replica: import, restore and export with --learner");
+    }
+    config = null;
   }
 
   /** Refuses options that contradict each other. */
@@ -119,16 +129,15 @@ final class DataOptions {
   }
 
   /**
-   * Decides how a new service is filled. ZooKeeper's data that {@code config} leads to are never
+   * Decides how a new service is filled. ZooKeeper's data that {@link #config} leads to are never
    * ignored silently.
    *
    * @param say gets a line for the operator
    * @return null if there is nothing to import or to check
    */
-  @Nullable Migration migration(@Nullable ZooConfig config, boolean inGroup, Consumer<String> say)
-      throws IOException {
+  @Nullable Migration migration(boolean inGroup, Consumer<String> say) throws IOException {
     Migration migration =
-        backup != null ? Migration.ofBackup(backup, Backup::read) : ofFiles(config, inGroup, say);
+        backup != null ? Migration.ofBackup(backup, Backup::read) : ofFiles(inGroup, say);
     if (log != null && (migration == null || backup != null || (inGroup && data == null))) {
       throw new BadInputException("--import-log needs --import");
     }
@@ -143,8 +152,7 @@ final class DataOptions {
     return migration != null && anyway ? migration.anyway() : migration;
   }
 
-  private @Nullable Migration ofFiles(
-      @Nullable ZooConfig config, boolean inGroup, Consumer<String> say) throws IOException {
+  private @Nullable Migration ofFiles(boolean inGroup, Consumer<String> say) throws IOException {
     Path ownData = config == null ? null : config.data();
     Path ownLog = log != null || config == null ? log : config.log();
     if (data != null) {
