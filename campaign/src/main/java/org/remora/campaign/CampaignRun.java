@@ -121,13 +121,9 @@ final class CampaignRun {
     if (plan.has(Feature.NEW_RELEASE) && !plan.has(Feature.EARLY_LIAR)) {
       limited = limited.replace(Layout.FEATURES, "");
     }
-    if (!plan.has(Feature.SMALL_RING)) {
-      return limited;
-    }
-    return plan.layout().byzantine
-        ? limited.replace(
-            "byzantine:\n", "byzantine:\n  ring: " + ring + "\n  checkpoint-entries: 8\n")
-        : limited + "log:\n  ring: " + ring + "\n  window: " + window + "\n";
+    return plan.has(Feature.SMALL_RING)
+        ? plan.layout().log().withRing(limited, ring, window)
+        : limited;
   }
 
   private void beforeDisk(SimMachine host, SimDisk.Operation operation, Path path)
@@ -332,6 +328,13 @@ final class CampaignRun {
           fail(Oracle.SERVES, caller + " is not served beside " + faulty + describe());
         }
       }
+    }
+  }
+
+  /** Waits for a read of each caller. */
+  void readAtAll() throws IOException {
+    for (Caller caller : callers) {
+      await(deadline(), Oracle.RECOVERS, "a read at " + caller, caller.read());
     }
   }
 

@@ -5,14 +5,9 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.remora.byzantine.log.disk.LastEntry;
-import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StoreCheck;
 import org.remora.sim.disk.SimDisk;
@@ -27,24 +22,29 @@ final class Copies {
   /** So many of its first bytes identify a command in any format. */
   private static final int KNOWN_BYTES = 256;
 
+  /**
+   * The contents of a replica's store.
+   *
+   * @param lastEntry the store has all entries up to here
+   * @param signed the commands that a Byzantine replica has stored to sign them
+   */
+  record Stored(long lastEntry, String signed) {
+    static final Stored NOTHING = new Stored(0, "");
+  }
+
   private final SimDisk disk;
   private final String directory;
-  private final boolean byzantine;
+  private final LogKind log;
 
-  /** The store has all entries up to here. */
-  private long lastEntry;
-
-  /** The commands that a Byzantine replica has stored to sign them. */
-  private String signed = "";
-
+  private Stored stored = Stored.NOTHING;
   private String inRegisters = "";
   private boolean storeMayHaveLess = true;
   private boolean storeMayHaveMore;
   private boolean journalChanged = true;
 
-  Copies(SimDisk disk, String directory, boolean byzantine) {
+  Copies(SimDisk disk, String directory, LogKind log) {
     this.disk = disk;
-    this.byzantine = byzantine;
+    this.log = log;
     this.directory = directory;
   }
 
@@ -65,7 +65,7 @@ final class Copies {
 
   /** Whether the store had a command when it was last read, and cannot have lost it since. */
   boolean isKnownToStore(History.Applied command) {
-    return hasEntriesUpTo(command) || signed.contains(beginning(command));
+    return hasEntriesUpTo(command) || stored.signed.contains(beginning(command));
   }
 
   /** The same for a command with all earlier ones. */
@@ -73,7 +73,7 @@ final class Copies {
     if (storeMayHaveLess) {
       readStore();
     }
-    return command.index() <= lastEntry;
+    return command.index() <= stored.lastEntry;
   }
 
   boolean stores(History.Applied command) {
@@ -91,42 +91,12 @@ final class Copies {
   private void readStore() {
     storeMayHaveLess = false;
     storeMayHaveMore = false;
-    lastEntry = 0;
-    signed = "";
     Path store = disk.copyAfterPowerCut().path(directory + "/replica");
-    if (!Files.isDirectory(store)) {
-      return;
-    }
     try {
-      StoreCheck check = StoreCheck.of(store);
-      lastEntry = byzantine ? readSigned(check) : check.last();
+      stored = Files.isDirectory(store) ? log.read(StoreCheck.of(store)) : Stored.NOTHING;
     } catch (IOException unreadable) {
-      signed = ""; // A store that cannot be opened has no copy.
+      stored = Stored.NOTHING; // A store that cannot be opened has no copy.
     }
-  }
-
-  /** Returns the last decided entry. The records of this log are not numbered by entry. */
-  private long readSigned(StoreCheck check) throws IOException {
-    LastEntry decided = new LastEntry();
-    StringBuilder text = new StringBuilder();
-    check.read(
-        new Archive.Recovery() {
-          @Override
-          public void snapshot(long number, Iterator<Value> parts) {
-            List<Value> all = new ArrayList<>();
-            parts.forEachRemaining(all::add);
-            all.forEach(part -> text.append(text(part)));
-            decided.snapshot(number, all.iterator());
-          }
-
-          @Override
-          public void record(long number, Value record) {
-            text.append(text(record));
-            decided.record(number, record);
-          }
-        });
-    signed = text.toString();
-    return decided.index();
   }
 
   private void readJournal() {
@@ -158,7 +128,7 @@ final class Copies {
   }
 
   /** A character for each byte, because strings have a fast search. */
-  private static String text(Value value) {
+  static String text(Value value) {
     return value.isBottom() ? "" : new String(value.toBytes(), StandardCharsets.ISO_8859_1);
   }
 }

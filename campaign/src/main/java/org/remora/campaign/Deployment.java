@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -20,7 +19,6 @@ import org.remora.admin.MachineClient;
 import org.remora.admin.signed.Succession;
 import org.remora.group.Group;
 import org.remora.group.Location;
-import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.Seat;
 import org.remora.memory.platform.Platform;
 import org.remora.sim.cluster.SimCluster;
@@ -34,9 +32,6 @@ import org.remora.sim.disk.SimDisk;
 final class Deployment implements AutoCloseable {
   /** The number of the operator's machine. Those of the clients follow it. */
   static final int OPERATOR = 100;
-
-  /** The administrator, two clients and a learner. */
-  private static final int CLIENT_KEYS = 4;
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -93,9 +88,7 @@ final class Deployment implements AutoCloseable {
     SimDisk disk = host.disk();
     writeFile(disk);
     Files.writeString(disk.path("/group.key"), "5e".repeat(32));
-    if (layout.byzantine) {
-      ByzantineGroup.createKeys(disk.path("/keys"), layout.replicas, CLIENT_KEYS, new Random(seed));
-    }
+    layout.log().installKeys(disk, seed);
     disk.sync();
     host.onDisk(
         (operation, path) -> {
@@ -121,6 +114,11 @@ final class Deployment implements AutoCloseable {
     for (SimMachine host : used) {
       byHand(host, () -> writeFile(host.disk()));
     }
+  }
+
+  /** Copies a file or directory of the operator to a host. */
+  void handOut(String name, SimMachine to) throws IOException {
+    copy(cluster.machine(OPERATOR).disk().path("/" + name), to.disk().path("/" + name));
   }
 
   /** A host that was never used, with the files of {@code init}. */
@@ -175,8 +173,7 @@ final class Deployment implements AutoCloseable {
     return spawn(
         desk,
         () -> {
-          Group known = groupAt(desk);
-          Group group = layout.byzantine ? Succession.newest(known) : known;
+          Group group = layout.log().newest(groupAt(desk));
           AdminClient admin = AdminClient.of(group, group.admins(), 1, PATIENCE);
           return action.run(new MachineClient(group, admin), admin);
         });

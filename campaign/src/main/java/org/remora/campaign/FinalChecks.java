@@ -106,11 +106,13 @@ final class FinalChecks {
           Oracle.COST,
           () -> machine + " is idle, and receives " + rate + " bytes a second");
     }
-    for (Caller caller : group.layout.byzantine ? List.<Caller>of() : run.callers) {
-      run.await(run.deadline(), Oracle.RECOVERS, "a read at " + caller, caller.read());
+    if (!group.layout.byzantine) {
+      run.readAtAll();
+    } else if (run.application.hasClock()) {
+      return; // The members append their clocks.
     }
     run.require(
-        run.writes == writes || (run.application.hasClock() && group.layout.byzantine),
+        run.writes == writes,
         Oracle.COST,
         () ->
             "an idle group has made "

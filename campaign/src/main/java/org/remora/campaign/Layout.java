@@ -41,8 +41,8 @@ enum Layout {
     return machines == 2 * replicas;
   }
 
-  private boolean distrustsMemories() {
-    return byzantine && !isApart() && machines > 3;
+  LogKind log() {
+    return byzantine ? new ByzantineKind(this) : new CrashKind(this);
   }
 
   int memories() {
@@ -51,7 +51,7 @@ enum Layout {
 
   /** How many machines may lie, or lose their data. */
   int tolerated() {
-    return distrustsMemories() ? (machines - 1) / 3 : (replicas - 1) / 2;
+    return log().tolerated();
   }
 
   /**
@@ -61,19 +61,7 @@ enum Layout {
    * @param host gives the host of each machine, by its number
    */
   String file(IntFunction<String> host) {
-    StringBuilder text = new StringBuilder("directory: data\nstate-limit: auto\n");
-    if (byzantine) {
-      text.append("open-admin: true\nbyzantine:\n  members: keys/members\n  keys: keys\n")
-          .append("  run: first\n  administrator: 1\n  signed-notes: true\n")
-          .append(FEATURES)
-          .append(
-              !distrustsMemories()
-                  ? ""
-                  : "  fit-faults: true\n  lying-memories: " + tolerated() + "\n");
-    } else {
-      text.append("kept-by: majority\nopen-admin: true\n");
-    }
-    text.append("memories:\n");
+    StringBuilder text = new StringBuilder("memories:\n");
     for (int machine = machines - memories() + 1; machine <= machines; machine++) {
       text.append("  - listen: tcp:%s:7100\n".formatted(host.apply(machine)));
     }
@@ -82,8 +70,7 @@ enum Layout {
       text.append(
           "  - listen: tcp:%1$s:7200\n    admin: tcp:%1$s:7400\n".formatted(host.apply(machine)));
     }
-    return text
-        + "service: campaign\nkey-file: group.key\n"
-        + (byzantine ? "" : "id: \"5eeded01\"\n");
+    text.append("service: campaign\nkey-file: group.key\n");
+    return "directory: data\nstate-limit: auto\n" + log().withSettings(text.toString());
   }
 }

@@ -15,7 +15,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.ServiceHost;
 import org.remora.crash.log.Configuration;
-import org.remora.crash.log.ReplicaListener;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
@@ -97,15 +96,8 @@ final class Machine {
     }
     if (!lie.isEmpty()) {
       starter.liar(lie, in -> application.twin());
-    } else if (!group.layout.byzantine) {
-      starter.listener(
-          new ReplicaListener() {
-            @Override
-            public void configurationChanged(Configuration next) {
-              members = next;
-            }
-          });
     }
+    group.layout.log().watchMembers(this, starter);
     return application.start(this, starter);
   }
 

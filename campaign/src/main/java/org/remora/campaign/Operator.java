@@ -9,15 +9,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminException;
 import org.remora.admin.signed.Succession;
-import org.remora.crash.log.Configuration;
 import org.remora.group.Group;
 import org.remora.group.Location;
-import org.remora.group.Member;
-import org.remora.group.config.MachineList;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Seat;
-import org.remora.group.member.MachineChanges;
-import org.remora.memory.ProcessSet;
 import org.remora.sim.cluster.SimMachine;
 
 /** The operator's commands. Each is repeated until it succeeds, while the run goes on. */
@@ -30,6 +25,7 @@ final class Operator {
 
   private final CampaignRun run;
   private final Deployment group;
+  private final LogKind log;
 
   /** Null while the operator has nothing to do. */
   private @Nullable Job<?> job;
@@ -79,6 +75,7 @@ final class Operator {
   Operator(CampaignRun run, Deployment group) {
     this.run = run;
     this.group = group;
+    log = group.layout.log();
   }
 
   boolean isBusy() {
@@ -151,8 +148,8 @@ final class Operator {
   private void awaitStop(Machine old, Random own) throws IOException {
     run.note("the old machine " + old + " restarts");
     old.host.kill();
-    if (own.nextBoolean() && !group.layout.byzantine) {
-      group.byHand(old.host, () -> copy("group.machines", old.host));
+    if (own.nextBoolean()) {
+      log.updateList(group, old.host);
     }
     old.start();
     run.await(
@@ -194,20 +191,8 @@ final class Operator {
               return copyFiles(client.group(), machine.seat.name(), spare);
             },
             seat -> {
-              SimMachine former = machine.host;
-              if (moves && !group.layout.byzantine) {
-                former.kill();
-                group.byHand(
-                    former,
-                    () ->
-                        group.byHand(
-                            spare,
-                            () ->
-                                Deployment.copy(
-                                    former.disk().path("/data"), spare.disk().path("/data"))));
-                if (run.faults.badDisks.contains(former)) {
-                  run.faults.badDisks.add(spare);
-                }
+              if (moves) {
+                log.moveData(run, machine.host, spare);
               }
               machine.host = spare;
               machine.isFaulty = false;
@@ -263,7 +248,7 @@ final class Operator {
             "remove " + machine,
             (client, admin) -> {
               client.remove(machine.seat.name());
-              saveList(client.group());
+              log.saveList(client.group());
               return true;
             },
             done -> {
@@ -274,26 +259,14 @@ final class Operator {
             });
   }
 
-  private void saveList(Group next) throws IOException {
-    if (!group.layout.byzantine) {
-      MachineListFiles.save(MachineList.of(next), MachineListFiles.beside(next).orElseThrow());
-    }
-  }
-
   private Seat copyFiles(Group next, String machine, SimMachine to) throws IOException {
-    saveList(next);
+    log.saveList(next);
     Seat seat = Succession.seat(next, machine);
     for (String name : MachineListFiles.neededBy(next, seat)) {
-      copy(name, to);
+      group.handOut(name, to);
     }
     to.disk().sync();
     return seat;
-  }
-
-  private void copy(String name, SimMachine to) throws IOException {
-    Deployment.copy(
-        group.cluster.machine(Deployment.OPERATOR).disk().path("/" + name),
-        to.disk().path("/" + name));
   }
 
   /** Lets the change take some entries and events, and then crashes some machines. Or does not. */
@@ -312,23 +285,17 @@ final class Operator {
     if (begun == null) {
       return;
     }
-    List<Object> first = stage();
+    List<Object> first = log.stage(group);
     for (int entries = own.nextInt(3); entries > 0; entries--) {
-      List<Object> last = stage();
+      List<Object> last = log.stage(group);
       group.cluster.runUntil(
-          () -> begun.running.isDone() || !stage().equals(last), Duration.ofSeconds(2));
+          () -> begun.running.isDone() || !log.stage(group).equals(last), Duration.ofSeconds(2));
     }
     AtomicInteger events = new AtomicInteger(own.nextInt(2 << own.nextInt(10)));
     group.cluster.runUntil(
         () -> events.decrementAndGet() < 0 || begun.running.isDone(), Duration.ofSeconds(2));
-    if (!begun.running.isDone() && !group.layout.byzantine) {
-      List<Object> now = stage();
-      run.situations.add(
-          Coverage.interrupted(
-              begun.name.replaceFirst(" .*", "")
-                  + (now.get(0).equals(first.get(0)) ? "" : " replica")
-                  + (now.get(1).equals(first.get(1)) ? "" : " memory")
-                  + (now.get(2).equals(first.get(2)) ? "" : " address")));
+    if (!begun.running.isDone()) {
+      log.noteInterruption(run, begun.name.replaceFirst(" .*", ""), first);
     }
     for (Machine machine : group.machines) {
       if (own.nextBoolean()) {
@@ -339,20 +306,5 @@ final class Operator {
             own);
       }
     }
-  }
-
-  /** The newest replicas, memories and list of machines that any replica of a crash log knows. */
-  private List<Object> stage() {
-    Configuration members = new Configuration(0, ProcessSet.of(1), ProcessSet.of(1));
-    int version = 0;
-    for (Machine machine : group.layout.byzantine ? List.<Machine>of() : group.machines) {
-      if (machine.members != null && machine.members.index() >= members.index()) {
-        members = machine.members;
-      }
-      if (machine.member().map(Member::machines).orElse(null) instanceof MachineChanges changes) {
-        version = Math.max(version, changes.machineList().version());
-      }
-    }
-    return List.of(members.replicas(), members.memories(), version);
   }
 }

@@ -162,7 +162,7 @@ abstract class RecordedApplication extends Application {
       Copies disk =
           copies.computeIfAbsent(
               machine.host,
-              host -> new Copies(host.disk(), machine.data().toString(), plan.layout().byzantine));
+              host -> new Copies(host.disk(), machine.data().toString(), plan.layout().log()));
       if (holds.test(disk) && --missing == 0) {
         return true;
       }
@@ -172,9 +172,7 @@ abstract class RecordedApplication extends Application {
 
   @Override
   void checkState() throws IOException {
-    for (Caller caller : run.callers) {
-      run.await(run.deadline(), Oracle.RECOVERS, "a read at " + caller, caller.read());
-    }
+    run.readAtAll();
     if (plan.steps().isEmpty()) {
       checkTraffic();
     }
