@@ -7,6 +7,7 @@ import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -236,14 +237,12 @@ final class CoordinationOptions {
 
   /** The value of a setting, or its default. */
   <T> T value(String key, Function<String, T> parser, T otherwise) {
-    T found = find(key, parser);
-    return found == null ? otherwise : found;
+    return Objects.requireNonNullElse(find(key, parser), otherwise);
   }
 
   /** As above, for an option that has a converter. */
   <T> T value(String key, Class<T> type, Function<String, T> parser, T otherwise) {
-    T found = find(key, type, parser);
-    return found == null ? otherwise : found;
+    return Objects.requireNonNullElse(find(key, type, parser), otherwise);
   }
 
   private int number(String key, int otherwise) {

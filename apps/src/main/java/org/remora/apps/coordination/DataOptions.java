@@ -62,10 +62,7 @@ final class DataOptions {
               + " With --restore, writes the data of that backup.")
   private @Nullable Path export;
 
-  /**
-   * Names this server's own files of ZooKeeper; null if there is no such file, or they do not
-   * count.
-   */
+  /** The {@code zoo.cfg} that names this server's own data; null if none is to be used. */
   @Nullable ZooConfig config;
 
   DataOptions() {}

@@ -58,14 +58,11 @@ record JaasFile(Map<String, String> users, @Nullable Subject kerberos) {
             "%s: %s is not supported here; use either %s or %s alone"
                 .formatted(file, module, DIGEST, KERBEROS));
       }
-      entry
-          .getOptions()
-          .forEach(
-              (name, password) -> {
-                if (name.startsWith(USER)) {
-                  users.put(name.substring(USER.length()), String.valueOf(password));
-                }
-              });
+      for (Map.Entry<String, ?> option : entry.getOptions().entrySet()) {
+        if (option.getKey().startsWith(USER)) {
+          users.put(option.getKey().substring(USER.length()), String.valueOf(option.getValue()));
+        }
+      }
     }
     if (users.isEmpty()) {
       throw new BadInputException(file + " has no section " + section + " that lists users");

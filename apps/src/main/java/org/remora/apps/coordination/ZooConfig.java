@@ -11,7 +11,6 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -250,14 +249,10 @@ final class ZooConfig implements SettingSource {
   }
 
   private List<String> servers() {
-    List<String> lines = new ArrayList<>();
-    settings.forEach(
-        (name, line) -> {
-          if (name.startsWith("server.")) {
-            lines.add(line);
-          }
-        });
-    return lines;
+    return settings.entrySet().stream()
+        .filter(setting -> setting.getKey().startsWith("server."))
+        .map(Map.Entry::getValue)
+        .toList();
   }
 
   private boolean isEnsemble() {

@@ -226,11 +226,6 @@ public final class LocalCoordination implements AutoCloseable {
     return server;
   }
 
-  /** Expires a session as if its client had timed out, and waits until it is gone. */
-  void expire(long session) {
-    server.expire(session).join();
-  }
-
   /** The reason why the service has stopped by itself; empty while it works. */
   public String failure() {
     return member.failure().orElse("");

@@ -125,7 +125,7 @@ public final class TestingServer implements AutoCloseable {
     if (running == null) {
       throw new IllegalStateException("the server is not running");
     }
-    running.expire(session);
+    running.server().expire(session).join();
   }
 
   /** Stops the server for good and deletes its data. Without effect the second time. */

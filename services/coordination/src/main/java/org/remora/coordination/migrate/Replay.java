@@ -8,6 +8,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.coordination.state.ReplicatedState;
 import org.remora.coordination.state.Session;
@@ -170,19 +171,13 @@ public final class Replay {
         String path = Records.takePath(body);
         Value data = Records.takeCopy(body);
         int version = body.takeInt();
-        Node node = Tree.find(root, path);
-        if (node != null) {
-          replace(path, node.withData(data, header.zxid, header.time, version));
-        }
+        update(path, node -> node.withData(data, header.zxid, header.time, version));
       }
       case Ops.SET_ACL -> {
         String path = Records.takePath(body);
         List<Access> access = access(Records.takeAccess(body));
         int aversion = body.takeInt();
-        Node node = Tree.find(root, path);
-        if (node != null) {
-          replace(path, node.withAccess(access, aversion));
-        }
+        update(path, node -> node.withAccess(access, aversion));
       }
       case Ops.CHECK -> {
         body.takeValue();
@@ -191,6 +186,14 @@ public final class Replay {
       default -> throw new MalformedValueException("unknown type of transaction: " + header.type);
     }
     return body;
+  }
+
+  /** Changes a node, if it exists. */
+  private void update(String path, UnaryOperator<Node> change) {
+    Node node = Tree.find(root, path);
+    if (node != null) {
+      replace(path, change.apply(node));
+    }
   }
 
   private void replace(String path, Node node) {
@@ -213,20 +216,14 @@ public final class Replay {
       owner = Records.takeBoolean(body) ? header.session : 0;
     }
     int created = body.takeInt();
-    Node.Birth birth =
+    Node.Kind kind =
         switch (header.type) {
-          case Ops.CREATE_CONTAINER ->
-              new Node.Birth(header.zxid, header.time, Node.Kind.CONTAINER, 0, 0);
-          case Ops.CREATE_TTL ->
-              new Node.Birth(header.zxid, header.time, Node.Kind.TTL, 0, body.takeLong());
-          default ->
-              new Node.Birth(
-                  header.zxid,
-                  header.time,
-                  owner == 0 ? Node.Kind.PERSISTENT : Node.Kind.EPHEMERAL,
-                  owner,
-                  0);
+          case Ops.CREATE_CONTAINER -> Node.Kind.CONTAINER;
+          case Ops.CREATE_TTL -> Node.Kind.TTL;
+          default -> owner == 0 ? Node.Kind.PERSISTENT : Node.Kind.EPHEMERAL;
         };
+    long ttlMillis = kind == Node.Kind.TTL ? body.takeLong() : 0;
+    Node.Birth birth = new Node.Birth(header.zxid, header.time, kind, owner, ttlMillis);
     String parentPath = parent(path);
     Node parent = Tree.find(root, parentPath);
     if (parent == null) {

@@ -30,7 +30,7 @@ import org.remora.memory.ValueReader;
 final class SnapshotReader implements AutoCloseable {
   static final int MAGIC = 0x5A4B534E; // ZKSN
   static final int VERSION = 2;
-  private static final int STAT_BYTES = 6 * Long.BYTES + 3 * Integer.BYTES;
+  static final int STAT_BYTES = 6 * Long.BYTES + 3 * Integer.BYTES;
 
   /** The id of the access list that gives every client all permissions. */
   private static final long OPEN = -1;

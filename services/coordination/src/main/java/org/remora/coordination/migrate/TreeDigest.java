@@ -14,8 +14,6 @@ import org.remora.memory.Value;
  * node. A node's checksum covers everything that clients can see except the access list.
  */
 final class TreeDigest {
-  private static final int STAT_BYTES = 6 * Long.BYTES + 3 * Integer.BYTES;
-
   private TreeDigest() {}
 
   static long of(Node root) {
@@ -30,7 +28,7 @@ final class TreeDigest {
     }
     Node.Birth birth = node.birth();
     ByteBuffer stat =
-        ByteBuffer.allocate(STAT_BYTES)
+        ByteBuffer.allocate(SnapshotReader.STAT_BYTES)
             .putLong(birth.czxid())
             .putLong(node.mzxid())
             .putLong(node.pzxid())

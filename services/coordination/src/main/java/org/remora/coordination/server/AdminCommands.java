@@ -127,7 +127,7 @@ final class AdminCommands {
       case "lead" -> {
         fields.put("is_leader", tracker.leads());
         fields.put("leader_id", tracker.leader());
-        List<InetSocketAddress> servers = clients.settings().servers();
+        List<InetSocketAddress> servers = clients.servers();
         boolean isKnown = tracker.leader() >= 1 && tracker.leader() <= servers.size();
         fields.put("leader_ip", isKnown ? servers.get(tracker.leader() - 1).getHostString() : "");
       }
@@ -166,7 +166,7 @@ final class AdminCommands {
   }
 
   private Map<Integer, Object> votingView() {
-    List<InetSocketAddress> servers = clients.settings().servers();
+    List<InetSocketAddress> servers = clients.servers();
     Map<Integer, Object> view = new TreeMap<>();
     for (int voter : voters()) {
       // The group file of this server may lack a new member.
@@ -201,7 +201,7 @@ final class AdminCommands {
     Traffic traffic = clients.traffic();
     Map<String, Object> stats = counts(traffic, clients.batches().size());
     addLatencies(stats, traffic);
-    stats.put("server_state", figures.mode());
+    stats.put("server_state", tracker.mode());
     stats.put("uptime", figures.uptimeMillis());
     stats.put("last_processed_zxid", clients.state().zxid());
     stats.put("num_alive_client_connections", clients.all().size());

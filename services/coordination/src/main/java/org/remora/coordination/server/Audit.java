@@ -68,7 +68,7 @@ final class Audit {
     ValueReader reply = new ValueReader(answer.body());
     for (Write write : writes) {
       // A failed multi has the operation -1 in all its results.
-      if (op == Ops.MULTI && (!isDone || takeHeader(reply) == -1)) {
+      if (op == Ops.MULTI && (!isDone || Multi.takeHeader(reply) == Multi.NONE)) {
         client(session, request.identities(), "multiOperation", "", "", "", false);
         return;
       }
@@ -87,13 +87,6 @@ final class Audit {
         client(session, request.identities(), operation, path, mode, access, isDone);
       }
     }
-  }
-
-  private static int takeHeader(ValueReader reply) {
-    int op = reply.takeInt();
-    reply.takeByte();
-    reply.takeInt();
-    return op;
   }
 
   void reconfigured(long session, List<Identity> identities, boolean isDone) {

@@ -174,6 +174,11 @@ final class Batches {
     waitingBytes += OVERHEAD_BYTES + sizeOf(command);
   }
 
+  /** Adds an empty command. It is answered after all earlier ones. */
+  void addBarrier(Consumer<Answer> receiver) {
+    add(new Command.Heard(List.of()), receiver);
+  }
+
   /**
    * Reports that clients are alive. This goes before all waiting requests: otherwise sessions could
    * expire because the log is busy.

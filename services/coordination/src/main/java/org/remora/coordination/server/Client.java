@@ -60,6 +60,7 @@ final class Client {
   }
 
   private final Clients server;
+  private final Batches batches;
   private final Connection connection;
   private final Queue<Value> arrived = new ArrayDeque<>();
 
@@ -79,6 +80,7 @@ final class Client {
 
   Client(Clients server, Connection connection, InetAddress from) {
     this.server = server;
+    batches = server.batches();
     traffic = new Traffic(server.traffic());
     this.connection = connection;
     identities = List.of(new Identity("ip", from.getHostAddress()));
@@ -188,7 +190,7 @@ final class Client {
     if (waitingReads >= WAITING_READS_MAX || connection.isCongested()) {
       return false;
     }
-    if (server.batches().isFull() && addsToBatch(next)) {
+    if (batches.isFull() && addsToBatch(next)) {
       server.hold(this);
       return false;
     }
@@ -243,37 +245,11 @@ final class Client {
         close();
       }
     } else if (Ops.isLogged(op)) {
-      if (op == Ops.CLOSE_SESSION) {
-        phase = Phase.ENDING;
-      }
-      var request = new ClientRequest(xid, op, body, identities, Platform.current().nanoTime());
-      line.add(request);
-      if (!server.state().room().admitsRequest(body.length())) {
-        // A refused batch would close all connections. The empty command keeps the answers in
-        // order.
-        server
-            .batches()
-            .add(
-                new Command.Heard(List.of()),
-                answer ->
-                    answered(
-                        request, new Answer(Errors.QUOTA_EXCEEDED, answer.zxid(), Value.EMPTY)));
-        return;
-      }
-      server
-          .batches()
-          .add(
-              new Command.Request(
-                  session, number, identities, op, body, server.settings().enforcesQuotas()),
-              answer -> {
-                // Also if the connection has closed meanwhile: the change has taken effect.
-                server.audit().answered(session, request, answer);
-                answered(request, answer);
-              });
+      write(xid, op, body);
     } else if (op == Ops.RECONFIG) {
       phase = Phase.WAITING;
       // An empty command serves as a barrier: it is answered after all earlier requests.
-      server.batches().add(new Command.Heard(List.of()), answer -> reconfigure(xid, body));
+      batches.addBarrier(answer -> reconfigure(xid, body));
     } else {
       var request = new ClientRequest(xid, op, body, identities, Platform.current().nanoTime());
       if (line.isEmpty()) {
@@ -284,6 +260,29 @@ final class Client {
         line.add(request);
       }
     }
+  }
+
+  private void write(int xid, int op, Value body) {
+    if (op == Ops.CLOSE_SESSION) {
+      phase = Phase.ENDING;
+    }
+    var request = new ClientRequest(xid, op, body, identities, Platform.current().nanoTime());
+    line.add(request);
+    if (!server.state().room().admitsRequest(body.length())) {
+      // A refused batch would close all connections. The empty command keeps the answers in order.
+      batches.addBarrier(
+          answer ->
+              answered(request, new Answer(Errors.QUOTA_EXCEEDED, answer.zxid(), Value.EMPTY)));
+      return;
+    }
+    batches.add(
+        new Command.Request(
+            session, number, identities, op, body, server.settings().enforcesQuotas()),
+        answer -> {
+          // Also if the connection has closed meanwhile: the change has taken effect.
+          server.audit().answered(session, request, answer);
+          answered(request, answer);
+        });
   }
 
   private boolean isKnownEnough() {
@@ -334,7 +333,7 @@ final class Client {
   private void open(long seen, boolean asksReadOnly) {
     Value password = server.passwords().generate();
     Command open = new Command.Open(server.passwords().verifier(password), timeoutMillis, seen);
-    server.batches().add(open, answer -> connected(answer, password, seen, asksReadOnly));
+    batches.add(open, answer -> connected(answer, password, seen, asksReadOnly));
   }
 
   /**
@@ -342,19 +341,17 @@ final class Client {
    * opening of the session yet, the first attempt fails, and a second one follows.
    */
   private void resume(long id, Value password, long seen, boolean asksReadOnly) {
-    server
-        .batches()
-        .add(
-            new Command.Resume(id, verified(id, password), timeoutMillis, seen),
-            answer -> {
-              if (answer.error() == Errors.SESSION_EXPIRED
-                  && phase == Phase.OPENING
-                  && !verified(id, password).equals(Value.EMPTY)) {
-                resume(id, password, seen, asksReadOnly);
-              } else {
-                connected(answer, password, seen, asksReadOnly);
-              }
-            });
+    batches.add(
+        new Command.Resume(id, verified(id, password), timeoutMillis, seen),
+        answer -> {
+          if (answer.error() == Errors.SESSION_EXPIRED
+              && phase == Phase.OPENING
+              && !verified(id, password).equals(Value.EMPTY)) {
+            resume(id, password, seen, asksReadOnly);
+          } else {
+            connected(answer, password, seen, asksReadOnly);
+          }
+        });
   }
 
   /** The verifier of a session; empty if the session is unknown, or has another password. */

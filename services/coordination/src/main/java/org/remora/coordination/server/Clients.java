@@ -59,7 +59,8 @@ final class Clients implements StateObserver {
   private final Passwords passwords;
   private final ReplicatedState state;
   private final Batches batches;
-  private volatile ServerSettings settings;
+  private final ServerSettings settings;
+  private List<InetSocketAddress> servers;
   private final Budget budget;
   private final Watches watches = new Watches(this::trimWatches);
   private final Trace trace = new Trace();
@@ -89,6 +90,7 @@ final class Clients implements StateObserver {
     this.state = state;
     this.batches = batches;
     this.settings = settings;
+    servers = settings.servers();
     reads = new Reads(state, watches);
     audit = new Audit(settings.audits());
   }
@@ -209,9 +211,14 @@ final class Clients implements StateObserver {
     return batches;
   }
 
-  void setServers(List<InetSocketAddress> servers) {
-    settings = settings.withServers(servers);
-    reconfiguration.use(settings);
+  /** The present client address of each server. */
+  List<InetSocketAddress> servers() {
+    return servers;
+  }
+
+  void setServers(List<InetSocketAddress> newest) {
+    servers = newest;
+    reconfiguration.use(newest);
   }
 
   ServerSettings settings() {

@@ -36,9 +36,9 @@ final class ConfigNode {
   static Value of(
       Configuration members,
       ServerSettings settings,
+      List<InetSocketAddress> servers,
       SortedMap<Integer, String> unknown,
       long version) {
-    List<InetSocketAddress> servers = settings.servers();
     // Curator replaces its own addresses by the client addresses in this node. So they are listed
     // only if all of them work for all clients.
     boolean listsClients =

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.remora.coordination.server.Traffic.Series;
-import org.remora.coordination.tree.Node;
+import org.remora.coordination.tree.Footprint;
 import org.remora.crash.log.DetailedStatus;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.log.Log;
@@ -50,12 +50,7 @@ final class Figures {
   }
 
   boolean isAlone() {
-    return mode().equals(STANDALONE);
-  }
-
-  /** The role of this server. Called on the event loop. */
-  String mode() {
-    return tracker.mode();
+    return tracker.mode().equals(STANDALONE);
   }
 
   long uptimeMillis() {
@@ -92,7 +87,7 @@ final class Figures {
 
   private void addOwn(Map<String, Object> values) {
     values.put("version", VERSION);
-    values.put("server_state", mode());
+    values.put("server_state", tracker.mode());
     values.put("uptime", uptimeMillis());
     values.put("num_alive_connections", clients.all().size());
     values.put("connection_request_count", clients.counts().connections);
@@ -122,8 +117,7 @@ final class Figures {
     values.put(
         "ephemerals_count",
         clients.state().sessions().stream().mapToInt(each -> each.ephemerals.size()).sum());
-    Node root = clients.state().root();
-    values.put("approximate_data_size", root.data().length() + root.children().bytes());
+    values.put("approximate_data_size", Footprint.ofData(clients.state().root()));
   }
 
   private static void addLatency(Map<String, Object> values, String name, Series nanos) {

@@ -9,6 +9,7 @@ import org.remora.coordination.state.Answer;
 import org.remora.coordination.state.Batch;
 import org.remora.coordination.state.Command;
 import org.remora.coordination.state.Fragment;
+import org.remora.coordination.state.Owners;
 import org.remora.coordination.state.ReplicatedState;
 import org.remora.coordination.state.Session;
 import org.remora.coordination.state.StateObserver;
@@ -90,11 +91,9 @@ public final class Forger implements StateObserver {
   /** Expires a session of another server, votes against that server, or keeps the session alive. */
   public List<Value> expireSessions() {
     List<Command> commands = new ArrayList<>();
-    state
-        .owners()
-        .all()
-        .forEach(
-            owner -> commands.add(new Command.Silent(owner.server(), owner.sign(), YEAR_MILLIS)));
+    for (Owners.Owner owner : state.owners().all()) {
+      commands.add(new Command.Silent(owner.server(), owner.sign(), YEAR_MILLIS));
+    }
     Session victim = victim();
     if (victim != null) {
       commands.add(new Command.Expire(victim.id, victim.heard));
@@ -109,14 +108,12 @@ public final class Forger implements StateObserver {
     if (victim == null) {
       return List.of();
     }
-    return List.of(
-        batch(
-            List.of(
-                pick(
-                    List.of(
-                        request(victim, List.of(), Ops.CREATE, creation("/forged", 1)),
-                        request(victim, List.of(), Ops.CLOSE_SESSION, new RecordWriter()),
-                        new Command.Resume(victim.id, victim.verifier, 1, 0))))));
+    List<Command> choices =
+        List.of(
+            request(victim, List.of(), Ops.CREATE, creation("/forged", 1)),
+            request(victim, List.of(), Ops.CLOSE_SESSION, new RecordWriter()),
+            new Command.Resume(victim.id, victim.verifier, 1, 0));
+    return List.of(batch(List.of(pick(choices))));
   }
 
   /** Changes and deletes protected nodes, with the identities that their access lists name. */

@@ -177,7 +177,7 @@ final class FourLetterCommands {
         + "\nZxid: 0x"
         + Long.toHexString(clients.state().zxid())
         + "\nMode: "
-        + figures.mode()
+        + tracker.mode()
         + "\nNode count: "
         + clients.state().nodes()
         + "\n";

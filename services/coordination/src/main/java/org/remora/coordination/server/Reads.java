@@ -177,13 +177,7 @@ final class Reads {
 
   private void multi(List<Identity> identities, ValueReader record, Reply answer) {
     RecordWriter reply = answer.record;
-    while (true) {
-      int op = record.takeInt();
-      boolean done = Records.takeBoolean(record);
-      record.takeInt();
-      if (Multi.isEnd(op, done)) {
-        break;
-      }
+    for (int op = Multi.takeHeader(record); op != Multi.NONE; op = Multi.takeHeader(record)) {
       if (op != Ops.GET_DATA && op != Ops.GET_CHILDREN) {
         throw new Refusal(Errors.MARSHALLING);
       }
@@ -204,7 +198,7 @@ final class Reads {
         Multi.putError(reply, refusal.code());
       }
     }
-    Multi.putHeader(reply, -1, true, -1);
+    Multi.putHeader(reply, Multi.NONE, true, -1);
   }
 
   private void addWatch(Client client, ValueReader record, RecordWriter reply) {

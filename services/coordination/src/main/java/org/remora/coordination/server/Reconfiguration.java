@@ -73,7 +73,7 @@ final class Reconfiguration {
 
   private final Log log;
   private List<InetSocketAddress> servers = List.of();
-  private ServerSettings settings;
+  private final ServerSettings settings;
   private final ReplicatedState state;
   private final Batches batches;
 
@@ -90,13 +90,12 @@ final class Reconfiguration {
     this.settings = settings;
     this.state = state;
     this.batches = batches;
-    use(settings);
+    use(settings.servers());
   }
 
-  /** Takes the addresses of the servers from these settings. */
-  void use(ServerSettings newest) {
-    settings = newest;
-    servers = log.feature(Reconfigurable.class).isPresent() ? settings.servers() : List.of();
+  /** Replaces the addresses of the servers. */
+  void use(List<InetSocketAddress> newest) {
+    servers = log.feature(Reconfigurable.class).isPresent() ? newest : List.of();
   }
 
   /** Only to be called if there are {@link #servers}. */
@@ -151,7 +150,7 @@ final class Reconfiguration {
    */
   private void publish(Configuration members, boolean leads) {
     Value listed = node().data();
-    Value data = ConfigNode.of(members, settings, unknownObservers(), version(members));
+    Value data = ConfigNode.of(members, settings, servers, unknownObservers(), version(members));
     if (members.index() > ConfigVersion.of(listed) || (leads && !data.equals(listed))) {
       batches.add(new Command.Members(data), answer -> {});
       batches.flush();
@@ -267,16 +266,12 @@ final class Reconfiguration {
   /** Continues with the request that the state has just accepted. */
   private CompletableFuture<Value> begun(Target target) {
     Reconfig request = Objects.requireNonNull(state.reconfig());
-    target
-        .joining
-        .tailMap(servers.size() + 1)
-        .keySet()
-        .forEach(
-            server ->
-                LOG.warn(
-                    "observer {} is listed in /zookeeper/config, but cannot run, because it is"
-                        + " not in the group file. Add it to that file, and repeat the reconfig",
-                    server));
+    for (int server : target.joining.tailMap(servers.size() + 1).keySet()) {
+      LOG.warn(
+          "observer {} is listed in /zookeeper/config, but cannot run, because it is"
+              + " not in the group file. Add it to that file, and repeat the reconfig",
+          server);
+    }
     return membership().members().thenCompose(now -> complete(request, now));
   }
 
@@ -444,7 +439,7 @@ final class Reconfiguration {
     unknown.putAll(target.joining.tailMap(servers.size() + 1));
     unknown.values().removeIf(line -> !ConfigNode.isObserver(line)); // group files may differ
     long version = version(now) + (unknown.equals(unknownObservers()) ? 0 : 1);
-    return ConfigNode.of(now, settings, unknown, version);
+    return ConfigNode.of(now, settings, servers, unknown, version);
   }
 
   private Value reply(Value data) {

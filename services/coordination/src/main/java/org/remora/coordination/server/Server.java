@@ -61,7 +61,7 @@ public final class Server {
         new FourLetterCommands(process, clients, tracker, figures, () -> address().getPort());
     adminCommands = new AdminCommands(clients, tracker, figures, fourLetterCommands);
     clients.waitFor("starting");
-    sockets = new SocketLoop(process, clients, address, batches::flush, fourLetterCommands);
+    sockets = new SocketLoop(process, clients, address, fourLetterCommands);
     process.execute(clients.earlier()::start);
   }
 

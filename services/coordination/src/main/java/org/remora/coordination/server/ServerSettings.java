@@ -18,7 +18,7 @@ import org.remora.coordination.wire.Identity;
  *
  * @param saslUsers the passwords of SASL users, by name
  * @param commands the whitelist of four-letter commands; null if there is none
- * @param servers the client address of each server; empty if they are unknown
+ * @param servers the client address of each server at the start; empty if they are unknown
  */
 public record ServerSettings(
     int tickMillis,
@@ -50,30 +50,6 @@ public record ServerSettings(
   /** Whether a four-letter command shows sessions or paths. */
   static boolean showsClients(String word) {
     return List.of("cons", "dump", "wchc", "wchp").contains(word);
-  }
-
-  ServerSettings withServers(List<InetSocketAddress> others) {
-    return new ServerSettings(
-        tickMillis,
-        sessionMillisMin,
-        sessionMillisMax,
-        connectionsPerAddress,
-        superDigest,
-        sweepMillis,
-        enforcesQuotas,
-        saslUsers,
-        kerberos,
-        superUsers,
-        requiredSchemes,
-        requestBytesMax,
-        commands,
-        hidesSessions,
-        audits,
-        tls,
-        others,
-        isReconfigurable,
-        replicaStore,
-        memoryStore);
   }
 
   /** Whether the whitelist names a four-letter command. */

@@ -251,7 +251,7 @@ abstract class SessionTracker {
     // commands would pile up.
     if (batches.silentNanos() < 2 * roundNanos) {
       // This command is empty. Its answer shows that the log works.
-      batches.add(new Command.Heard(List.of()), answer -> watch());
+      batches.addBarrier(answer -> watch());
     }
   }
 
@@ -306,7 +306,7 @@ abstract class SessionTracker {
     sweptAt = now;
     requestDeletions(time);
     if (awaitsDeletions) {
-      batches.add(new Command.Heard(List.of()), answer -> awaitsDeletions = false);
+      batches.addBarrier(answer -> awaitsDeletions = false);
       batches.flush();
     }
   }

@@ -77,7 +77,6 @@ final class SocketLoop {
   private final Platform platform = Platform.current();
   private final ProcessContext process;
   private final Clients clients;
-  private final Runnable afterRound;
   private final FourLetterCommands fourLetterCommands;
   private final int perAddress;
   private final Selector selector;
@@ -152,19 +151,16 @@ final class SocketLoop {
   /**
    * Starts to listen. Clients are served only after {@link #start}.
    *
-   * @param afterRound runs on the event loop after the frames of each round
    * @param fourLetterCommands answers commands such as {@code stat}, on the event loop
    */
   SocketLoop(
       ProcessContext process,
       Clients clients,
       InetSocketAddress at,
-      Runnable afterRound,
       FourLetterCommands fourLetterCommands)
       throws IOException {
     this.process = process;
     this.clients = clients;
-    this.afterRound = afterRound;
     budget = clients.budget();
     this.fourLetterCommands = fourLetterCommands;
     perAddress = clients.settings().connectionsPerAddress();
@@ -332,7 +328,7 @@ final class SocketLoop {
       process.execute(
           () -> {
             tasks.forEach(Runnable::run);
-            afterRound.run();
+            clients.batches().flush();
             unanswered = clients.batches().size();
             done = number;
           });

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -66,19 +67,17 @@ final class WatchTable<W> {
     if (!contains(watcher, path, kind)) {
       return false;
     }
-    Map<W, EnumSet<WatchKind>> watchers = byPath.getOrDefault(path, Map.of());
-    EnumSet<WatchKind> kinds = watchers.get(watcher);
-    if (kinds != null) {
-      if (kinds.contains(WatchKind.RECURSIVE) && (kind == null || kind == WatchKind.RECURSIVE)) {
-        sizes.accept(watcher, -sizeOf(path));
-        recursive.computeIfPresent(
-            path, (same, all) -> all.remove(watcher) && all.isEmpty() ? null : all);
-      }
-      kinds.removeIf(each -> kind == null || each == kind);
-      if (kinds.isEmpty()) {
-        watchers.remove(watcher);
-        forget(watcher, path);
-      }
+    Map<W, EnumSet<WatchKind>> watchers = Objects.requireNonNull(byPath.get(path));
+    EnumSet<WatchKind> kinds = Objects.requireNonNull(watchers.get(watcher));
+    if (kinds.contains(WatchKind.RECURSIVE) && (kind == null || kind == WatchKind.RECURSIVE)) {
+      sizes.accept(watcher, -sizeOf(path));
+      forget(recursive, path, watcher);
+    }
+    kinds.removeIf(each -> kind == null || each == kind);
+    if (kinds.isEmpty()) {
+      watchers.remove(watcher);
+      sizes.accept(watcher, -sizeOf(path));
+      forget(byWatcher, watcher, path);
     }
     if (watchers.isEmpty()) {
       byPath.remove(path);
@@ -86,14 +85,11 @@ final class WatchTable<W> {
     return true;
   }
 
-  private void forget(W watcher, String path) {
-    Set<String> paths = byWatcher.get(watcher);
-    if (paths != null) {
-      paths.remove(path);
-      sizes.accept(watcher, -sizeOf(path));
-      if (paths.isEmpty()) {
-        byWatcher.remove(watcher);
-      }
+  /** Removes an element from the set of a key, and the key with its last element. */
+  private static <K, E> void forget(Map<K, Set<E>> sets, K key, E element) {
+    Set<E> set = sets.get(key);
+    if (set != null && set.remove(element) && set.isEmpty()) {
+      sets.remove(key);
     }
   }
 

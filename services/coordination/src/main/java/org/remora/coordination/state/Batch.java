@@ -83,10 +83,7 @@ public record Batch(long run, long time, List<Command> commands) {
     takeFormat(reader, FORMAT);
     long run = reader.takeLong();
     long time = reader.takeLong();
-    List<Command> commands = new ArrayList<>();
-    for (int left = Records.takeCount(reader); left > 0; left--) {
-      commands.add(Command.decode(reader));
-    }
+    List<Command> commands = Records.takeList(reader, Command::decode);
     reader.end();
     return new Batch(run, time, commands);
   }

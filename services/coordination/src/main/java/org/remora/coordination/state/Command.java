@@ -1,6 +1,5 @@
 package org.remora.coordination.state;
 
-import java.util.ArrayList;
 import java.util.List;
 import org.remora.coordination.wire.Identity;
 import org.remora.coordination.wire.RecordWriter;
@@ -218,13 +217,7 @@ public sealed interface Command {
       case Kind.OPEN -> new Open(Records.takeCopy(reader), reader.takeInt(), reader.takeLong());
       case Kind.RESUME ->
           new Resume(reader.takeLong(), reader.takeValue(), reader.takeInt(), reader.takeLong());
-      case Kind.HEARD -> {
-        List<Long> sessions = new ArrayList<>();
-        for (int left = Records.takeCount(reader); left > 0; left--) {
-          sessions.add(reader.takeLong());
-        }
-        yield new Heard(sessions);
-      }
+      case Kind.HEARD -> new Heard(Records.takeList(reader, ValueReader::takeLong));
       case Kind.EXPIRE -> new Expire(reader.takeLong(), reader.takeLong());
       case Kind.SWEEP -> new Sweep(Records.takePath(reader));
       case Kind.IMPORT_PIECE ->

@@ -41,7 +41,6 @@ import org.remora.memory.ValueWriter;
  * snapshots must stay the same there, byte for byte.
  */
 public final class ReplicatedState implements StateLimit.Machine {
-
   /**
    * A {@code reconfig} request that was accepted and has not ended yet.
    *
@@ -574,10 +573,8 @@ public final class ReplicatedState implements StateLimit.Machine {
   public void restore(Value snapshot) {
     ValueReader reader = new ValueReader(snapshot);
     List<Value> parts = new ArrayList<>();
-    for (int left = snapshot.length(); left > 0; ) {
-      Value part = reader.takeValue();
-      parts.add(part);
-      left -= Integer.BYTES + part.length();
+    while (!reader.isAtEnd()) {
+      parts.add(reader.takeValue());
     }
     restore(parts.iterator());
   }

@@ -20,7 +20,7 @@ public final class Footprint {
   }
 
   /** The bytes of the data in a tree. Takes constant time. */
-  static long ofData(Node root) {
+  public static long ofData(Node root) {
     return root.data().length() + root.children().bytes();
   }
 

@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
  * ADDRESS/BITS}.
  */
 final class IpRange {
-  private static final int BITS_MAX = 128;
-
   private IpRange() {}
 
   static boolean isValid(String range) {
@@ -42,7 +40,7 @@ final class IpRange {
       return -1;
     }
     int bits = Integer.parseInt(text);
-    return bits <= Math.min(8 * bytes, BITS_MAX) ? bits : -1;
+    return bits <= 8 * bytes ? bits : -1;
   }
 
   /** Parses a numeric address; null if it is invalid. Host names are not resolved. */

@@ -16,11 +16,17 @@ import org.remora.memory.ValueReader;
  * all of them succeed, or none takes effect.
  */
 public final class Multi {
+  /** The operation in the header of an error, and in the one that ends a list. */
+  public static final int NONE = -1;
+
   private Multi() {}
 
-  /** Whether a header marks the end of the operations. */
-  public static boolean isEnd(int op, boolean done) {
-    return done || op == -1;
+  /** Reads a header. Returns its operation, or {@link #NONE} if it ends the list. */
+  public static int takeHeader(ValueReader reader) {
+    int op = reader.takeInt();
+    boolean done = Records.takeBoolean(reader);
+    reader.takeInt();
+    return done ? NONE : op;
   }
 
   /**
@@ -30,13 +36,7 @@ public final class Multi {
    */
   public static List<Write> decode(ValueReader reader) {
     List<Write> writes = new ArrayList<>();
-    while (true) {
-      int op = reader.takeInt();
-      boolean done = Records.takeBoolean(reader);
-      reader.takeInt();
-      if (isEnd(op, done)) {
-        return writes;
-      }
+    for (int op = takeHeader(reader); op != NONE; op = takeHeader(reader)) {
       if (op == Ops.SET_ACL || op == Ops.DELETE_CONTAINER) {
         throw new MalformedValueException("operation " + op + " is not allowed in a multi");
       }
@@ -47,6 +47,7 @@ public final class Multi {
       }
       writes.add(write);
     }
+    return writes;
   }
 
   private static boolean isCreation(int op) {
@@ -86,7 +87,7 @@ public final class Multi {
       return false;
     }
     reply.putBytes(results.toValue());
-    putHeader(reply, -1, true, -1);
+    putHeader(reply, NONE, true, -1);
     return true;
   }
 
@@ -95,7 +96,7 @@ public final class Multi {
       int error = i < failed ? Errors.OK : i == failed ? code : Errors.RUNTIME_INCONSISTENCY;
       putError(reply, error);
     }
-    putHeader(reply, -1, true, -1);
+    putHeader(reply, NONE, true, -1);
   }
 
   /** Writes the header that precedes each operation or result, and that ends their list. */
@@ -105,7 +106,7 @@ public final class Multi {
 
   /** Writes the result of an operation that failed or was not executed. */
   public static void putError(RecordWriter reply, int error) {
-    putHeader(reply, -1, false, error);
+    putHeader(reply, NONE, false, error);
     reply.putInt(error);
   }
 }

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
-import java.util.NoSuchElementException;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
@@ -229,9 +228,6 @@ public final class NodeMap {
 
     @Override
     public Named next() {
-      if (open.isEmpty()) {
-        throw new NoSuchElementException();
-      }
       Entry next = open.pop();
       descend(next.right);
       return new Named(next.name, next.node);

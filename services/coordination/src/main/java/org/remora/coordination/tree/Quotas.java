@@ -121,7 +121,7 @@ public final class Quotas {
     Node top = Tree.find(root, path);
     TreeMap<String, Long> used = new TreeMap<>();
     used.put(COUNT, top == null ? 0L : 1 + top.children().nodes());
-    used.put(BYTES, top == null ? 0L : top.data().length() + top.children().bytes());
+    used.put(BYTES, top == null ? 0L : Footprint.ofData(top));
     return write(root, at, Tree.get(root, at), used);
   }
 

@@ -2,6 +2,8 @@ package org.remora.coordination.wire;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -58,22 +60,23 @@ public final class Records {
     return Math.max(count, 0);
   }
 
+  /** Reads the length of a list, and then its elements. */
+  public static <T> List<T> takeList(ValueReader reader, Function<ValueReader, T> element) {
+    List<T> list = new ArrayList<>();
+    for (int left = takeCount(reader); left > 0; left--) {
+      list.add(element.apply(reader));
+    }
+    return list;
+  }
+
   /** Reads a list of texts, each as {@link #takePath} does. */
   public static List<String> takePaths(ValueReader reader) {
-    List<String> paths = new ArrayList<>();
-    for (int left = takeCount(reader); left > 0; left--) {
-      paths.add(takePath(reader));
-    }
-    return paths;
+    return takeList(reader, Records::takePath);
   }
 
   /** Reads the list that {@link #putIdentities} wrote. */
   public static List<Identity> takeIdentities(ValueReader reader) {
-    List<Identity> identities = new ArrayList<>();
-    for (int left = takeCount(reader); left > 0; left--) {
-      identities.add(new Identity(takePath(reader), takePath(reader)));
-    }
-    return identities;
+    return takeList(reader, next -> new Identity(takePath(next), takePath(next)));
   }
 
   /** Writes the number of identities, and then the scheme and id of each. */
@@ -84,26 +87,20 @@ public final class Records {
 
   /** Reads an access list. A missing scheme or id becomes an empty text, which is never valid. */
   public static List<Access> takeAccess(ValueReader reader) {
-    List<Access> list = new ArrayList<>();
-    for (int left = takeCount(reader); left > 0; left--) {
-      int permissions = reader.takeInt();
-      String scheme = takeText(reader);
-      String id = takeText(reader);
-      list.add(
-          new Access(
-              permissions, new Identity(scheme == null ? "" : scheme, id == null ? "" : id)));
-    }
-    return list;
+    return takeList(
+        reader,
+        next -> new Access(next.takeInt(), new Identity(takeOrEmpty(next), takeOrEmpty(next))));
+  }
+
+  private static String takeOrEmpty(ValueReader reader) {
+    return Objects.requireNonNullElse(takeText(reader), "");
   }
 
   /** Writes an access list for {@link #takeAccess}. */
   public static void putAccess(RecordWriter writer, List<Access> list) {
     writer.putInt(list.size());
-    list.forEach(
-        each ->
-            writer
-                .putInt(each.permissions())
-                .putText(each.who().scheme())
-                .putText(each.who().id()));
+    for (Access each : list) {
+      writer.putInt(each.permissions()).putText(each.who().scheme()).putText(each.who().id());
+    }
   }
 }

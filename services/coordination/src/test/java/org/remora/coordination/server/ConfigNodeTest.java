@@ -29,6 +29,7 @@ class ConfigNodeTest {
     return ConfigNode.of(
         new Configuration(index, both, both),
         TestSettings.of(CoordinationSettings.DEFAULT.withServers(servers)),
+        servers,
         new TreeMap<>(),
         index);
   }
