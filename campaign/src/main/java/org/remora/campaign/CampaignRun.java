@@ -17,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.config.GroupFile;
 import org.remora.log.LogStatus;
@@ -237,6 +236,12 @@ final class CampaignRun {
         .findFirst();
   }
 
+  Machine leaderOrAnyReplica(Random own) {
+    return own.nextBoolean()
+        ? leader().orElse(group.machines.get(0))
+        : Plan.any(group.replicas(), own);
+  }
+
   Optional<LogStatus> status(Machine machine) {
     return machine
         .member()
@@ -358,6 +363,11 @@ final class CampaignRun {
     }
   }
 
+  /** Waits for something that must happen once the present faults are over. */
+  void await(String what, BooleanSupplier condition) throws IOException {
+    await(deadline(), Oracle.RECOVERS, what, condition);
+  }
+
   void await(Duration end, Oracle oracle, String what, BooleanSupplier condition)
       throws IOException {
     await(end, oracle, what, () -> false, condition);
@@ -385,16 +395,12 @@ final class CampaignRun {
   }
 
   private String describe() {
-    return group.replicas().stream()
-        .map(
-            machine ->
-                "\n    "
-                    + machine
-                    + ": "
-                    + status(machine)
-                        .map(now -> now.health() + " " + now.detail())
-                        .orElse("no status"))
-        .collect(Collectors.joining());
+    StringBuilder text = new StringBuilder();
+    for (Machine machine : group.replicas()) {
+      Optional<String> health = status(machine).map(now -> now.health() + " " + now.detail());
+      text.append("\n    " + machine + ": " + health.orElse("no status"));
+    }
+    return text.toString();
   }
 
   /** Lets all faults end. Then {@code status --wait-ready} must pass, and all callers be served. */

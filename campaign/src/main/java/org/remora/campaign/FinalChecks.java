@@ -33,35 +33,30 @@ final class FinalChecks {
           aside.isEmpty() || run.faults.badDisks.contains(machine.host),
           Oracle.NO_BLAME,
           () -> machine + " has set aside " + aside);
-      Member member = machine.member().orElse(null);
-      if (member != null) {
-        member.stateLimit().ifPresent(limit -> checkSize(machine, limit));
-      }
+      machine.member().flatMap(Member::stateLimit).ifPresent(limit -> checkSize(machine, limit));
     }
   }
 
   /** A group in which a correct replica is called a liar would never be whole. */
   void checkLiars() {
-    group.machines.forEach(
-        machine -> machine.member().ifPresent(member -> checkLiars(machine, member)));
+    for (Machine machine : group.machines) {
+      machine
+          .member()
+          .flatMap(member -> member.log().feature(FaultStatus.class))
+          .ifPresent(status -> checkLiars(machine, status));
+    }
   }
 
-  private void checkLiars(Machine machine, Member member) {
-    member
-        .log()
-        .feature(FaultStatus.class)
-        .ifPresent(
-            status -> {
-              var unused =
-                  status
-                      .report()
-                      .thenAccept(
-                          report ->
-                              run.require(
-                                  run.liars.numbers.containsAll(report.liars()),
-                                  Oracle.NO_BLAME,
-                                  () -> machine + " says that " + report.lies()));
-            });
+  private void checkLiars(Machine machine, FaultStatus status) {
+    var unused =
+        status
+            .report()
+            .thenAccept(
+                report ->
+                    run.require(
+                        run.liars.numbers.containsAll(report.liars()),
+                        Oracle.NO_BLAME,
+                        () -> machine + " says that " + report.lies()));
   }
 
   /** A typed state can pass its limit by an eighth. */

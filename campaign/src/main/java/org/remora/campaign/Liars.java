@@ -25,10 +25,7 @@ final class Liars {
   /** Restarts a replica as a liar. It stays one during the next steps, until {@link #expel}. */
   void begin(Random own) throws IOException {
     run.losses.allowAll();
-    Machine liar =
-        own.nextBoolean()
-            ? run.leader().orElse(group.machines.get(0))
-            : Plan.any(group.replicas(), own);
+    Machine liar = run.leaderOrAnyReplica(own);
     liar.lie = Names.of(Plan.any(List.of(Liar.values()), own));
     liar.isFaulty = true;
     numbers.add(liar.number);

@@ -231,8 +231,6 @@ final class Losses {
   private void halt(Feature end, List<Machine> machines) throws IOException {
     machines.forEach(machine -> faults.hold(end, machine));
     run.await(
-        run.deadline(),
-        Oracle.RECOVERS,
         "the stop of " + machines,
         () -> machines.stream().noneMatch(machine -> machine.host.isRunning()));
   }
@@ -265,17 +263,14 @@ final class Losses {
       run.pause(Duration.ofSeconds(2)); // A member checks its files every second.
     }
     // A member that is UP must survive any end.
-    boolean areUp =
-        waits
-            && machines.stream()
-                .allMatch(
-                    machine ->
-                        run.status(machine)
-                            .filter(now -> now.health() == LogStatus.Health.UP)
-                            .isPresent());
+    boolean areUp = waits && machines.stream().allMatch(this::isUp);
     halt(areUp ? Plan.any(ENDS, own) : Feature.STOP, group.machines);
     faults.held.clear();
     run.recover();
+  }
+
+  private boolean isUp(Machine machine) {
+    return run.status(machine).filter(now -> now.health() == LogStatus.Health.UP).isPresent();
   }
 
   /** As pods that keep nothing but their volumes, and return with those of the others. */

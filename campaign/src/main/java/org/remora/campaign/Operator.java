@@ -139,7 +139,7 @@ final class Operator {
       run.recover();
       awaitStop(old, own);
     } else if (own.nextBoolean()) {
-      run.await(run.deadline(), Oracle.RECOVERS, "the operator's command", () -> job == null);
+      run.await("the operator's command", () -> job == null);
       old.host.powerCut();
     }
   }
@@ -275,11 +275,7 @@ final class Operator {
       return;
     }
     if (job != null && job.name.startsWith("add") && own.nextBoolean()) {
-      run.await(
-          run.deadline(),
-          Oracle.RECOVERS,
-          "the addition",
-          () -> job == null || job.name.startsWith("admit"));
+      run.await("the addition", () -> job == null || job.name.startsWith("admit"));
     }
     Job<?> begun = job;
     if (begun == null) {

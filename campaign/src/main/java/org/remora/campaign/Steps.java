@@ -42,10 +42,7 @@ final class Steps {
       case SLOW_LEADER -> new AdaptingLiars(run, own).lie(own.nextInt(8) == 0 ? 5 : 1);
       case LIAR -> run.liars.begin(own);
       case LAGGING_STORES -> {
-        Machine fast =
-            own.nextBoolean()
-                ? run.leader().orElse(group.machines.get(0))
-                : Plan.any(group.replicas(), own);
+        Machine fast = run.leaderOrAnyReplica(own);
         Duration time = run.plan.upTo(60_000, own);
         group.replicas().stream()
             .filter(each -> !each.equals(fast))
