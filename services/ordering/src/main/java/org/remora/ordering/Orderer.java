@@ -25,13 +25,13 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
-import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.Ownership;
 import org.remora.memory.Value;
 import org.remora.ordering.chain.Beginning;
 import org.remora.ordering.chain.ChainException;
 import org.remora.ordering.chain.Chains;
 import org.remora.ordering.chain.DetachedState;
+import org.remora.ordering.chain.Trust;
 import org.remora.ordering.config.Refusal;
 import org.remora.ordering.ledger.Adoption;
 import org.remora.ordering.ledger.Ledgers;
@@ -113,7 +113,7 @@ public final class Orderer implements AutoCloseable {
           "an orderer needs a store, because its channels must outlive a restart: give its group a"
               + " directory");
     }
-    if (backupOf(member.group()) != null) {
+    if (Trust.of(member.group()).backupOf(member.group()) != null) {
       member.forRestore();
     }
     Parts parts = new Parts(member.group(), member.number(), settings, then);
@@ -121,10 +121,6 @@ public final class Orderer implements AutoCloseable {
         new Orderer(ServiceHost.start(member.defaultHeartbeat(HEARTBEAT), parts), parts);
     parts.orderer.complete(orderer);
     return orderer;
-  }
-
-  private static @Nullable Path backupOf(Group group) {
-    return group.toleratesLies() ? ByzantineGroup.of(group).backup().orElse(null) : null;
   }
 
   /** The host in which it runs. */
@@ -273,7 +269,8 @@ public final class Orderer implements AutoCloseable {
       Chains.Settings place =
           Chains.Settings.of(group, self, settings.cutsEarly(), settings.checksExpiry());
       String log = Ownership.firstNameOf(group);
-      Path backup = backupOf(group);
+      Trust trust = Trust.of(group);
+      Path backup = trust.backupOf(group);
       if (backup != null) {
         DetachedState first = new DetachedState(place);
         Beginning.restore(backup, first.machine());
@@ -286,9 +283,7 @@ public final class Orderer implements AutoCloseable {
               settings.reserveBytes(),
               certificates.forLedgers());
       files.add(ledgers);
-      if (group.toleratesLies()) {
-        files.add(this::flush);
-      }
+      files.add(() -> flush(trust));
       chains =
           new Chains(
               place,
@@ -302,10 +297,9 @@ public final class Orderer implements AutoCloseable {
       return machine;
     }
 
-    /** A successor does not replay this log, so blocks that still wait for the disk matter. */
-    private void flush() throws InterruptedException, ExecutionException {
+    private void flush(Trust trust) throws InterruptedException, ExecutionException {
       try {
-        ledgers.durable().get(FLUSH_SECONDS_MAX, TimeUnit.SECONDS);
+        trust.readyToClose(ledgers).get(FLUSH_SECONDS_MAX, TimeUnit.SECONDS);
       } catch (TimeoutException e) {
         LOG.warn("some blocks are not on the disk; the next start replays or fetches them");
       }

@@ -33,12 +33,8 @@ final class Replicas {
     this.chains = chains;
     this.certificates = certificates;
     Group group = member.group();
-    current = numbers(group);
-    mayAppend = group.toleratesLies() || group.members().replicas().contains(member.number());
-  }
-
-  private static ProcessSet numbers(Group group) {
-    return ProcessSet.all(group.replicas().size()).without(group.removed());
+    current = Chains.Settings.replicasOf(group);
+    mayAppend = group.members().replicas().contains(member.number());
   }
 
   /** One thread calls this regularly. */

@@ -8,6 +8,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.hyperledger.fabric.protos.common.Block;
 import org.remora.campaign.Workload;
 import org.remora.crash.log.StateMachine;
@@ -34,7 +37,11 @@ public final class OrderingWorkload implements Workload {
 
   /** The workload of a group of this size. */
   public OrderingWorkload(int size, boolean byzantine) {
-    settings = new Chains.Settings(1, size, byzantine ? (size - 1) / 2 : 0, byzantine, false, true);
+    SortedMap<Integer, ByteString> keys = new TreeMap<>();
+    if (byzantine) {
+      IntStream.rangeClosed(1, size).forEach(number -> keys.put(number, ByteString.EMPTY));
+    }
+    settings = new Chains.Settings(1, keys, byzantine ? (size - 1) / 2 : 0, byzantine, false, true);
     Block first = byzantine ? CHANNEL.bft() : CHANNEL.raft();
     join =
         Commands.join(RecordedChannel.NAME, Blocks.hash(first.getHeader()), first.toByteString());

@@ -126,9 +126,7 @@ public final class Broadcast {
       this.ledger = ledger;
       bytes = fromClient.bytes().size();
       fingerprint =
-          settings.expectsRepeats(channel.config())
-              ? Fingerprint.of(channel.serial(), fromClient.bytes())
-              : null;
+          settings.trust().fingerprint(channel.serial(), channel.config(), fromClient.bytes());
     }
 
     boolean isRepeat() {
@@ -148,8 +146,8 @@ public final class Broadcast {
       isConfig = admitted.isConfig();
       if (isConfig) {
         chains.checkUpdate(channel, Admission.check(config, admitted, now));
-      } else if (settings.toleratesLies() && fingerprint != null) {
-        chains.verdicts.remember(config, fingerprint, admitted);
+      } else if (fingerprint != null) {
+        settings.trust().remember(chains.verdicts, config, fingerprint, admitted);
       }
       checkedSequence = config.sequence();
       item = Commands.order(channel.serial(), checkedSequence, isConfig, envelope);
@@ -177,11 +175,10 @@ public final class Broadcast {
      */
     @Override
     public boolean yields() {
-      return settings.toleratesLies()
-          && position == 0
+      return position == 0
           && !isConfig
           && fingerprint != null
-          && settings.replicaFor(fingerprint) != settings.self();
+          && settings.trust().firstSender(settings, fingerprint) != settings.self();
     }
 
     /** With early cuts each command is a block, and gains nothing before the last one is shown. */

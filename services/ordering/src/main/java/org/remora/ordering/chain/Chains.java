@@ -14,12 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.hyperledger.fabric.protos.common.Block;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
-import org.remora.group.config.ByzantineGroup;
 import org.remora.log.Log;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -50,15 +48,12 @@ public final class Chains implements AutoCloseable {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long UNANSWERED_BYTES_MAX = 16 << 20;
 
-  /** Among liars, the replicated time of an idle group is at most this old. */
-  private static final long STAMP_NANOS = TimeUnit.SECONDS.toNanos(10);
-
   /**
    * An orderer's place in its group, and its options.
    *
    * @param self the number of this orderer's replica, from 1
    * @param keys by number, the public key of each replica of the Byzantine log. The crash log
-   *     changes its members while it runs, so they do not matter there
+   *     changes its members while it runs, so the map is empty there
    * @param faults the number f of replicas that may lie; 0 on the crash log
    * @param toleratesLies whether the log is the Byzantine one
    * @param cutsEarly whether a block is cut as soon as the log has decided the envelopes at hand,
@@ -79,43 +74,30 @@ public final class Chains implements AutoCloseable {
      * @throws IllegalArgumentException if they describe no replica of a log
      */
     public Settings {
-      keys =
-          Collections.unmodifiableSortedMap(toleratesLies ? new TreeMap<>(keys) : new TreeMap<>());
+      keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
       if (self < 1
           || faults < 0
-          || (toleratesLies && (!keys.containsKey(self) || keys.size() <= 2 * faults))) {
+          || (!keys.isEmpty() && (!keys.containsKey(self) || keys.size() <= 2 * faults))) {
         throw new IllegalArgumentException(
             "no log has a replica %d of %d with %d liars".formatted(self, keys.size(), faults));
       }
     }
 
-    /** The settings in a group of so many replicas, which are never replaced. */
-    public Settings(
-        int self,
-        int replicas,
-        int faults,
-        boolean toleratesLies,
-        boolean cutsEarly,
-        boolean checksExpiry) {
-      this(self, withoutKeys(replicas), faults, toleratesLies, cutsEarly, checksExpiry);
-    }
-
     /** The settings of a group's replica. */
     public static Settings of(Group group, int self, boolean cutsEarly, boolean checksExpiry) {
-      SortedMap<Integer, ByteString> keys = new TreeMap<>();
-      if (group.toleratesLies()) {
-        ByzantineGroup all = ByzantineGroup.of(group);
-        ProcessSet.all(group.replicas().size()).without(group.removed()).stream()
-            .forEach(n -> keys.put(n, ByteString.copyFrom(all.verifier().key(n).toBytes())));
-      }
+      SortedMap<Integer, ByteString> keys = Trust.of(group).keysOf(group);
       int faults = Math.max(0, keys.size() - 1) / 2;
       return new Settings(self, keys, faults, group.toleratesLies(), cutsEarly, checksExpiry);
     }
 
-    private static SortedMap<Integer, ByteString> withoutKeys(int replicas) {
-      SortedMap<Integer, ByteString> keys = new TreeMap<>();
-      IntStream.rangeClosed(1, replicas).forEach(number -> keys.put(number, ByteString.EMPTY));
-      return keys;
+    /** The settings of any replica of a group, for work outside an orderer. */
+    public static Settings ofAny(Group group) {
+      return of(group, replicasOf(group).stream().min().orElseThrow(), false, true);
+    }
+
+    /** The numbers of the replicas in a group file, without the removed ones. */
+    public static ProcessSet replicasOf(Group group) {
+      return ProcessSet.all(group.replicas().size()).without(group.removed());
     }
 
     /** Among liars, the replica that appends an envelope which all have got. */
@@ -124,12 +106,11 @@ public final class Chains implements AutoCloseable {
     }
 
     int quorum() {
-      return toleratesLies ? faults + 1 : 1;
+      return faults + 1;
     }
 
-    /** Whether a channel's envelopes may reach the log through several orderers. */
-    boolean expectsRepeats(ChannelConfig config) {
-      return toleratesLies || config.bft();
+    Trust trust() {
+      return Trust.of(toleratesLies);
     }
   }
 
@@ -233,9 +214,7 @@ public final class Chains implements AutoCloseable {
                 return;
               }
               hasCaughtUp = true;
-              if (settings.toleratesLies()) {
-                clock.repeat(0, STAMP_NANOS, this::sendStamp);
-              }
+              settings.trust().keepTime(clock, this::sendStamp);
             });
   }
 
@@ -427,23 +406,17 @@ public final class Chains implements AutoCloseable {
     return change(name, Commands.leave(name)).thenCompose(left -> leaveForRemoved(name, serial));
   }
 
-  /**
-   * Ends a channel that only removed machines have not left. They would keep its name for ever. On
-   * the Byzantine log the successor has dropped them.
-   */
+  /** Ends a channel that only removed machines have not left. They would keep its name for ever. */
   private CompletableFuture<@Nullable Void> leaveForRemoved(String name, long serial) {
     Set<Integer> remaining = publisher.parties(serial).joined();
     Set<Integer> replicas = members;
     Log log = started;
-    if (log == null
-        || settings.toleratesLies()
-        || replicas.isEmpty()
-        || !Collections.disjoint(remaining, replicas)) {
+    if (log == null || replicas.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
     List<Frame> leave = List.of(new Frame(Commands.leave(name), false));
     return CompletableFuture.allOf(
-        remaining.stream()
+        settings.trust().leftBehind(remaining, replicas).stream()
             .map(removed -> new Stamp(removed, clock.millis(), false))
             .map(stamp -> log.append(Commands.frames(stamp, Lane.run(0), 0, false, leave)))
             .toArray(CompletableFuture<?>[]::new));

@@ -123,13 +123,8 @@ final class Directory {
                     || holdsName(chain));
   }
 
-  /**
-   * Whether a channel keeps others from taking its name. Liars alone cannot do that, and neither
-   * can dead orderers after most members have left.
-   */
   private boolean holdsName(Chain chain) {
-    int left = chain.absent().size();
-    return chain.members.size() > (settings.toleratesLies() ? settings.faults() : left);
+    return settings.trust().holdsName(settings, chain);
   }
 
   /** The hash of the block's header, and then that of all its bytes. The block is not kept. */

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.hyperledger.fabric.protos.common.Block;
+import org.remora.group.Group;
 import org.remora.log.Log;
 import org.remora.memory.Value;
 import org.remora.ordering.config.Blocks;
@@ -18,16 +19,16 @@ public final class FirstBlocks {
   private FirstBlocks() {}
 
   /**
-   * Checks that a group of this size could begin a channel with a block, if its orderers are the
-   * channel's consenters.
+   * Checks that a group could begin a channel with a block, if its orderers are the channel's
+   * consenters.
    */
-  public static void check(Block block, int replicas, boolean toleratesLies) throws Refusal {
-    int faults = toleratesLies ? (replicas - 1) / 2 : 0;
-    Chains.Settings group = new Chains.Settings(1, replicas, faults, toleratesLies, false, true);
-    ChannelConfig config = Directory.configOfFirst(block, group, Chains.RULES);
+  public static void check(Block block, Group group) throws Refusal {
+    Chains.Settings settings = Chains.Settings.ofAny(group);
+    ChannelConfig config = Directory.configOfFirst(block, settings, Chains.RULES);
     PeerRules.checkJoin(config);
+    int replicas = Chains.Settings.replicasOf(group).size();
     List<Integer> members = IntStream.rangeClosed(1, replicas).boxed().toList();
-    new ChannelSigners(config, members, Map.of(), group, Chains.RULES).requirePossible();
+    new ChannelSigners(config, members, Map.of(), settings, Chains.RULES).requirePossible();
   }
 
   /** Checks that the group of a running orderer may begin a channel with a block. */

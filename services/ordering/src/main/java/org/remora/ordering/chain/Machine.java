@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +95,7 @@ final class Machine implements StateMachine {
   private record Step(@Nullable Item item, @Nullable Question question) {}
 
   private final Chains.Settings settings;
+  private final Trust trust;
   private final Set<Rule> rules;
   private final Verdicts verdicts;
   private final Observer observer;
@@ -125,11 +125,12 @@ final class Machine implements StateMachine {
 
   Machine(Chains.Settings settings, Set<Rule> kept, Verdicts verdicts, Observer observer) {
     this.settings = settings;
-    rules = Rule.in(settings, kept);
+    trust = settings.trust();
+    rules = trust.rules(kept);
     this.verdicts = verdicts;
     this.observer = observer;
     directory = new Directory(settings, rules, observer);
-    bodyBytesMax = settings.toleratesLies() ? BODY_BYTES_AMONG_LIARS : BODY_BYTES_MAX;
+    bodyBytesMax = trust.initialBodyBytesMax;
   }
 
   /** Whether an envelope was ordered lately. Any thread may ask. */
@@ -200,17 +201,9 @@ final class Machine implements StateMachine {
     return new Stamp(origin.number(), stamp.millis(), stamp.cutsEarly());
   }
 
-  /** The time may fall. So it recovers when a correct orderer's wrong clock is corrected. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // only the event loop writes it
   private void updateTime(Stamp last) {
-    if (!settings.toleratesLies()) {
-      return;
-    }
-    if (!rules.contains(Rule.TIME_BY_QUORUM)) {
-      millis = last.millis();
-    } else if (lanes.size() >= settings.quorum()) {
-      long[] clocks = lanes.values().stream().mapToLong(l -> l.stamp.millis()).sorted().toArray();
-      millis = clocks[clocks.length - settings.quorum()];
-    }
+    millis = trust.timeAfter(millis, last, lanes.values(), settings.quorum(), rules);
   }
 
   private void vote(int sender, Cut cut) {
@@ -240,7 +233,7 @@ final class Machine implements StateMachine {
       }
     }
     verdicts.prepare(questions);
-    Instant now = settings.toleratesLies() ? Instant.ofEpochMilli(millis) : null;
+    Instant now = trust.timeOfChecks(millis);
     int done = 0;
     for (Step step : steps) {
       Code code = applyItem(lane.stamp.sender(), step, now);
@@ -260,7 +253,7 @@ final class Machine implements StateMachine {
   }
 
   private boolean cutsEarly(Stamp stamp) {
-    return (settings.toleratesLies() && rules.contains(Rule.CUT_BY_QUORUM))
+    return rules.contains(Rule.CUT_BY_QUORUM)
         ? lanes.values().stream().filter(l -> l.stamp.cutsEarly()).count() >= settings.quorum()
         : stamp.cutsEarly();
   }
@@ -284,10 +277,7 @@ final class Machine implements StateMachine {
 
   private @Nullable Question questionOf(Order order) {
     Chain chain = directory.chain(order.serial());
-    return chain == null || order.isConfig() || !settings.toleratesLies()
-        ? null
-        : new Question(
-            chain.config(), Fingerprint.of(chain.serial, order.envelope()), order.envelope());
+    return chain == null || order.isConfig() ? null : trust.questionOf(chain, order.envelope());
   }
 
   private Code applyItem(int sender, Step step, @Nullable Instant now) {
@@ -311,9 +301,7 @@ final class Machine implements StateMachine {
     if (chain == null) {
       return Code.NO_CHANNEL;
     }
-    // On the crash log the sender checks again, which keeps signatures off the event loop.
-    if (!settings.toleratesLies()
-        && order.sequence() != chain.config().sequence()
+    if (trust.checkedSequence(chain, order) != chain.config().sequence()
         && rules.contains(Rule.CURRENT_CONFIG)) {
       return Code.STALE;
     }
@@ -330,13 +318,10 @@ final class Machine implements StateMachine {
   }
 
   private Code introduce(int sender, Introduce item) {
-    // The crash log does not tell its members to a state machine.
-    Collection<Integer> members =
-        settings.toleratesLies() ? settings.keys().keySet() : item.members();
     // A new group does not wait for all, so a liar cannot keep the rules from it.
     if (!isUpgraded
         && directory.nextSerial() > 1
-        && !members.stream().allMatch(this::hasUpgraded)
+        && !trust.members(settings, item).stream().allMatch(this::hasUpgraded)
         && rules.contains(Rule.ALL_UPGRADED)) {
       return Code.INVALID; // as in earlier releases
     }
@@ -354,10 +339,7 @@ final class Machine implements StateMachine {
 
   private void reconfigure(Chain chain, ByteString envelope, @Nullable Instant now) throws Refusal {
     ChannelConfig next = Admission.check(chain.config(), parse(envelope, true), now);
-    if (settings.toleratesLies()) {
-      requireReadable(next);
-      checkForPeers(chain.config(), envelope, next);
-    }
+    trust.recheckUpdate(this, chain, envelope, next);
     Signers.requireCorrect(next, settings, rules);
     if (isUpgraded && rules.contains(Rule.MEMBERS_CAN_SIGN)) {
       crew(next, settings.keys().keySet(), chain.absent()).require();
@@ -369,9 +351,11 @@ final class Machine implements StateMachine {
   private void order(
       Chain chain, ByteString envelope, @Nullable Question prepared, @Nullable Instant now)
       throws Refusal {
-    if (settings.expectsRepeats(chain.config())) {
-      Fingerprint fingerprint =
-          prepared != null ? prepared.fingerprint() : Fingerprint.of(chain.serial, envelope);
+    Fingerprint fingerprint =
+        prepared != null
+            ? prepared.fingerprint()
+            : trust.fingerprint(chain.serial, chain.config(), envelope);
+    if (fingerprint != null) {
       if (ordered.contains(fingerprint) && rules.contains(Rule.ORDER_ONCE)) {
         verdicts.forget(fingerprint);
         return;
@@ -386,8 +370,7 @@ final class Machine implements StateMachine {
     chain.add(envelope);
   }
 
-  private void checkForPeers(ChannelConfig config, ByteString envelope, ChannelConfig next)
-      throws Refusal {
+  void checkForPeers(ChannelConfig config, ByteString envelope, ChannelConfig next) throws Refusal {
     if (isUpgraded && rules.contains(Rule.CHECK_FOR_PEERS)) {
       PeerRules.check(config, ParsedEnvelope.parse(envelope), next);
     }

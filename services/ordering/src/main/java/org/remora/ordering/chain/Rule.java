@@ -1,7 +1,5 @@
 package org.remora.ordering.chain;
 
-import java.util.EnumSet;
-import java.util.Set;
 
 /**
  * The rules on which the safety of the chains rests. The service keeps all of them. Tests leave out
@@ -130,21 +128,5 @@ enum Rule {
    * blocks, and replaces the entries from which they could be cut again: on this disk, or at the
    * replica that receives it.
    */
-  BLOCKS_BEFORE_SNAPSHOT;
-
-  /** The rules that apply in a group. A crash log needs none of those against liars. */
-  static Set<Rule> in(Chains.Settings group, Set<Rule> kept) {
-    Set<Rule> rules = EnumSet.noneOf(Rule.class);
-    rules.addAll(kept);
-    if (!group.toleratesLies()) {
-      rules.removeAll(
-          Set.of(
-              AUTHENTIC_SENDER,
-              CHECK_ENVELOPES,
-              NEEDS_CORRECT_SIGNER,
-              MEMBERS_CAN_SIGN,
-              FORGET_REPLACED));
-    }
-    return rules;
-  }
+  BLOCKS_BEFORE_SNAPSHOT
 }

@@ -20,7 +20,7 @@ final class Signers {
 
   static void requireCorrect(ChannelConfig config, Chains.Settings settings, Set<Rule> rules)
       throws Refusal {
-    if (!Rule.in(settings, rules).contains(Rule.NEEDS_CORRECT_SIGNER)) {
+    if (!settings.trust().rules(rules).contains(Rule.NEEDS_CORRECT_SIGNER)) {
       return;
     }
     if (!config.bft()) {

@@ -1,7 +1,8 @@
 /**
  * Orders the envelopes of all channels on one replicated log, and cuts them into blocks. The code
  * is the same for the crash log and the Byzantine log. They differ in the number of votes that a
- * step needs, and in whether a replica trusts the checks of another.
+ * step needs, and in whether a replica trusts the checks of another. {@link
+ * org.remora.ordering.chain.Trust} has the steps that differ.
  *
  * <p>The way of an envelope:
  *

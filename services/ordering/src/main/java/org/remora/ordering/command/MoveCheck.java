@@ -18,7 +18,6 @@ import org.remora.admin.spi.OrderingModule;
 import org.remora.admin.spi.OrderingModule.MoveReport;
 import org.remora.admin.spi.OrderingModule.Progress;
 import org.remora.group.Group;
-import org.remora.memory.ProcessSet;
 import org.remora.ordering.OrdererSettings;
 import org.remora.ordering.chain.FirstBlocks;
 import org.remora.ordering.config.Blocks;
@@ -89,8 +88,7 @@ final class MoveCheck {
               problems.add("the type BFT needs the channel's capability V3_0");
             }
           } else {
-            int replicas = ProcessSet.all(group.replicas().size()).without(group.removed()).size();
-            FirstBlocks.check(block, replicas, group.toleratesLies());
+            FirstBlocks.check(block, group);
           }
         });
   }

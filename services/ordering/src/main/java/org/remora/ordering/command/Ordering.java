@@ -19,7 +19,6 @@ import org.remora.group.OfflineBackup;
 import org.remora.group.StoreReport;
 import org.remora.group.StoreReport.State;
 import org.remora.group.config.ByzantineGroup;
-import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LockFile;
@@ -102,11 +101,7 @@ public final class Ordering implements OrderingModule {
   @Override
   public OfflineBackup backUp(Group group, List<Path> stores, Path file) throws IOException {
     ByzantineGroup keys = ByzantineGroup.of(group);
-    int any =
-        ProcessSet.all(group.replicas().size()).without(group.removed()).stream()
-            .min()
-            .orElseThrow();
-    DetachedState state = new DetachedState(Chains.Settings.of(group, any, false, true));
+    DetachedState state = new DetachedState(Chains.Settings.ofAny(group));
     if (keys.backup().isPresent()) {
       Beginning.restore(keys.backup().get(), state.machine());
     }

@@ -82,7 +82,7 @@ class ChainsTest {
             List.of());
     Path own = directory.resolve("orderer-" + self);
     Ledgers disk = must(() -> Ledgers.open(own, "test", reserveBytes, credentials));
-    Chains.Settings settings = new Chains.Settings(self, 3, liars ? 1 : 0, liars, cutsEarly, true);
+    Chains.Settings settings = TestReplica.oneOfThree(self, liars, cutsEarly);
     Chains chains =
         new Chains(
             settings,

@@ -222,9 +222,7 @@ class ChannelSignersTest {
     for (int sender : ALL) {
       Introduction own =
           Introduction.of(
-              new Chains.Settings(sender, 3, 0, false, false, true),
-              orderer(sender),
-              List.of(stranger));
+              TestReplica.oneOfThree(sender, false, false), orderer(sender), List.of(stranger));
       replica.send(sender, Commands.introduce(ALL, own));
     }
     assertThatThrownBy(replica.machine.crew(config, ALL, Set.of())::require)

@@ -175,7 +175,7 @@ class MistakesTest {
             List.of());
     Ledgers disk = must(() -> Ledgers.open(directory.resolve("o" + self), "test", 0, credentials));
     disks.add(disk);
-    Chains.Settings settings = new Chains.Settings(self, 3, liars ? 1 : 0, liars, false, true);
+    Chains.Settings settings = TestReplica.oneOfThree(self, liars, false);
     Chains chains =
         new Chains(
             settings, disk, credentials.signer(), (a, b, c, d) -> {}, Long.MAX_VALUE / 2, clock);

@@ -7,6 +7,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import org.hyperledger.fabric.protos.common.Block;
 import org.remora.log.Origin;
@@ -43,7 +45,7 @@ final class TestReplica implements Machine.Observer {
   }
 
   TestReplica(boolean liars, Set<Rule> rules, Executor pool, int helpers) {
-    this(new Chains.Settings(1, 3, liars ? 1 : 0, liars, false, true), rules, pool, helpers);
+    this(oneOfThree(1, liars, false), rules, pool, helpers);
   }
 
   /** A machine in another group. */
@@ -56,6 +58,15 @@ final class TestReplica implements Machine.Observer {
     liars = settings.toleratesLies();
     verdicts = new Verdicts(rules, pool, helpers);
     machine = new Machine(settings, rules, verdicts, this);
+  }
+
+  /** The settings in a group of three replicas, which are never replaced. */
+  static Chains.Settings oneOfThree(int self, boolean liars, boolean cutsEarly) {
+    SortedMap<Integer, ByteString> keys = new TreeMap<>();
+    if (liars) {
+      List.of(1, 2, 3).forEach(number -> keys.put(number, ByteString.EMPTY));
+    }
+    return new Chains.Settings(self, keys, liars ? 1 : 0, liars, cutsEarly, true);
   }
 
   /** A replica at which all three orderers have joined the channel with serial 1. */
