@@ -154,7 +154,7 @@ final class CatchUp implements Runnable {
     boolean lacksOnlySignatures = store.has(gap.from);
     List<ByteString> hashes = new ArrayList<>();
     long deadline = System.nanoTime() + timeout;
-    try (Source source = ask(orderers, address, Source.Kind.HEADERS, gap)) {
+    try (Source source = orderers.ask(address, Source.Kind.HEADERS, gap.from, gap.to - 1)) {
       for (long number = gap.from; number < gap.to; number++) {
         BlockHeader header = source.take(deadline).getHeader();
         if (number > gap.from) {
@@ -165,7 +165,7 @@ final class CatchUp implements Runnable {
     }
     check(gap.to - 1, hashes.get(hashes.size() - 1), gap.lastHash);
     long left = timeout;
-    try (Source source = ask(orderers, address, Source.Kind.BLOCKS, gap)) {
+    try (Source source = orderers.ask(address, Source.Kind.BLOCKS, gap.from, gap.to - 1)) {
       for (ByteString decided : hashes) {
         long began = System.nanoTime();
         Block block = source.take(began + left);
@@ -183,11 +183,6 @@ final class CatchUp implements Runnable {
     if (lacksOnlySignatures && store.nextUnsigned(gap.from) == gap.from) {
       throw new IOException("it has too few valid signatures of block " + gap.from);
     }
-  }
-
-  private Source ask(Source.Orderers orderers, String address, Source.Kind kind, Gap gap)
-      throws IOException {
-    return Source.ask(ledgers.credentials, orderers, address, kind, gap.from, gap.to - 1, () -> {});
   }
 
   private void check(long number, ByteString fetched, ByteString named) throws IOException {

@@ -34,7 +34,6 @@ public final class History {
   /** The blocks of one request, as in a catch-up. */
   private static final int SPAN = 1024;
 
-  private final Credentials credentials;
   private final Source.Orderers orderers;
   private final BlockHeader anchor;
   private final BiConsumer<Long, Long> progress;
@@ -57,7 +56,6 @@ public final class History {
 
   private History(
       Credentials credentials, Block known, ChannelConfig of, BiConsumer<Long, Long> progress) {
-    this.credentials = credentials;
     this.progress = progress;
     orderers = Source.Orderers.of(credentials, List.of(of));
     anchor = known.getHeader();
@@ -80,7 +78,8 @@ public final class History {
   private void run() throws InterruptedException {
     List<String> failures = new ArrayList<>();
     for (String address : orderers.addresses()) {
-      try (Source source = ask(address, Source.Kind.SHOWN_HEADERS, Source.NEWEST, Source.NEWEST)) {
+      try (Source source =
+          orderers.ask(address, Source.Kind.SHOWN_HEADERS, Source.NEWEST, Source.NEWEST)) {
         tips.put(address, source.take(System.nanoTime() + TIMEOUT_NANOS).getHeader());
       } catch (IOException | TimeoutException e) {
         failures.add(address + ": " + e.getMessage());
@@ -113,14 +112,10 @@ public final class History {
     return tips.getOrDefault(address, anchor).getNumber() + 1;
   }
 
-  private Source ask(String address, Source.Kind kind, long first, long last) throws IOException {
-    return Source.ask(credentials, orderers, address, kind, first, last, () -> {});
-  }
-
   private void fetch(String address)
       throws IOException, Refusal, TimeoutException, InterruptedException {
     long end = Math.min(heightOf(address), height + SPAN);
-    try (Source source = ask(address, Source.Kind.SHOWN_BLOCKS, height, end - 1)) {
+    try (Source source = orderers.ask(address, Source.Kind.SHOWN_BLOCKS, height, end - 1)) {
       // As in a catch-up, a source has 10 s, and earns more with each byte.
       for (long left = TIMEOUT_NANOS; height < end; ) {
         long began = System.nanoTime();

@@ -162,12 +162,7 @@ public final class Ledgers implements Closeable {
 
   /** The ledger of a channel. The first call opens or creates its files, in the background. */
   public synchronized Ledger open(ChannelKey key) {
-    Ledger ledger = channels.get(key);
-    if (ledger == null) {
-      ledger = new Ledger(this, key, isClosed);
-      channels.put(key, ledger);
-    }
-    return ledger;
+    return channels.computeIfAbsent(key, any -> new Ledger(this, key, isClosed));
   }
 
   /**
@@ -181,9 +176,7 @@ public final class Ledgers implements Closeable {
     for (String address : orderers.addresses()) {
       answers.add(
           CompletableFuture.supplyAsync(
-              () ->
-                  Witness.ask(credentials, orderers, address, block.getHeader(), config, deadline),
-              threads));
+              () -> Witness.ask(orderers, address, block.getHeader(), config, deadline), threads));
     }
     return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
         .thenApply(all -> answers.stream().map(CompletableFuture::join).toList());

@@ -98,9 +98,7 @@ final class SignatureExchange implements AutoCloseable {
       Peer peer = peers.computeIfAbsent(address, unused -> new Peer());
       if (peer.source == null && !peer.isSelf && System.nanoTime() - peer.retryAt >= 0) {
         try {
-          peer.source =
-              Source.ask(
-                  ledgers.credentials, orderers, address, Source.Kind.SIGNATURES, first, -1, wake);
+          peer.source = Source.ask(orderers, address, Source.Kind.SIGNATURES, first, -1, wake);
         } catch (IOException e) {
           peer.disconnect(IoErrors.reason(e));
         }

@@ -95,8 +95,12 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
     }
   }
 
-  /** The orderers that may have a channel's blocks, and the authorities of their certificates. */
-  record Orderers(String channel, List<String> addresses, Set<ByteString> roots) {
+  /**
+   * The orderers that may have a channel's blocks, the authorities of their certificates, and the
+   * credentials with which this orderer asks them.
+   */
+  record Orderers(
+      Credentials credentials, String channel, List<String> addresses, Set<ByteString> roots) {
     static Orderers of(Credentials credentials, List<ChannelConfig> configs) {
       Set<String> addresses = new LinkedHashSet<>(credentials.moreAddresses());
       Set<ByteString> roots = new LinkedHashSet<>();
@@ -104,7 +108,12 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
         addresses.addAll(config.endpoints());
         roots.addAll(config.ordererTlsRoots());
       }
-      return new Orderers(configs.get(0).channel(), List.copyOf(addresses), roots);
+      return new Orderers(credentials, configs.get(0).channel(), List.copyOf(addresses), roots);
+    }
+
+    /** As {@link Source#ask}, for a caller that waits in {@link Source#take}. */
+    Source ask(String address, Kind kind, long first, long last) throws IOException {
+      return Source.ask(this, address, kind, first, last, () -> {});
     }
   }
 
@@ -128,13 +137,7 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
    * @param onNews is called after each block, and when the request has failed
    */
   static Source ask(
-      Credentials credentials,
-      Orderers orderers,
-      String address,
-      Kind kind,
-      long first,
-      long last,
-      Runnable onNews)
+      Orderers orderers, String address, Kind kind, long first, long last, Runnable onNews)
       throws IOException {
     SeekInfo seek =
         SeekInfo.newBuilder()
@@ -155,13 +158,13 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
             .build();
     Envelope request =
         ParsedEnvelope.sign(
-            credentials.signer().get(),
+            orderers.credentials.signer().get(),
             HeaderType.DELIVER_SEEK_INFO,
             orderers.channel,
             seek.toByteString(),
             Instant.now(),
-            credentials.tlsCertHash().get());
-    Source source = new Source(connect(credentials, orderers, address, kind), kind, first, onNews);
+            orderers.credentials.tlsCertHash().get());
+    Source source = new Source(connect(orderers, address, kind), kind, first, onNews);
     Metadata headers = new Metadata();
     headers.put(VIEW, kind.view());
     source.call.start(source, headers);
@@ -187,8 +190,8 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
         .build();
   }
 
-  private static ManagedChannel connect(
-      Credentials credentials, Orderers orderers, String address, Kind kind) throws IOException {
+  private static ManagedChannel connect(Orderers orderers, String address, Kind kind)
+      throws IOException {
     int colon = address.lastIndexOf(':');
     if (colon <= 0 || !address.substring(colon + 1).matches("\\d{1,5}")) {
       throw new IOException("the address is not of the form host:port");
@@ -197,7 +200,7 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
       return Grpc.newChannelBuilderForAddress(
               address.substring(0, colon).replaceAll("^\\[|]$", ""),
               Integer.parseInt(address.substring(colon + 1)),
-              credentials.tls().apply(readable(orderers.roots)))
+              orderers.credentials.tls().apply(readable(orderers.roots)))
           .maxInboundMessageSize(kind.bytesMax)
           .keepAliveTime(2, TimeUnit.MINUTES) // Fabric allows one ping a minute
           .disableRetry()

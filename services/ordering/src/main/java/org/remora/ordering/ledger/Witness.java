@@ -32,7 +32,6 @@ public record Witness(String address, Finding finding, String cause) {
 
   /** Asks an orderer, and waits at most until a time of {@link System#nanoTime}. */
   static Witness ask(
-      Credentials credentials,
       Source.Orderers orderers,
       String address,
       BlockHeader header,
@@ -42,15 +41,7 @@ public record Witness(String address, Finding finding, String cause) {
     try {
       // A height would be a mere claim. The next block is a proof, and this configuration checks
       // it.
-      try (Source source =
-          Source.ask(
-              credentials,
-              orderers,
-              address,
-              Source.Kind.SHOWN_HEADERS,
-              number,
-              number + 1,
-              () -> {})) {
+      try (Source source = orderers.ask(address, Source.Kind.SHOWN_HEADERS, number, number + 1)) {
         if (!source.take(deadline).getHeader().equals(header)) {
           return new Witness(address, Finding.OTHER_CHAIN, "it has another block " + number);
         }
@@ -67,9 +58,7 @@ public record Witness(String address, Finding finding, String cause) {
           }
         }
       }
-      try (Source source =
-          Source.ask(
-              credentials, orderers, address, Source.Kind.LIVE_HEADERS, number, number, () -> {})) {
+      try (Source source = orderers.ask(address, Source.Kind.LIVE_HEADERS, number, number)) {
         source.take(deadline);
         return new Witness(address, Finding.LAST_WITH_LEADER, "");
       } catch (IOException | TimeoutException noLeader) {
