@@ -8,9 +8,15 @@ import org.bouncycastle.asn1.ASN1Primitive;
 import org.bouncycastle.asn1.ASN1Sequence;
 import org.bouncycastle.asn1.ASN1Set;
 import org.bouncycastle.asn1.ASN1TaggedObject;
+import org.jspecify.annotations.Nullable;
 
 /** Parses ASN.1 from untrusted bytes. Bouncy Castle bounds the depth of nesting. */
 final class Der {
+  /** Checks a value that contains no others. */
+  interface LeafCheck {
+    void check(ASN1Encodable leaf) throws IOException;
+  }
+
   private Der() {}
 
   /**
@@ -22,22 +28,29 @@ final class Der {
     if (value == null || !Arrays.equals(value.getEncoded(ASN1Encoding.DL), bytes)) {
       throw new IOException("it is not in DER");
     }
-    checkLeaves(value);
+    checkLeaves(value, Der::checkEncoding);
     return value;
   }
 
-  private static void checkLeaves(ASN1Encodable value) throws IOException {
+  /** Checks all leaves of a value, in their order. A missing value has none. */
+  static void checkLeaves(@Nullable ASN1Encodable value, LeafCheck check) throws IOException {
     if (value instanceof ASN1Sequence sequence) {
       for (ASN1Encodable part : sequence) {
-        checkLeaves(part);
+        checkLeaves(part, check);
       }
     } else if (value instanceof ASN1Set set) {
       for (ASN1Encodable part : set) {
-        checkLeaves(part);
+        checkLeaves(part, check);
       }
     } else if (value instanceof ASN1TaggedObject tagged) {
-      checkLeaves(tagged.getBaseObject());
-    } else if (!Arrays.equals(
+      checkLeaves(tagged.getBaseObject(), check);
+    } else if (value != null) {
+      check.check(value);
+    }
+  }
+
+  private static void checkEncoding(ASN1Encodable value) throws IOException {
+    if (!Arrays.equals(
         value.toASN1Primitive().getEncoded(ASN1Encoding.DER),
         value.toASN1Primitive().getEncoded(ASN1Encoding.DL))) {
       throw new IOException("a value in it is not in DER");

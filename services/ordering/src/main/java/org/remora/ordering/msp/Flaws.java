@@ -15,8 +15,6 @@ import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1Integer;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.ASN1Sequence;
-import org.bouncycastle.asn1.ASN1Set;
-import org.bouncycastle.asn1.ASN1TaggedObject;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.Extensions;
 import org.bouncycastle.asn1.x509.GeneralName;
@@ -44,7 +42,7 @@ final class Flaws {
   static @Nullable String ofChain(List<Certificate> chain) {
     Certificate first = chain.get(0);
     try {
-      checkIdentifiers(first.parts);
+      Der.checkLeaves(first.parts, Flaws::checkIdentifier);
       checkExtensions(first);
       checkRsaKey(first);
       if (chain.size() > 1 && chain.get(1).key instanceof VerifyingKey.Rsa rsa) {
@@ -71,7 +69,7 @@ final class Flaws {
   /** Why peers might refuse a revocation list; null if they accept it. */
   static @Nullable String ofList(RevocationList list) {
     try {
-      checkIdentifiers(list.parts);
+      Der.checkLeaves(list.parts, Flaws::checkIdentifier);
       ASN1Encodable first = ASN1Sequence.getInstance(list.parts.getObjectAt(0)).getObjectAt(0);
       require(
           !(first instanceof ASN1Integer version) || version.getValue().bitLength() < 32,
@@ -88,18 +86,8 @@ final class Flaws {
   }
 
   /** Go keeps each number of an object identifier in 31 bits, and joins the first two. */
-  private static void checkIdentifiers(@Nullable ASN1Encodable value) throws IOException {
-    if (value instanceof ASN1Sequence sequence) {
-      for (ASN1Encodable part : sequence) {
-        checkIdentifiers(part);
-      }
-    } else if (value instanceof ASN1Set set) {
-      for (ASN1Encodable part : set) {
-        checkIdentifiers(part);
-      }
-    } else if (value instanceof ASN1TaggedObject tagged) {
-      checkIdentifiers(tagged.getBaseObject());
-    } else if (value instanceof ASN1ObjectIdentifier id) {
+  private static void checkIdentifier(ASN1Encodable leaf) throws IOException {
+    if (leaf instanceof ASN1ObjectIdentifier id) {
       String[] numbers = id.getId().split("\\.", -1);
       for (int i = 1; i < numbers.length; i++) {
         require(
@@ -111,8 +99,8 @@ final class Flaws {
 
   private static void checkExtensions(Certificate certificate) throws IOException {
     Extensions all = certificate.extensions;
-    checkIdentifiers(value(all, Extension.extendedKeyUsage));
-    checkIdentifiers(value(all, Extension.authorityInfoAccess));
+    Der.checkLeaves(value(all, Extension.extendedKeyUsage), Flaws::checkIdentifier);
+    Der.checkLeaves(value(all, Extension.authorityInfoAccess), Flaws::checkIdentifier);
     Extension names = all == null ? null : all.getExtension(Extension.subjectAlternativeName);
     require(
         names == null
