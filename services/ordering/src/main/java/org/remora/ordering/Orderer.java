@@ -284,12 +284,7 @@ public final class Orderer implements AutoCloseable {
               certificates.forLedgers());
       files.add(ledgers);
       files.add(() -> flush(trust));
-      chains =
-          new Chains(
-              place,
-              ledgers,
-              certificates::signer,
-              (channel, envelopes, bytes, fillNanos) -> metrics.cut(channel, fillNanos));
+      chains = new Chains(place, ledgers, certificates::signer, metrics::cut);
       StateMachine machine = own(chains).machine();
       if (backup != null) {
         Beginning.restore(backup, machine);
@@ -312,7 +307,8 @@ public final class Orderer implements AutoCloseable {
       Replicas replicas = new Replicas(running, chains, certificates);
       replicas.tick(); // before any join
       channels = new Channels(chains, member.log(), certificates, ledgers, settings);
-      ScheduledExecutorService worker = Executors.newScheduledThreadPool(2, Parts::thread);
+      ScheduledExecutorService worker =
+          Executors.newScheduledThreadPool(2, GrpcPort.daemons("remora-orderer"));
       servers.add(worker::shutdownNow);
 
       clients = own(new GrpcPort(settings, certificates, channels, metrics));
@@ -366,12 +362,6 @@ public final class Orderer implements AutoCloseable {
     private <T extends AutoCloseable> T own(T part) {
       servers.add(part);
       return part;
-    }
-
-    private static Thread thread(Runnable task) {
-      Thread thread = new Thread(task, "remora-orderer");
-      thread.setDaemon(true);
-      return thread;
     }
 
     /** Runs a task now, and again after the milliseconds that it returns. */

@@ -12,6 +12,7 @@ import java.util.HexFormat;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.IoErrors;
+import org.remora.memory.hash.Sha256;
 
 /**
  * A backup as the state before a log's first entry. So no command of a liar can come before it. The
@@ -25,7 +26,7 @@ public final class Beginning {
 
   /** The name that a backup needs. */
   public static String nameOf(Path backup) throws IOException {
-    MessageDigest digest = Fingerprint.sha256();
+    MessageDigest digest = Sha256.create();
     try (InputStream in = Files.newInputStream(backup);
         OutputStream out = new DigestOutputStream(OutputStream.nullOutputStream(), digest)) {
       in.transferTo(out);

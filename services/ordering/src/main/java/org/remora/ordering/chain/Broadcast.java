@@ -56,14 +56,14 @@ public final class Broadcast {
       type = parsed.type();
       Channel channel = chains.channel(parsed.channel()).orElseThrow(() -> unknown(parsed));
       name = channel.name();
-      Ledger ledger = channel.ledger().orElseThrow(() -> unavailable(channel.waitsFor()));
+      Ledger ledger = channel.ledger().orElseThrow(() -> Refusal.unavailable(channel.waitsFor()));
       Entry entry = new Entry(position, moreFollows, parsed, channel, ledger);
       if (entry.isRepeat()) {
         return CompletableFuture.completedFuture(new Answer(Status.SUCCESS, "", name, type));
       }
       String refusal = ledger.refusal().orElse(null);
       if (refusal != null) {
-        throw unavailable(refusal);
+        throw Refusal.unavailable(refusal);
       }
       entry.check();
       chains.budget.add(entry.bytes);
@@ -71,29 +71,22 @@ public final class Broadcast {
       return entry.answer;
     } catch (Refusal e) {
       endedAt.accumulateAndGet(position, Math::min);
-      return CompletableFuture.completedFuture(new Answer(e.status(), reason(e), name, type));
+      return CompletableFuture.completedFuture(new Answer(e.status(), e.getMessage(), name, type));
     }
   }
 
   private Refusal unknown(ParsedEnvelope envelope) {
     if (!chains.hasCaughtUp()) {
       // After a 400 the gateway would not try another orderer.
-      return unavailable("this orderer has just started, and does not know all its channels yet");
+      return Refusal.unavailable(
+          "this orderer has just started, and does not know all its channels yet");
     }
     try {
       ChannelConfig.checkName(envelope.channel());
     } catch (Refusal e) {
       return e;
     }
-    return new Refusal(Status.BAD_REQUEST, Chains.notJoined(envelope.channel()));
-  }
-
-  private static Refusal unavailable(String cause) {
-    return new Refusal(Status.SERVICE_UNAVAILABLE, cause);
-  }
-
-  private static String reason(Refusal refusal) {
-    return String.valueOf(refusal.getMessage());
+    return Refusal.bad(Chains.notJoined(envelope.channel()));
   }
 
   /** An envelope of this stream that is not answered yet. */
@@ -141,7 +134,7 @@ public final class Broadcast {
       ParsedEnvelope admitted = Admission.admit(config, fromClient, chains.signer.get(), now);
       ByteString envelope = admitted.bytes();
       if (envelope.size() > chains.machine.bodyBytesMax()) {
-        throw new Refusal(Status.BAD_REQUEST, chains.tooLarge("envelope", envelope));
+        throw Refusal.bad(chains.tooLarge("envelope", envelope));
       }
       isConfig = admitted.isConfig();
       if (isConfig) {
@@ -210,7 +203,7 @@ public final class Broadcast {
       try {
         check();
       } catch (Refusal e) {
-        finish(e.status(), reason(e));
+        finish(e.status(), e.getMessage());
       }
     }
 

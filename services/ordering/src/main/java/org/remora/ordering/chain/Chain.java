@@ -6,7 +6,6 @@ import com.google.protobuf.CodedOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -186,11 +185,7 @@ final class Chain {
     Snapshots.writeAll(out, pending, out::writeBytesNoTag);
     Snapshots.writeAll(out, members, out::writeInt32NoTag);
     Snapshots.writeAll(out, cutVotes, out::writeInt32NoTag);
-    out.writeUInt32NoTag(leavers.size());
-    for (Map.Entry<Integer, Long> leaver : leavers.entrySet()) {
-      out.writeInt32NoTag(leaver.getKey());
-      out.writeInt64NoTag(leaver.getValue());
-    }
+    Snapshots.writeMap(out, leavers, out::writeInt64NoTag);
   }
 
   static Chain read(CodedInputStream in, BiConsumer<Chain, Block> blocks)
@@ -208,9 +203,7 @@ final class Chain {
     chain.pendingBytes = chain.pending.stream().mapToLong(Chain::sizeOf).sum();
     chain.members.addAll(Snapshots.readAll(in, in::readInt32));
     chain.cutVotes.addAll(Snapshots.readAll(in, in::readInt32));
-    for (int left = in.readUInt32(); left > 0; left--) {
-      chain.leavers.put(in.readInt32(), in.readInt64());
-    }
+    chain.leavers.putAll(Snapshots.readMap(in, in::readInt64));
     if (chain.configHashes.isEmpty()) {
       throw new IOException("channel " + name + " has no first block");
     }

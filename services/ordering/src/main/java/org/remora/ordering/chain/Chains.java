@@ -121,10 +121,9 @@ public final class Chains implements AutoCloseable {
      * A block of a joined channel was cut. This runs on the log's event loop, so it must be short
      * and must not throw. Blocks that a start replays are not reported.
      *
-     * @param bytes the bytes of the block's envelopes
      * @param fillNanos the time from its first envelope to the cut
      */
-    void cut(String channel, int envelopes, long bytes, long fillNanos);
+    void cut(String channel, long fillNanos);
   }
 
   final Settings settings;
@@ -349,16 +348,14 @@ public final class Chains implements AutoCloseable {
       parsed = Blocks.parse(block);
       name = ChannelConfig.ofBlock(parsed).channel();
     } catch (Refusal e) {
-      return CompletableFuture.failedFuture(
-          new ChainException(Reason.INVALID, String.valueOf(e.getMessage())));
+      return CompletableFuture.failedFuture(new ChainException(Reason.INVALID, e.getMessage()));
     }
     boolean knowsAllChannels = hasCaughtUp;
     try {
       checkFirst(name, parsed);
     } catch (Refusal e) {
       Reason reason = knowsAllChannels ? Reason.INVALID : Reason.UNAVAILABLE;
-      return CompletableFuture.failedFuture(
-          new ChainException(reason, String.valueOf(e.getMessage())));
+      return CompletableFuture.failedFuture(new ChainException(reason, e.getMessage()));
     }
     return change(name, Commands.join(name, Blocks.hash(parsed.getHeader()), block))
         .thenCompose(
@@ -399,8 +396,7 @@ public final class Chains implements AutoCloseable {
     try {
       ChannelConfig.checkName(name);
     } catch (Refusal e) {
-      return CompletableFuture.failedFuture(
-          new ChainException(Reason.NOT_FOUND, String.valueOf(e.getMessage())));
+      return CompletableFuture.failedFuture(new ChainException(Reason.NOT_FOUND, e.getMessage()));
     }
     long serial = channel(name).map(Channel::serial).orElse(0L);
     return change(name, Commands.leave(name)).thenCompose(left -> leaveForRemoved(name, serial));
@@ -423,9 +419,36 @@ public final class Chains implements AutoCloseable {
   }
 
   private CompletableFuture<@Nullable Void> change(String name, ByteString item) {
-    Change change = new Change(name, item, new CompletableFuture<>());
-    sender.submit(change);
-    return change.answer();
+    CompletableFuture<Code> answer = new CompletableFuture<>();
+    sender.submit(new Submission.Single(item, answer));
+    return answer.thenCompose(
+        code ->
+            code == Code.DONE
+                ? CompletableFuture.completedFuture(null)
+                : CompletableFuture.failedFuture(refusal(name, code)));
+  }
+
+  private static ChainException refusal(String name, Code code) {
+    String channel = "channel " + name;
+    return switch (code) {
+      case NO_CHANNEL -> notFound(name);
+      case JOINED_ALREADY -> new ChainException(Reason.EXISTS, channel + " already exists", true);
+      case JOINED_ANOTHER ->
+          new ChainException(
+              Reason.EXISTS, channel + " already exists, and was joined with another block");
+      case NAME_TAKEN ->
+          new ChainException(
+              Reason.EXISTS,
+              channel
+                  + " already exists at other orderers of the group, with other blocks. Join"
+                  + " with its newest configuration block, or remove it there first");
+      case TOO_MANY_JOINS ->
+          new ChainException(
+              Reason.INVALID,
+              Directory.WAITING_JOINS_MAX
+                  + " channels of this orderer wait for other orderers; remove some");
+      default -> new ChainException(Reason.INVALID, "the group has refused the block");
+    };
   }
 
   static String notJoined(String name) {
@@ -454,56 +477,6 @@ public final class Chains implements AutoCloseable {
    */
   private record Staffing(List<Object> inputs, List<Integer> needed, Optional<String> lack) {}
 
-  /** A join or a leave on its way into the log. */
-  private record Change(String name, ByteString item, CompletableFuture<@Nullable Void> answer)
-      implements Submission {
-    @Override
-    public boolean isAnswered() {
-      return answer.isDone();
-    }
-
-    @Override
-    public Object stream() {
-      return this;
-    }
-
-    @Override
-    public void applied() {
-      answer.complete(null);
-    }
-
-    @Override
-    public void refused(Code code) {
-      String channel = "channel " + name;
-      answer.completeExceptionally(
-          switch (code) {
-            case NO_CHANNEL -> notFound(name);
-            case JOINED_ALREADY ->
-                new ChainException(Reason.EXISTS, channel + " already exists", true);
-            case JOINED_ANOTHER ->
-                new ChainException(
-                    Reason.EXISTS, channel + " already exists, and was joined with another block");
-            case NAME_TAKEN ->
-                new ChainException(
-                    Reason.EXISTS,
-                    channel
-                        + " already exists at other orderers of the group, with other blocks. Join"
-                        + " with its newest configuration block, or remove it there first");
-            case TOO_MANY_JOINS ->
-                new ChainException(
-                    Reason.INVALID,
-                    Directory.WAITING_JOINS_MAX
-                        + " channels of this orderer wait for other orderers; remove some");
-            default -> new ChainException(Reason.INVALID, "the group has refused the block");
-          });
-    }
-
-    @Override
-    public void failed(String cause) {
-      answer.completeExceptionally(new ChainException(Reason.UNAVAILABLE, cause));
-    }
-  }
-
   private final class Effects implements Machine.Observer {
     @Override
     public void began(Chain chain, Block first) {
@@ -514,12 +487,7 @@ public final class Chains implements AutoCloseable {
     public void cut(Chain chain, Block block) {
       publisher.append(chain, block);
       if (hasCaughtUp && chain.members.contains(settings.self())) {
-        List<ByteString> envelopes = block.getData().getDataList();
-        listener.cut(
-            chain.name,
-            envelopes.size(),
-            envelopes.stream().mapToLong(ByteString::size).sum(),
-            voter.nanosSinceFirst(chain, block.getHeader().getNumber()));
+        listener.cut(chain.name, voter.nanosSinceFirst(chain, block.getHeader().getNumber()));
       }
     }
 

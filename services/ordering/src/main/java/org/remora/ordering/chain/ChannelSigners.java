@@ -11,7 +11,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.hyperledger.fabric.protos.common.Status;
 import org.remora.ordering.config.BlockSignatures;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.OrdererRights;
@@ -85,8 +84,7 @@ final class ChannelSigners {
     requirePossible();
     Optional<String> lack = lack(signers.values(), 0);
     if (lack.isPresent()) {
-      throw new Refusal(
-          Status.SERVICE_UNAVAILABLE,
+      throw Refusal.unavailable(
           "the orderers %s have not run yet; start them first. Without them, %s"
               .formatted(unknown, lack.get()));
     }
@@ -96,7 +94,7 @@ final class ChannelSigners {
   void requirePossible() throws Refusal {
     Optional<String> lack = lack(signers.values(), unknown.size()).or(this::lackOfEndpoints);
     if (lack.isPresent()) {
-      throw new Refusal(Status.BAD_REQUEST, "the channel could not go on: " + lack.get());
+      throw Refusal.bad("the channel could not go on: " + lack.get());
     }
   }
 

@@ -1,11 +1,12 @@
 package org.remora.ordering.chain;
 
+import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.hyperledger.fabric.protos.common.Block;
-import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.ordering.ledger.ChannelKey;
 
@@ -13,7 +14,7 @@ import org.remora.ordering.ledger.ChannelKey;
 public final class DetachedState {
   private final int self;
   private final Machine machine;
-  private @Nullable Directory directory;
+  private Collection<Chain> chains = List.of();
 
   /** The initial state, as the orderer with these settings would have it. */
   public DetachedState(Chains.Settings settings) {
@@ -31,21 +32,17 @@ public final class DetachedState {
   /** By name, the number of blocks of each channel. */
   public SortedMap<String, Long> heights() {
     SortedMap<String, Long> heights = new TreeMap<>();
-    if (directory != null) {
-      directory.chains().forEach(chain -> heights.put(chain.name, chain.height()));
-    }
+    chains.forEach(chain -> heights.put(chain.name, chain.height()));
     return heights;
   }
 
   /** The same for the ledgers that this orderer keeps. */
   public Map<ChannelKey, Long> ledgers() {
     Map<ChannelKey, Long> heights = new LinkedHashMap<>();
-    if (directory != null) {
-      for (Chain chain : directory.chains()) {
-        long serial = chain.ledgerSerial(self);
-        if (serial != 0) {
-          heights.put(new ChannelKey(chain.name, serial, chain.identity()), chain.height());
-        }
+    for (Chain chain : chains) {
+      long serial = chain.ledgerSerial(self);
+      if (serial != 0) {
+        heights.put(new ChannelKey(chain.name, serial, chain.identity()), chain.height());
       }
     }
     return heights;
@@ -63,7 +60,7 @@ public final class DetachedState {
 
     @Override
     public void applied(Directory now) {
-      directory = now;
+      chains = now.chains();
     }
 
     @Override

@@ -13,8 +13,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.hyperledger.fabric.protos.common.Block;
-import org.hyperledger.fabric.protos.common.Status;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.hash.Sha256;
 import org.remora.ordering.chain.Commands.Join;
 import org.remora.ordering.chain.Outcome.Code;
 import org.remora.ordering.config.Blocks;
@@ -129,7 +129,7 @@ final class Directory {
 
   /** The hash of the block's header, and then that of all its bytes. The block is not kept. */
   private ByteString voteFor(Join join) {
-    MessageDigest digest = Fingerprint.sha256();
+    MessageDigest digest = Sha256.create();
     if (rules.contains(Rule.JOIN_BY_EQUAL_BYTES)) {
       digest.update(join.block().asReadOnlyByteBuffer());
     }
@@ -167,8 +167,7 @@ final class Directory {
       throws Refusal {
     long number = block.getHeader().getNumber();
     if (Long.compareUnsigned(number, Ledger.NUMBER_LIMIT / 2) >= 0) {
-      throw new Refusal(
-          Status.BAD_REQUEST, "block number " + Long.toUnsignedString(number) + " is too high");
+      throw Refusal.bad("block number " + Long.toUnsignedString(number) + " is too high");
     }
     ChannelConfig config = ChannelConfig.ofBlock(block);
     Signers.requireCorrect(config, settings, rules);

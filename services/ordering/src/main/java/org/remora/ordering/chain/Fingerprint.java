@@ -20,15 +20,11 @@ record Fingerprint(long first, long second, long third, long fourth)
           .thenComparingLong(Fingerprint::fourth);
 
   static Fingerprint of(long serial, ByteString envelope) {
-    MessageDigest digest = sha256();
+    MessageDigest digest = Sha256.create();
     digest.update(ByteBuffer.allocate(Long.BYTES).putLong(serial).array());
     digest.update(envelope.asReadOnlyByteBuffer());
     ByteBuffer hash = ByteBuffer.wrap(digest.digest());
     return new Fingerprint(hash.getLong(), hash.getLong(), hash.getLong(), hash.getLong());
-  }
-
-  static MessageDigest sha256() {
-    return Sha256.create();
   }
 
   @Override

@@ -3,6 +3,7 @@ package org.remora.ordering.chain;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.ordering.chain.Outcome.Code;
 import org.remora.ordering.msp.SigningIdentity;
@@ -26,7 +27,10 @@ final class Introducer {
     Facts facts = new Facts(signer.serialized(), tls, members);
     if (begins(facts)) {
       Introduction own = Introduction.of(chains.settings, signer, tls);
-      chains.sender.submit(new Attempt(facts, Commands.introduce(members, own)));
+      CompletableFuture<Code> answer = new CompletableFuture<>();
+      // After a failure, the next update sends it again.
+      var unused = answer.whenComplete((code, failure) -> end(failure == null ? facts : null));
+      chains.sender.submit(new Submission.Single(Commands.introduce(members, own), answer));
     }
   }
 
@@ -47,53 +51,5 @@ final class Introducer {
   private synchronized void end(@Nullable Facts facts) {
     answered = facts;
     isSending = false;
-  }
-
-  private final class Attempt implements Submission {
-    private final Facts facts;
-    private final ByteString item;
-    private volatile boolean isAnswered;
-
-    Attempt(Facts facts, ByteString item) {
-      this.facts = facts;
-      this.item = item;
-    }
-
-    @Override
-    public ByteString item() {
-      return item;
-    }
-
-    @Override
-    public boolean isAnswered() {
-      return isAnswered;
-    }
-
-    @Override
-    public Object stream() {
-      return this;
-    }
-
-    @Override
-    public void applied() {
-      finish(facts);
-    }
-
-    @Override
-    public void refused(Code code) {
-      finish(facts);
-    }
-
-    @Override
-    public void failed(String cause) {
-      finish(null); // The next update sends it again.
-    }
-
-    private void finish(@Nullable Facts result) {
-      if (!isAnswered) {
-        isAnswered = true;
-        end(result);
-      }
-    }
   }
 }

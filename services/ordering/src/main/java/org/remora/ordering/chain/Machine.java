@@ -19,7 +19,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.hyperledger.fabric.protos.common.Block;
-import org.hyperledger.fabric.protos.common.Status;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
@@ -379,8 +378,7 @@ final class Machine implements StateMachine {
   /** Refuses a configuration that replicas of an earlier release would refuse. For any thread. */
   void requireReadable(ChannelConfig config) throws Refusal {
     if (!isUpgraded && config.hasRareForms()) {
-      throw new Refusal(
-          Status.SERVICE_UNAVAILABLE,
+      throw Refusal.unavailable(
           "the configuration has a certificate that earlier releases cannot read;"
               + " upgrade and start all orderers first");
     }
@@ -389,9 +387,7 @@ final class Machine implements StateMachine {
   /** Parses an envelope, and refuses one that is not of the kind that its item states. */
   static ParsedEnvelope parse(ByteString envelope, boolean isConfig) throws Refusal {
     ParsedEnvelope parsed = ParsedEnvelope.parse(envelope);
-    if (parsed.isConfig() != isConfig) {
-      throw new Refusal(Status.BAD_REQUEST, "the envelope is not of the stated kind");
-    }
+    Refusal.require(parsed.isConfig() == isConfig, "the envelope is not of the stated kind");
     return parsed;
   }
 

@@ -4,8 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.hyperledger.fabric.protos.common.Consenter;
-import org.hyperledger.fabric.protos.common.Status;
-import org.hyperledger.fabric.protos.msp.SerializedIdentity;
 import org.remora.ordering.config.BlockSignatures;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.Refusal;
@@ -35,9 +33,7 @@ final class Signers {
     }
     List<Identity> all = new ArrayList<>();
     for (Consenter consenter : config.consenters()) {
-      SerializedIdentity.Builder identity = SerializedIdentity.newBuilder();
-      identity.setMspid(consenter.getMspId()).setIdBytes(consenter.getIdentity());
-      all.add(config.identity(identity.build().toByteString()));
+      all.add(config.identity(ChannelConfig.serialized(consenter)));
     }
     int liars = Math.min(settings.faults(), all.size());
     if (areTooMany(all.size(), liars)) {
@@ -87,7 +83,6 @@ final class Signers {
   }
 
   private static Refusal refusal(String reason) {
-    return new Refusal(
-        Status.BAD_REQUEST, "the channel would not tolerate a lying orderer: " + reason);
+    return Refusal.bad("the channel would not tolerate a lying orderer: " + reason);
   }
 }

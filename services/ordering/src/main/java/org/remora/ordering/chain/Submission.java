@@ -1,6 +1,7 @@
 package org.remora.ordering.chain;
 
 import com.google.protobuf.ByteString;
+import java.util.concurrent.CompletableFuture;
 import org.remora.ordering.chain.Outcome.Code;
 
 /** An item on its way into the log. After {@link Sender#submit}, only the worker uses it. */
@@ -40,4 +41,36 @@ interface Submission {
 
   /** It may or may not take effect. */
   void failed(String cause);
+
+  /**
+   * An item that belongs to no stream: a join, a leave or an introduction.
+   *
+   * @param answer the log's decision. It fails with a {@link ChainException} if that is unknown
+   */
+  record Single(ByteString item, CompletableFuture<Code> answer) implements Submission {
+    @Override
+    public boolean isAnswered() {
+      return answer.isDone();
+    }
+
+    @Override
+    public Object stream() {
+      return this;
+    }
+
+    @Override
+    public void applied() {
+      answer.complete(Code.DONE);
+    }
+
+    @Override
+    public void refused(Code code) {
+      answer.complete(code);
+    }
+
+    @Override
+    public void failed(String cause) {
+      answer.completeExceptionally(new ChainException(ChainException.Reason.UNAVAILABLE, cause));
+    }
+  }
 }

@@ -12,7 +12,6 @@ import org.hyperledger.fabric.protos.common.Capabilities;
 import org.hyperledger.fabric.protos.common.Config;
 import org.hyperledger.fabric.protos.common.ConfigGroup;
 import org.hyperledger.fabric.protos.common.ConfigValue;
-import org.hyperledger.fabric.protos.common.Status;
 import org.hyperledger.fabric.protos.orderer.ConsensusType;
 import org.remora.admin.spi.OrderingModule;
 import org.remora.admin.spi.OrderingModule.MoveReport;
@@ -130,7 +129,7 @@ final class MoveCheck {
               .getCapabilitiesMap()
               .keySet();
       if (!capabilities.contains("V1_4_2") && !capabilities.contains("V2_0")) {
-        throw new Refusal(Status.BAD_REQUEST, "it needs the orderer capability V1_4_2 or V2_0");
+        throw Refusal.bad("it needs the orderer capability V1_4_2 or V2_0");
       }
       type.setValue(
           ConsensusType.parseFrom(type.getValue()).toBuilder()

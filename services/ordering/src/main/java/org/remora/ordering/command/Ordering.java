@@ -8,7 +8,6 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.hyperledger.fabric.protos.common.Block;
@@ -71,15 +70,11 @@ public final class Ordering implements OrderingModule {
   @Override
   public Map<String, Value> network(
       List<InetSocketAddress> orderers, String channel, boolean isBft, int signatures) {
-    DevelopmentNetwork network = DevelopmentNetwork.generate(orderers);
     ChannelProfile profile =
         isBft
             ? ChannelProfile.bft(channel).withSignatures(signatures)
             : ChannelProfile.raft(channel);
-    Map<String, Value> files = new LinkedHashMap<>();
-    network.files().forEach((name, text) -> files.put(name, Value.of(text)));
-    files.put(channel + ".block", Value.of(network.genesis(profile).toByteArray()));
-    return files;
+    return DevelopmentNetwork.generate(orderers).filesWith(profile);
   }
 
   @Override

@@ -104,8 +104,7 @@ public final class Admission {
         "a CONFIG_UPDATE enters a block only within a CONFIG envelope");
     require(envelope.type() != SYSTEM_TRANSACTION, "ORDERER_TRANSACTION is not supported");
     if (config.maintenance() && !envelope.isConfig()) {
-      throw new Refusal(
-          Status.SERVICE_UNAVAILABLE,
+      throw Refusal.unavailable(
           config.channel() + " is in maintenance mode, and takes only configuration updates");
     }
     // An orderer whose certificate has expired must still be able to order its renewal.
@@ -169,14 +168,12 @@ public final class Admission {
     }
     // Also if the policy needs no signer: peers refuse a block with an unsigned envelope.
     if (!creator.signed(envelope.payload(), envelope.envelope.getSignature())) {
-      throw new Refusal(
-          Status.FORBIDDEN,
+      throw Refusal.forbidden(
           "the envelope has no valid signature of " + creator + " (ECDSA needs a low s)");
     }
     String policy = (config.maintenance() ? "/Channel/Orderer/" : "/Channel/") + right;
     if (!config.policies.satisfied(policy, List.of(creator))) {
-      throw new Refusal(
-          Status.FORBIDDEN,
+      throw Refusal.forbidden(
           creator
               + " does not satisfy "
               + policy
@@ -233,8 +230,7 @@ public final class Admission {
     // Keys are compared, because a consenter may renew its certificate without an update.
     if (config.consenterIdentities.values().stream().anyMatch(creator::sharesKeyWith)
         || !config.applicationMspIds.contains(creator.mspId())) {
-      throw new Refusal(
-          Status.FORBIDDEN,
+      throw Refusal.forbidden(
           "a BFT channel takes transactions only from its application's organisations, and from no"
               + " consenter; this one is from "
               + creator);

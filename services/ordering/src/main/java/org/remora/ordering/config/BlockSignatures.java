@@ -19,7 +19,6 @@ import org.hyperledger.fabric.protos.common.OrdererBlockMetadata;
 import org.hyperledger.fabric.protos.common.Policy;
 import org.hyperledger.fabric.protos.common.SignatureHeader;
 import org.hyperledger.fabric.protos.common.SignaturePolicyEnvelope;
-import org.hyperledger.fabric.protos.common.Status;
 import org.jspecify.annotations.Nullable;
 import org.remora.ordering.msp.Identity;
 import org.remora.ordering.msp.SigningIdentity;
@@ -52,7 +51,7 @@ public final class BlockSignatures {
     if (config.bft()) {
       OptionalInt id = config.consenterId(orderer);
       if (id.isEmpty()) {
-        throw new Refusal(Status.FORBIDDEN, orderer + " is no consenter of " + config.channel());
+        throw Refusal.forbidden(orderer + " is no consenter of " + config.channel());
       }
       name =
           IdentifierHeader.newBuilder()
@@ -84,7 +83,7 @@ public final class BlockSignatures {
         "a block's signature has the wrong kind of header, an unknown field, or over 40 KiB");
     Identity signer = verified(config, header, value(lastConfig), signature);
     if (signer == null) {
-      throw new Refusal(Status.FORBIDDEN, "a block's signature is wrong, or its signer unknown");
+      throw Refusal.forbidden("a block's signature is wrong, or its signer unknown");
     }
     checkOrderer(config, signer);
     return signer;
@@ -96,7 +95,7 @@ public final class BlockSignatures {
             ? config.consenterIdentities.containsValue(signer)
             : config.ordererMspIds.contains(signer.mspId());
     if (!orders || !signer.isValid()) {
-      throw new Refusal(Status.FORBIDDEN, signer + " is no orderer of " + config.channel());
+      throw Refusal.forbidden(signer + " is no orderer of " + config.channel());
     }
   }
 
@@ -158,8 +157,7 @@ public final class BlockSignatures {
       }
     }
     if (!suffice(config, signers)) {
-      throw new Refusal(
-          Status.FORBIDDEN,
+      throw Refusal.forbidden(
           "the signatures of "
               + Blocks.name(block)
               + " do not satisfy "

@@ -21,7 +21,6 @@ import org.hyperledger.fabric.protos.common.ConfigEnvelope;
 import org.hyperledger.fabric.protos.common.Consenter;
 import org.hyperledger.fabric.protos.common.OrdererAddresses;
 import org.hyperledger.fabric.protos.common.Orderers;
-import org.hyperledger.fabric.protos.common.Status;
 import org.hyperledger.fabric.protos.msp.FabricMSPConfig;
 import org.hyperledger.fabric.protos.msp.MSPConfig;
 import org.hyperledger.fabric.protos.msp.SerializedIdentity;
@@ -204,7 +203,8 @@ public final class ChannelConfig {
     return group.value(name, OrdererAddresses.getDefaultInstance()).getAddressesList();
   }
 
-  static ByteString serialized(Consenter consenter) {
+  /** The encoded {@code SerializedIdentity} of a BFT consenter. */
+  public static ByteString serialized(Consenter consenter) {
     return SerializedIdentity.newBuilder()
         .setMspid(consenter.getMspId())
         .setIdBytes(consenter.getIdentity())
@@ -329,8 +329,7 @@ public final class ChannelConfig {
     try {
       return msps.identity(serialized);
     } catch (MspException e) {
-      throw new Refusal(
-          Status.FORBIDDEN, "the signer is no member of " + channel + ": " + e.getMessage());
+      throw Refusal.forbidden("the signer is no member of " + channel + ": " + e.getMessage());
     }
   }
 }

@@ -126,7 +126,8 @@ public final class ParsedEnvelope {
         .toByteString();
   }
 
-  static ByteString nonce() {
+  /** A fresh nonce for a signature header. */
+  public static ByteString nonce() {
     byte[] nonce = new byte[24];
     NONCES.nextBytes(nonce);
     return ByteString.copyFrom(nonce);

@@ -29,18 +29,30 @@ public final class Refusal extends Exception {
     return String.valueOf(super.getMessage());
   }
 
-  static Refusal bad(String cause) {
+  /** A refusal with BAD_REQUEST. */
+  public static Refusal bad(String cause) {
     return new Refusal(Status.BAD_REQUEST, cause);
   }
 
-  static void require(boolean holds, String otherwise) throws Refusal {
+  /** A refusal with FORBIDDEN. */
+  public static Refusal forbidden(String cause) {
+    return new Refusal(Status.FORBIDDEN, cause);
+  }
+
+  /** A refusal with SERVICE_UNAVAILABLE. */
+  public static Refusal unavailable(String cause) {
+    return new Refusal(Status.SERVICE_UNAVAILABLE, cause);
+  }
+
+  /** Refuses with BAD_REQUEST unless a condition holds. */
+  public static void require(boolean holds, String otherwise) throws Refusal {
     if (!holds) {
       throw bad(otherwise);
     }
   }
 
   /** As {@link Wire#parse}; malformed bytes are a bad request. */
-  static <M extends Message> M parse(M type, ByteString bytes) throws Refusal {
+  public static <M extends Message> M parse(M type, ByteString bytes) throws Refusal {
     try {
       return Wire.parse(type, bytes);
     } catch (MspException e) {

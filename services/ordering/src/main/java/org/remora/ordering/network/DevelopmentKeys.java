@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.remora.admin.spi.FabricKeys;
@@ -19,12 +18,8 @@ public final class DevelopmentKeys implements FabricKeys {
   @Override
   public Map<String, Value> consortium(
       List<InetSocketAddress> orderers, String channel, int signatures) {
-    DevelopmentNetwork network = DevelopmentNetwork.consortium(orderers);
     ChannelProfile profile = ChannelProfile.bft(channel).withSignatures(signatures);
-    Map<String, Value> files = new LinkedHashMap<>();
-    network.files().forEach((name, text) -> files.put(name, Value.of(text)));
-    files.put(channel + ".block", Value.of(network.genesis(profile).toByteArray()));
-    return files;
+    return DevelopmentNetwork.consortium(orderers).filesWith(profile);
   }
 
   @Override

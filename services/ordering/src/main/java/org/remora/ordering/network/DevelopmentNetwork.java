@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hyperledger.fabric.protos.common.Block;
+import org.remora.memory.Value;
 import org.remora.ordering.network.Organization.Role;
 
 /**
@@ -134,6 +135,14 @@ public final class DevelopmentNetwork {
     ordering.forEach(each -> files.putAll(each.files()));
     files.putAll(application.files());
     return files;
+  }
+
+  /** The {@link #files}, and block 0 of a new channel as {@code NAME.block}. */
+  public Map<String, Value> filesWith(ChannelProfile channel) {
+    Map<String, Value> all = new LinkedHashMap<>();
+    files().forEach((name, text) -> all.put(name, Value.of(text)));
+    all.put(channel.name() + ".block", Value.of(genesis(channel).toByteArray()));
+    return all;
   }
 
   /** Whether one of the {@link #files} holds a private key. */

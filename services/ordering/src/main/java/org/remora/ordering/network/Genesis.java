@@ -11,7 +11,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Timestamp;
 import java.net.InetSocketAddress;
-import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -54,12 +53,11 @@ import org.hyperledger.fabric.protos.orderer.etcdraft.ConfigMetadata;
 import org.hyperledger.fabric.protos.orderer.etcdraft.Options;
 import org.remora.ordering.config.BlockSignatures;
 import org.remora.ordering.config.Blocks;
+import org.remora.ordering.config.ParsedEnvelope;
 
 /** Builds block 0 of a channel, with the values and policies that {@code configtxgen} writes. */
 record Genesis(DevelopmentNetwork network, ChannelProfile profile) {
   private static final String ADMINS = "Admins";
-  private static final int NONCE_BYTES = 24;
-  private static final SecureRandom RANDOM = new SecureRandom();
 
   Block block() {
     List<ByteString> data = List.of(envelope().toByteString());
@@ -72,9 +70,8 @@ record Genesis(DevelopmentNetwork network, ChannelProfile profile) {
 
   /** The envelope of block 0 has neither a creator nor a signature. */
   private Envelope envelope() {
-    byte[] nonce = new byte[NONCE_BYTES];
-    RANDOM.nextBytes(nonce);
-    ByteString sha256 = Blocks.dataHash(List.of(ByteString.copyFrom(nonce)));
+    ByteString nonce = ParsedEnvelope.nonce();
+    ByteString sha256 = Blocks.dataHash(List.of(nonce));
     ChannelHeader channel =
         ChannelHeader.newBuilder()
             .setType(HeaderType.CONFIG_VALUE)
@@ -83,8 +80,7 @@ record Genesis(DevelopmentNetwork network, ChannelProfile profile) {
             .setChannelId(profile.name())
             .setTxId(HexFormat.of().formatHex(sha256.toByteArray()))
             .build();
-    SignatureHeader signature =
-        SignatureHeader.newBuilder().setNonce(ByteString.copyFrom(nonce)).build();
+    SignatureHeader signature = SignatureHeader.newBuilder().setNonce(nonce).build();
     ConfigEnvelope config =
         ConfigEnvelope.newBuilder().setConfig(Config.newBuilder().setChannelGroup(root())).build();
     Payload payload =

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
 import java.security.cert.X509Certificate;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,8 +29,6 @@ import org.remora.ordering.config.Refusal;
 import org.remora.ordering.ledger.Ledger;
 import org.remora.ordering.ledger.LedgerStatus;
 import org.remora.ordering.ledger.Ledgers;
-import org.remora.ordering.msp.MspException;
-import org.remora.ordering.msp.Wire;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -199,10 +196,7 @@ public final class Channels {
   /** The joined channels, by name. */
   List<Info> infos() {
     relate();
-    return chains.channels().stream()
-        .map(this::info)
-        .sorted(Comparator.comparing(Info::name))
-        .toList();
+    return chains.channels().stream().map(this::info).toList();
   }
 
   private Info info(Channel channel) {
@@ -268,14 +262,13 @@ public final class Channels {
   Channel toRead(String name, boolean forOrderer) throws Refusal {
     Channel channel = (forOrderer ? chains.stored(name) : chains.channel(name)).orElse(null);
     if (channel == null && !chains.hasCaughtUp()) {
-      throw new Refusal(Status.SERVICE_UNAVAILABLE, NOT_CAUGHT_UP);
+      throw Refusal.unavailable(NOT_CAUGHT_UP);
     } else if (channel == null) {
       throw new Refusal(
           Status.NOT_FOUND,
           "this orderer has no channel '" + name + "': it was not joined here, or was removed");
     } else if (channel.ledger().isEmpty()) {
-      throw new Refusal(
-          Status.SERVICE_UNAVAILABLE, "channel " + name + " has not begun: " + channel.waitsFor());
+      throw Refusal.unavailable("channel " + name + " has not begun: " + channel.waitsFor());
     }
     return channel;
   }
@@ -297,16 +290,12 @@ public final class Channels {
       return door.submit(envelope, moreFollows);
     } catch (Refusal refusal) {
       return CompletableFuture.completedFuture(
-          new Answer(refusal.status(), String.valueOf(refusal.getMessage()), "", -1));
+          new Answer(refusal.status(), refusal.getMessage(), "", -1));
     }
   }
 
   static Envelope envelope(ByteString request) throws Refusal {
-    try {
-      return Wire.parse(Envelope.getDefaultInstance(), request);
-    } catch (MspException e) {
-      throw new Refusal(Status.BAD_REQUEST, String.valueOf(e.getMessage()));
-    }
+    return Refusal.parse(Envelope.getDefaultInstance(), request);
   }
 
   /**

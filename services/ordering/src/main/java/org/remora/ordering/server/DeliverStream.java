@@ -27,8 +27,6 @@ import org.remora.ordering.config.Refusal;
 import org.remora.ordering.ledger.Blocks;
 import org.remora.ordering.ledger.Ledger;
 import org.remora.ordering.ledger.LedgerStatus;
-import org.remora.ordering.msp.MspException;
-import org.remora.ordering.msp.Wire;
 
 /**
  * One call of Deliver. It answers one seek after the other, each with blocks and a status. Any
@@ -91,9 +89,8 @@ final class DeliverStream extends RequestStream {
         close(io.grpc.Status.OK);
       }
     } catch (Refusal refusal) {
-      String why = String.valueOf(refusal.getMessage());
       // Orderers ask each other for blocks that may not be there, and log the answers themselves.
-      why = channels.refused(call, refusal.status(), why, view != null);
+      String why = channels.refused(call, refusal.status(), refusal.getMessage(), view != null);
       finish(refusal.status());
       close(io.grpc.Status.OK.withDescription(why));
     }
@@ -123,7 +120,7 @@ final class DeliverStream extends RequestStream {
 
   private Seek begin(ByteString bytes) throws Refusal {
     if (bytes.size() > SEEK_BYTES_MAX) {
-      throw invalid("a Deliver request may have at most " + SEEK_BYTES_MAX + " bytes");
+      throw Refusal.bad("a Deliver request may have at most " + SEEK_BYTES_MAX + " bytes");
     }
     ParsedEnvelope request = ParsedEnvelope.of(Channels.envelope(bytes));
     checkTime(request.timestamp());
@@ -131,11 +128,7 @@ final class DeliverStream extends RequestStream {
     Channel channel = channels.toRead(request.channel(), view != null);
     counted = channel.name();
     metrics.received.of(channel.name(), "block", "false").count();
-    try {
-      return new Seek(request, Wire.parse(SeekInfo.getDefaultInstance(), request.data()), channel);
-    } catch (MspException e) {
-      throw invalid(String.valueOf(e.getMessage()));
-    }
+    return new Seek(request, Refusal.parse(SeekInfo.getDefaultInstance(), request.data()), channel);
   }
 
   /** Together with {@link #checkBinding}, this limits the replay of a copied request. */
@@ -143,9 +136,9 @@ final class DeliverStream extends RequestStream {
     Instant now = Instant.now();
     Duration window = settings.limits().timeWindow();
     if (sent == null) {
-      throw invalid("the request has no timestamp");
+      throw Refusal.bad("the request has no timestamp");
     } else if (Duration.between(sent, now).abs().compareTo(window) > 0) {
-      throw invalid(
+      throw Refusal.bad(
           "the request's time %s is more than %s seconds from this orderer's time %s"
               .formatted(sent, window.toSeconds(), now));
     }
@@ -160,18 +153,14 @@ final class DeliverStream extends RequestStream {
       SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
       if (!Certificates.hash(Objects.requireNonNull(session).getPeerCertificates()[0])
           .equals(claimed)) {
-        throw invalid(
+        throw Refusal.bad(
             claimed.isEmpty()
                 ? "this orderer uses mutual TLS, so the request needs a tls_cert_hash"
                 : "the request's tls_cert_hash is not that of the connection's client certificate");
       }
     } catch (SSLPeerUnverifiedException e) {
-      throw invalid("the connection has no client certificate");
+      throw Refusal.bad("the connection has no client certificate");
     }
-  }
-
-  private static Refusal invalid(String why) {
-    return new Refusal(Status.BAD_REQUEST, why);
   }
 
   /** The field {@code block} of a {@code DeliverResponse}, made without parsing the block. */
@@ -227,8 +216,7 @@ final class DeliverStream extends RequestStream {
       if (awaitsHeight()) {
         check();
         if (info.getBehavior() == SeekInfo.SeekBehavior.FAIL_IF_NOT_READY) {
-          throw new Refusal(
-              Status.SERVICE_UNAVAILABLE,
+          throw Refusal.unavailable(
               "this orderer is still loading the blocks of channel " + request.channel());
         }
         refuseUnlessBestEffort(ledger.delay());
@@ -240,7 +228,7 @@ final class DeliverStream extends RequestStream {
       if (Long.compareUnsigned(next, height) > 0) {
         throw notYet(height);
       } else if (Long.compareUnsigned(last, next) < 0) {
-        throw invalid("the stop " + last + " is before the start " + next);
+        throw Refusal.bad("the stop " + last + " is before the start " + next);
       }
       hasRange = true;
       return true;
@@ -252,7 +240,7 @@ final class DeliverStream extends RequestStream {
         case NEWEST -> Math.max(height - 1, 0);
         case SPECIFIED -> start.getSpecified().getNumber();
         case NEXT_COMMIT -> height;
-        case TYPE_NOT_SET -> throw invalid("the request has no start");
+        case TYPE_NOT_SET -> throw Refusal.bad("the request has no start");
       };
     }
 
@@ -261,7 +249,7 @@ final class DeliverStream extends RequestStream {
         case OLDEST, NEXT_COMMIT -> next; // as in Fabric: one block
         case NEWEST -> Math.max(height - 1, 0);
         case SPECIFIED -> stop.getSpecified().getNumber();
-        case TYPE_NOT_SET -> throw invalid("the request has no stop");
+        case TYPE_NOT_SET -> throw Refusal.bad("the request has no stop");
       };
     }
 
@@ -293,7 +281,7 @@ final class DeliverStream extends RequestStream {
         checkedWith = config;
       }
       if (status.state() == LedgerStatus.State.FAILED) {
-        throw new Refusal(Status.SERVICE_UNAVAILABLE, status.cause());
+        throw Refusal.unavailable(status.cause());
       }
       refuseUnlessBestEffort(channels.halt());
     }
@@ -304,7 +292,7 @@ final class DeliverStream extends RequestStream {
 
     private void refuseUnlessBestEffort(String cause) throws Refusal {
       if (!cause.isEmpty() && !isBestEffort()) {
-        throw new Refusal(Status.SERVICE_UNAVAILABLE, cause);
+        throw Refusal.unavailable(cause);
       }
     }
 
@@ -334,7 +322,7 @@ final class DeliverStream extends RequestStream {
           }
           call.sendMessage(response(block));
         } catch (IOException e) {
-          throw new Refusal(Status.SERVICE_UNAVAILABLE, String.valueOf(e.getMessage()));
+          throw Refusal.unavailable(String.valueOf(e.getMessage()));
         }
         sent.count();
         if (next++ == last) {

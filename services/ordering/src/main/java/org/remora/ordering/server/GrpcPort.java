@@ -134,7 +134,8 @@ public final class GrpcPort implements AutoCloseable {
     return listener;
   }
 
-  static ThreadFactory daemons(String name) {
+  /** Makes daemon threads of this name. */
+  public static ThreadFactory daemons(String name) {
     return task -> {
       Thread thread = new Thread(task, name);
       thread.setDaemon(true);

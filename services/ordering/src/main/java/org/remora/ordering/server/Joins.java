@@ -81,8 +81,7 @@ final class Joins {
         .orTimeout(READ_SECONDS_MAX, TimeUnit.SECONDS)
         .exceptionally(
             why -> {
-              throw new CompletionException(
-                  new Refusal(Status.SERVICE_UNAVAILABLE, "the group's log does not answer"));
+              throw new CompletionException(Refusal.unavailable("the group's log does not answer"));
             });
   }
 

@@ -17,31 +17,19 @@ public final class Metrics {
   /** The upper bounds of a histogram's buckets, in seconds: the defaults of Prometheus. */
   private static final double[] BOUNDS = {.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10};
 
-  final Family processed =
-      counter("broadcast_processed_count", "Envelopes processed", "channel", "status", "type");
+  // The names of labels.
+  private static final String[] OF_ENVELOPE = {"channel", "status", "type"};
+  private static final String[] OF_SEEK = {"channel", "data_type", "filtered"};
+
+  final Family processed = counter("broadcast_processed_count", "Envelopes processed", OF_ENVELOPE);
   final Family validated =
-      histogram(
-          "broadcast_validate_duration",
-          "Seconds to validate an envelope",
-          "channel",
-          "status",
-          "type");
+      histogram("broadcast_validate_duration", "Seconds to validate an envelope", OF_ENVELOPE);
   final Family enqueued =
-      histogram(
-          "broadcast_enqueue_duration",
-          "Seconds to enqueue an envelope",
-          "channel",
-          "status",
-          "type");
+      histogram("broadcast_enqueue_duration", "Seconds to enqueue an envelope", OF_ENVELOPE);
   final Family opened = counter("deliver_streams_opened", "Deliver streams opened");
   final Family closed = counter("deliver_streams_closed", "Deliver streams closed");
   final Family received =
-      counter(
-          "deliver_requests_received",
-          "Deliver requests received",
-          "channel",
-          "data_type",
-          "filtered");
+      counter("deliver_requests_received", "Deliver requests received", OF_SEEK);
   final Family completed =
       counter(
           "deliver_requests_completed",
@@ -50,8 +38,7 @@ public final class Metrics {
           "data_type",
           "filtered",
           "success");
-  final Family sent =
-      counter("deliver_blocks_sent", "Blocks sent by Deliver", "channel", "data_type", "filtered");
+  final Family sent = counter("deliver_blocks_sent", "Blocks sent by Deliver", OF_SEEK);
   private final Family filled =
       histogram(
           "blockcutter_block_fill_duration",

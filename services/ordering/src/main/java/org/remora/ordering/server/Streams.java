@@ -70,14 +70,10 @@ final class Streams extends ServerStreamTracer.Factory {
   private long blockBytes;
 
   Streams(int streamsMax, long bytesMax, long blockBytesMax) {
-    this(streamsMax, bytesMax, blockBytesMax, new PortBudget(Integer.MAX_VALUE));
-  }
-
-  Streams(int streamsMax, long bytesMax, long blockBytesMax, PortBudget descriptors) {
     this.blockBytesMax = blockBytesMax;
     this.streamsMax = streamsMax;
     this.bytesMax = bytesMax;
-    connections = new Connections(streamsMax, descriptors);
+    connections = new Connections(streamsMax, new PortBudget(Integer.MAX_VALUE));
   }
 
   /**

@@ -88,7 +88,7 @@ class ChainsTest {
             settings,
             disk,
             credentials.signer(),
-            (a, b, c, nanos) -> fillNanos.add(nanos),
+            (channel, nanos) -> fillNanos.add(nanos),
             timeoutNanos,
             newClock());
     disks.add(disk);

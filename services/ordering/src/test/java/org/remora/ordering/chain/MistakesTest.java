@@ -178,7 +178,12 @@ class MistakesTest {
     Chains.Settings settings = TestReplica.oneOfThree(self, liars, false);
     Chains chains =
         new Chains(
-            settings, disk, credentials.signer(), (a, b, c, d) -> {}, Long.MAX_VALUE / 2, clock);
+            settings,
+            disk,
+            credentials.signer(),
+            (channel, nanos) -> {},
+            Long.MAX_VALUE / 2,
+            clock);
     orderers.add(chains);
     chains.start(log.add(self, chains.machine()));
     // A running orderer repeats its introduction until the log has taken it.
