@@ -76,14 +76,9 @@ final class BackupAction implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (stores == null || !parent.group().toleratesLies()) {
-      OrderingLimits.refuseBackup(parent.group());
-    }
-    if (fromSurvivor && (stores != null || parent.group().toleratesLies())) {
-      throw new BadInputException(
-          stores != null
-              ? "give either --from-survivor or --from-stores"
-              : "--from-survivor: one Byzantine replica may lie; use --from-stores");
+    Procedures.of(parent.group()).checkBackup(stores != null, fromSurvivor);
+    if (fromSurvivor && stores != null) {
+      throw new BadInputException("give either --from-survivor or --from-stores");
     }
     Path target = new OutputFile("FILE", file).path();
     refuseToReplace(target);
@@ -111,9 +106,7 @@ final class BackupAction implements Callable<Integer> {
       throw new AdminException(
           e.getMessage()
               + GroupStatus.closedPorts(group)
-              + (group.toleratesLies() || fromSurvivor
-                  ? ". If the memories are lost, stop the replicas and add --from-stores"
-                  : ". If the majority is lost, add --from-survivor or --from-stores"));
+              + Procedures.of(group).otherBackups(fromSurvivor));
     }
     Terminal.clear(err);
   }
@@ -205,9 +198,7 @@ final class BackupAction implements Callable<Integer> {
       lines.add("Later entries may have existed, so answered commands may be missing.");
     }
     boolean mayLackLater =
-        fromSurvivor
-            || (report != null
-                && (!parent.group().toleratesLies() || report.hasMore() || report.unread() > 0));
+        fromSurvivor || (report != null && Procedures.of(parent.group()).mayLackLater(report));
     return parent.print(
         object -> {
           object.writeStringField("file", target.toString());

@@ -180,13 +180,7 @@ public final class ClientCommand implements Runnable {
               + service
               + "'");
     }
-    if (!file.toleratesLies()) {
-      AdminClient client = AdminClient.of(file, file.clients(), first(file), timeout());
-      return following(file, client, () -> action.act(new StoreClient(client)));
-    }
-    try (ByzantineStoreClient client = signedStore(file)) {
-      return answered(() -> action.act(client));
-    }
+    return Procedures.of(file).askForKey(this, action);
   }
 
   ByzantineStoreClient signedStore(Group file) {
@@ -196,7 +190,12 @@ public final class ClientCommand implements Runnable {
   /** The group after all replacements of replicas that are known here or to the replicas. */
   Group newest() {
     Group file = group();
-    return file.toleratesLies() ? ReplaceReplica.newest(file) : file;
+    try {
+      return Procedures.of(file).newest();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // ends the next wait of the command
+      return file;
+    }
   }
 
   static StoreSecurity security(Group file) {
@@ -206,13 +205,7 @@ public final class ClientCommand implements Runnable {
   /** Runs an action that believes a single replica. */
   private int ask(Action action) {
     Group file = group();
-    if (file.toleratesLies()) {
-      OrderingLimits.refuseSuccessor(file);
-      throw new BadInputException(
-          "a Byzantine group has no members, resize and accept-loss: 'hand-over' continues it with"
-              + " other members or sizes, and 'backup FILE --from-stores' saves its data if the"
-              + " memories are lost");
-    }
+    Procedures.of(file).checkChangeByOneReplica();
     return ask(file, action);
   }
 
@@ -226,7 +219,7 @@ public final class ClientCommand implements Runnable {
   }
 
   /** Notes changed machines for the next command. A failure of that leaves the exit code alone. */
-  private int following(Group file, AdminClient client, Question question) {
+  int following(Group file, AdminClient client, Question question) {
     int code = answered(question);
     var unused =
         answered(
@@ -254,7 +247,7 @@ public final class ClientCommand implements Runnable {
   }
 
   /** The replica to ask first. */
-  private int first(Group file) {
+  int first(Group file) {
     if (byzantine && !file.toleratesLies()) {
       throw new BadInputException("--byzantine: " + group + " has no section 'byzantine'");
     }

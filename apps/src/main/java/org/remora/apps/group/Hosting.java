@@ -21,9 +21,7 @@ import org.remora.crash.log.ClosedReplicaException;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
-import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.MachineListFiles;
-import org.remora.group.config.Successions;
 import org.remora.group.config.Transport;
 import org.remora.memory.Names;
 import org.slf4j.LoggerFactory;
@@ -134,15 +132,9 @@ public final class Hosting {
 
   /** Whether the command is to host the memory of a machine that has no replica. */
   public boolean isOnlyMemory(Group group, int number) {
-    if (!withMemory() || !group.toleratesLies() || number > group.memories().size()) {
-      return false;
-    }
-    // A replica on another machine may have got this number since.
-    Group first = group;
-    while (Successions.predecessor(first).isPresent()) {
-      first = Successions.predecessor(first).orElseThrow();
-    }
-    return number > first.replicas().size() && !ByzantineGroup.of(group).hasKeyOf(number);
+    return withMemory()
+        && number <= group.memories().size()
+        && Procedures.of(group).lacksReplica(number);
   }
 
   /** Runs the memory of a machine that has no replica, and returns the exit code. */

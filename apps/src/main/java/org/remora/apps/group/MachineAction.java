@@ -172,9 +172,11 @@ final class MachineAction implements Runnable {
           Group next = client.group();
           arrival.wasThere = before.contains(Succession.seat(next, machine));
           arrival.hasChanged = !arrival.wasThere;
-          // A successor has new stores, so a machine that moves starts empty too.
           return arrival.await(
-              parent, next, machine, moves && !next.toleratesLies() ? kind : Arrival.Kind.REPLACED);
+              parent,
+              next,
+              machine,
+              moves ? Procedures.of(next).arrivalAfterMove() : Arrival.Kind.REPLACED);
         });
   }
 

@@ -98,8 +98,7 @@ final class OrderingLimits {
   /** Refuses the loss of a machine whose signature or blocks a channel needs. */
   static void checkWithout(ClientCommand parent, Group group, int number) {
     if (appliesTo(group) && !group.removed().contains(number)) {
-      int replicas = group.replicas().size() - group.removed().size();
-      int quorum = group.toleratesLies() ? (replicas - 1) / 2 + 1 : 1;
+      int quorum = Procedures.of(group).witnesses();
       var unused =
           parent.answered(
               () -> {
@@ -168,8 +167,9 @@ final class OrderingLimits {
     }
   }
 
+  /** Refuses other members for a Byzantine group, if it runs the ordering service. */
   static void refuseSuccessor(Group file) {
-    if (appliesTo(file) && file.toleratesLies()) {
+    if (appliesTo(file)) {
       throw new BadInputException(
           "a Byzantine ordering service changes its orderers one at a time, by 'machine add',"
               + " 'replace' and 'remove'; see ordering/change-machines.md");

@@ -32,9 +32,7 @@ final class Refounding {
   static int prepare(ClientCommand parent, Path backup, List<Integer> numbers)
       throws AdminException, InterruptedException {
     Group group = parent.group();
-    if (group.toleratesLies()) {
-      throw new BadInputException("--on: restore a Byzantine group into one from 'remora init'");
-    }
+    Procedures.of(group).checkRefounding();
     List<Seat> seats = Succession.seats(group);
     if (!Seat.areWhole(seats)) {
       throw new BadInputException(

@@ -52,16 +52,6 @@ abstract class Replace implements Callable<Integer> {
         number(), hasKey ? keys.apply("memory-" + number()) : null, listen);
   }
 
-  /** A Byzantine group after all replacements that its replicas report now. */
-  static Group newest(Group file) {
-    try {
-      return Succession.newest(file);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // ends the next wait of the command
-      return file;
-    }
-  }
-
   @Override
   public Integer call() {
     ClientKeys.administered(parent.group());

@@ -103,7 +103,7 @@ public final class ReplicaCommand implements Callable<Integer> {
   public Integer call() {
     Group file = hosting.read(group, "store");
 
-    checkFaults(file.toleratesLies());
+    checkFaults(file);
     if (liar == null && hosting.isOnlyMemory(file, number)) {
       return hosting.runMemory(spec, file, number, json);
     }
@@ -126,20 +126,18 @@ public final class ReplicaCommand implements Callable<Integer> {
     }
   }
 
-  private void checkFaults(boolean byzantine) {
-    if (faults != null && (faults == Faults.BYZANTINE) != byzantine) {
-      throw new BadInputException(
-          "--faults "
-              + Names.of(faults)
-              + ": "
-              + group
-              + (byzantine ? " has a" : " has no")
-              + " section 'byzantine'");
-    } else if (!byzantine && liar != null) {
+  private void checkFaults(Group file) {
+    if (file.toleratesLies()) {
+      if (faults == Faults.CRASH) {
+        throw new BadInputException("--faults crash: " + group + " has a section 'byzantine'");
+      } else if (restore != null) {
+        throw new BadInputException(
+            "--restore: a Byzantine group trusts no single replica; use 'remora client restore FILE'");
+      }
+    } else if (faults == Faults.BYZANTINE) {
+      throw new BadInputException("--faults byzantine: " + group + " has no section 'byzantine'");
+    } else if (liar != null) {
       throw new BadInputException("--liar: " + group + " has no section 'byzantine'");
-    } else if (byzantine && restore != null) {
-      throw new BadInputException(
-          "--restore: a Byzantine group trusts no single replica; use 'remora client restore FILE'");
     }
   }
 

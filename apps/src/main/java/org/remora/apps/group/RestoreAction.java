@@ -6,13 +6,10 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminException;
-import org.remora.admin.Backup;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.Terminal;
-import org.remora.group.Group;
 import org.remora.store.StoreClient;
 import org.remora.store.backup.Restoration;
-import org.remora.store.byzantine.ByzantineStoreClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -48,37 +45,12 @@ final class RestoreAction implements Callable<Integer> {
 
   private int restore() throws AdminException, StoreClient.NoAnswerException, InterruptedException {
     try {
-      String done = send(parent.newest());
+      String done = Procedures.of(parent.newest()).restore(parent, backup);
       return parent.print(object -> object.writeBooleanField("restored", true), done);
     } catch (IOException | Restoration.RefusedException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
     } finally {
       Terminal.clear(parent.err());
     }
-  }
-
-  private String send(Group group)
-      throws IOException,
-          AdminException,
-          Restoration.RefusedException,
-          StoreClient.NoAnswerException,
-          InterruptedException {
-    // Among liars, the replicas of these two services take no data from each other.
-    if (group.toleratesLies()) {
-      if (Refounding.isForStore(group, backup)) {
-        try (ByzantineStoreClient client = parent.signedStore(group)) {
-          return client.restore(backup);
-        }
-      } else if (group.service().orElse("").equals("coordination")) {
-        throw new IOException(
-            "a learner restores a Byzantine coordination service, because it owns the sessions:"
-                + " remora coordination --learner NAME --restore FILE");
-      }
-    }
-    return Backup.restore(
-        group,
-        parent.admin(group),
-        backup,
-        bytes -> Terminal.progress(parent.err(), "%,d MB", bytes / 1_000_000));
   }
 }

@@ -198,15 +198,25 @@ public final class Revocation implements MachineClient.Revoker {
    * @return false if the authority is not here
    */
   boolean issueFor(Group group, String name, String host, boolean keepsKey) {
+    return group.toleratesLies() ? issueOnce(group, name) : reissue(group, name, host, keepsKey);
+  }
+
+  private boolean issueOnce(Group group, String name) {
     Path file = file(group, name);
-    if (group.toleratesLies() && Files.exists(file) && !isRevoked(group, file)) {
+    if (Files.exists(file) && !isRevoked(group, file)) {
       return true; // A second key would stay valid after this machine's replacement.
     } else if (!canIssue(group)) {
       return false;
-    } else if (group.toleratesLies()) {
-      certify(group, name);
-      return true;
     }
+    certify(group, name);
+    return true;
+  }
+
+  private boolean reissue(Group group, String name, String host, boolean keepsKey) {
+    if (!canIssue(group)) {
+      return false;
+    }
+    Path file = file(group, name);
     Path key = file.resolveSibling(name + ".key");
     try {
       Collection<List<?>> names =
@@ -233,9 +243,8 @@ public final class Revocation implements MachineClient.Revoker {
     if (authority != null && Files.notExists(authority.resolve("ca.key"))) {
       throw new BadInputException("--authority: " + authority.resolve("ca.key") + ": no such file");
     }
-    if (!group.toleratesLies() && !revoked.isEmpty()) {
-      throw new BadInputException(
-          "--revoke needs a Byzantine group; for others, use 'remora revoke'");
+    if (!revoked.isEmpty()) {
+      Procedures.of(group).checkRevocationByChange();
     }
     Path issuer = authority(group).resolve("ca.crt");
     if (MachineListFiles.certificate(group, "ca").isPresent()

@@ -14,6 +14,7 @@ import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Version;
+import org.remora.apps.group.Procedures;
 import org.remora.group.Group;
 import org.remora.group.config.Credentials;
 import org.remora.group.config.MachineListFiles;
@@ -159,9 +160,7 @@ public final class IssueCommand implements Callable<Integer> {
     } else {
       out.printf("Wrote the credential of the %s %s.%n", client.role(), client.name());
       out.println("  copy: " + String.join(" ", files));
-      if (group.toleratesLies() && client.role().includes(ClientIdentity.Role.READER)) {
-        out.println("To read or write, it also needs a signing key: remora client add-client");
-      }
+      Procedures.of(group).reportFurtherNeeds(client, out);
     }
     out.flush();
   }

@@ -19,6 +19,7 @@ import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Version;
+import org.remora.apps.group.Procedures;
 import org.remora.apps.group.Revocation;
 import org.remora.group.Group;
 import org.remora.group.config.ClientToken;
@@ -98,7 +99,7 @@ public final class RevokeCommand implements Callable<Integer> {
     if (credentials.clientRole() != ClientIdentity.Role.ADMINISTRATOR) {
       throw new BadInputException("only an administrator can revoke; " + directory + " has none");
     }
-    Group group = read.toleratesLies() ? Succession.newest(read) : read;
+    Group group = Procedures.of(read).newest();
     List<Revocations.Entry> entries = new ArrayList<>();
     holders.forEach((id, name) -> entries.add(NoteSignatures.revocation(group, id, name)));
     entries.forEach(credentials.revocations()::add); // So that no revoked token is sent.
@@ -184,11 +185,7 @@ public final class RevokeCommand implements Callable<Integer> {
   /** Refuses a revocation that would lock the operator out, or that another command does better. */
   private static void refuseIfNeeded(Group group, Path file, String id) {
     Credentials credentials = Credentials.of(group);
-    if (group.toleratesLies() && holderOf(file).matches("(process|memory)-[0-9]+")) {
-      throw new BadInputException(
-          "a Byzantine machine also has a signing key. 'remora client machine replace' and"
-              + " 'machine remove' revoke its keys as a member");
-    }
+    Procedures.of(group).checkRevocation(holderOf(file));
     List<Path> inUse = new ArrayList<>();
     credentials.certificateFile(ClientIdentity.SHARED).ifPresent(inUse::add);
     inUse.add(credentials.clientFile(Credentials.OF_MEMBERS, ".crt"));

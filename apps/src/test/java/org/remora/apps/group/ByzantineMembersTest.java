@@ -153,7 +153,7 @@ class ByzantineMembersTest {
         file.resolveSibling("process-3.pem"),
         StandardCopyOption.REPLACE_EXISTING);
     KeyFiles.save(PrivateKey.generate(), file.resolveSibling("process-3.1.pem"));
-    assertThat(ClientKeys.administered(ReplaceReplica.newest(GroupFile.read(file))).hasKeyOf(3))
+    assertThat(ClientKeys.administered(Procedures.of(GroupFile.read(file)).newest()).hasKeyOf(3))
         .isTrue();
   }
 
