@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.bouncycastle.util.IPAddress;
@@ -277,8 +278,9 @@ public final class InitCommand implements Callable<Integer> {
     refuseIf(
         clients != null && service.equals("ordering"),
         "--clients is not for the ordering service: each channel's configuration names its clients");
-    refuseIf(days != null && !tls && !byzantine, "--days needs --tls");
-    refuseIf(!aliases.isEmpty() && !tls && !byzantine, "--aliases needs --tls");
+    boolean hasTls = tls || byzantine;
+    refuseIf(days != null && !hasTls, "--days needs --tls");
+    refuseIf(!aliases.isEmpty() && !hasTls, "--aliases needs --tls");
     refuseIf(
         data.isBlank() || data.matches("(?s).*\\p{C}.*"),
         "--data must be a path without control characters");
@@ -305,7 +307,12 @@ public final class InitCommand implements Callable<Integer> {
       ofMemories.forEach(InitCommand::checkCard);
     }
     int serving = count("--replicas", replicas, ofReplicas.size(), ofReplicas.size());
-    int lying = byzantine ? lyingMemories(serving, ofMemories.size()) : 0;
+    NewLog log =
+        byzantine
+            ? new NewByzantineLog(
+                Objects.requireNonNullElse(clients, 1), lyingMemories(serving, ofMemories.size()))
+            : new NewCrashLog();
+    int lying = log.lyingMemories();
     refuseIf(
         service.equals("ordering")
             && memoryHosts == null
@@ -315,15 +322,15 @@ public final class InitCommand implements Callable<Integer> {
     refuseIf(
         consortium && (!service.equals("ordering") || lying == 0),
         "--consortium needs --service ordering, --byzantine and at least 4 machines");
+    count("--clients", clients, 1, CLIENTS_MAX);
     return new NewGroup(
         service,
         ofReplicas.subList(0, serving),
         isOverRdma() ? ofCards.subList(0, serving) : ofCards,
         ofMemories,
         firstPort(ofMemories),
-        tls || byzantine,
-        byzantine ? count("--clients", clients, 1, CLIENTS_MAX) : 0,
-        lying,
+        hasTls,
+        log,
         data,
         bind,
         consortium,
@@ -389,8 +396,7 @@ public final class InitCommand implements Callable<Integer> {
         all,
         firstPort(all),
         true,
-        1,
-        lyingMemories(own.size(), all.size()),
+        new NewByzantineLog(1, lyingMemories(own.size(), all.size())),
         data,
         null,
         false,
@@ -474,9 +480,7 @@ public final class InitCommand implements Callable<Integer> {
     if (group.isOrdering()) {
       names.addAll(new NewOrderers(group).names());
     }
-    if (group.hasMemoryKeys()) {
-      names.add(NewGroup.MEMORIES);
-    }
+    names.addAll(group.log().names(group));
     if (isLocal()) {
       names.add(data + "/member-1");
     }
@@ -499,19 +503,13 @@ public final class InitCommand implements Callable<Integer> {
         serving,
         serving == 1 ? "replica" : "replicas",
         group.tolerated() == 0 ? "No machine" : group.tolerated() + " of them",
-        byzantine ? "lie" : "fail");
+        group.log().fault());
     out.println("It trusts " + group.trusts() + ".");
     if (isLocal()) {
       out.println("\nStart it on this machine, and use it from another terminal:");
       out.println("  " + CommandLineText.line(List.of("up", directory.toString())));
       out.println("  " + firstRequest(file, group.isStore()));
-      if (byzantine) {
-        out.println(
-            group.lyingMemories() > 0
-                ? "\nThis group is for trials: all its members and keys are on one machine."
-                : "\nThis group is for trials: its memories run beside its replicas."
-                    + "\nWith --members 4, a whole member may lie.");
-      }
+      group.log().reportTrial(out);
     } else {
       out.println("\nCopy these files from " + directory + " to each machine, with their paths.");
       out.println("Run the command there, in the directory that has " + NewGroup.FILE + ".");
@@ -524,7 +522,7 @@ public final class InitCommand implements Callable<Integer> {
                 ? "\nThe connections of clients are not encrypted. On a shared network, use --tls."
                 : "\nThe connections are not encrypted. On a shared network, use --tls.");
       }
-      if (service.equals("coordination")) {
+      if (group.isCoordination()) {
         out.println(
             "\nZooKeeper clients need no login and no TLS, unless you add options for that:");
         out.println("  remora coordination --help");
@@ -541,10 +539,8 @@ public final class InitCommand implements Callable<Integer> {
     if (group.isOrdering()) {
       new NewOrderers(group).report(out, directory);
     }
-    if (byzantine && !isLocal()) {
-      out.printf(
-          "%nCopy %s to no member: it is the administrator's key.%n",
-          directory.resolve("keys/client-1.pem"));
+    if (!isLocal()) {
+      group.log().reportSecrets(out, directory);
     }
     if (group.tls()) {
       reportAuthority(out);

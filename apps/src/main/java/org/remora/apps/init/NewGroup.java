@@ -3,23 +3,17 @@ package org.remora.apps.init;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.group.LearnerFile;
 import org.remora.apps.group.OrdererFiles;
-import org.remora.byzantine.keys.Membership;
-import org.remora.byzantine.keys.PrivateKey;
-import org.remora.byzantine.keys.PublicKey;
 import org.remora.group.config.Credentials;
 import org.remora.group.config.Trust;
-import org.remora.memory.release.Release;
 import org.remora.socket.ClientIdentity.Role;
 import org.remora.socket.Endpoint;
 
@@ -32,8 +26,7 @@ import org.remora.socket.Endpoint;
  * @param memoryHosts of the memories; over RDMA, their cards
  * @param firstPort of a block with each {@link Port} of each member; 0 for the same ports on every
  *     host
- * @param signingClients the number of clients of a Byzantine group; 0 for crash faults
- * @param lyingMemories how many memories may lie
+ * @param log the parts that depend on the faults that the group tolerates
  * @param data the value of {@code directory} in the group file
  * @param bind the value of {@code bind} in the group file; null for none
  * @param isConsortium whether each orderer has an organisation of its own
@@ -46,8 +39,7 @@ record NewGroup(
     List<String> memoryHosts,
     int firstPort,
     boolean tls,
-    int signingClients,
-    int lyingMemories,
+    NewLog log,
     String data,
     @Nullable String bind,
     boolean isConsortium,
@@ -60,8 +52,6 @@ record NewGroup(
 
   static final String AUTHORITY = "authority";
   static final String LOOPBACK = "127.0.0.1";
-  private static final String LEARNER = "app";
-  private static final String LEARNER_FILE = LearnerFile.FOLDER + "/" + LEARNER + ".yaml";
   static final String KEY = "group.key";
   static final String KEYS = "keys";
   static final String MEMBERS = "members";
@@ -70,8 +60,9 @@ record NewGroup(
   /** With this, each machine asks the others for their status, and for the end of a log. */
   static final Holder MEMBERS_CLIENT = Holder.of(Credentials.OF_MEMBERS, Role.MONITOR);
 
-  private static final Holder MONITOR = Holder.of("monitor", Role.MONITOR);
-  private static final Holder APPLICATION = Holder.of("app", Role.WRITER);
+  // The credentials for Prometheus and for an application have the least roles.
+  static final Holder MONITOR = Holder.of("monitor", Role.MONITOR);
+  static final Holder APPLICATION = Holder.of("app", Role.WRITER);
 
   /** The name of the administrator's machine in a group without signing clients, for scripts. */
   private static final String SHARED_MACHINE = "clients";
@@ -113,6 +104,10 @@ record NewGroup(
    * @param command the arguments of {@code remora} there, in the directory with the files
    */
   record Machine(String name, List<String> files, String command) {
+    static Machine ofClient(String name, List<String> files, String action) {
+      return new Machine(name, files, "client --group " + FILE + " " + action);
+    }
+
     void print(PrintWriter out) {
       out.println("\n" + (name.equals(SHARED_MACHINE) ? "the administrator's machine" : name));
       out.println("  copy: " + String.join(" ", files));
@@ -121,23 +116,15 @@ record NewGroup(
   }
 
   boolean isByzantine() {
-    return signingClients > 0;
+    return log instanceof NewByzantineLog;
+  }
+
+  int lyingMemories() {
+    return log.lyingMemories();
   }
 
   boolean isOverRdma() {
     return !cards.isEmpty();
-  }
-
-  /**
-   * Whether the members share a key. Cards have no TLS, so there certificates do not replace it.
-   */
-  private boolean hasKey() {
-    return !tls || (isOverRdma() && !isByzantine());
-  }
-
-  /** Whether the memories have signing keys, with which they prove their identity on the cards. */
-  boolean hasMemoryKeys() {
-    return isOverRdma() && isByzantine();
   }
 
   boolean isStore() {
@@ -148,9 +135,8 @@ record NewGroup(
     return service.equals("ordering");
   }
 
-  /** Whether the group gets the {@link #LEARNER}, which is its last founding client. */
-  boolean hasLearner() {
-    return isByzantine() && service.equals("coordination");
+  boolean isCoordination() {
+    return service.equals("coordination");
   }
 
   /** The size of a block of ports for so many members. The last port is that of the learner. */
@@ -160,15 +146,15 @@ record NewGroup(
 
   /** The number of machines that may fail, or lie. */
   int tolerated() {
-    int memories = lyingMemories > 0 ? lyingMemories : (memoryHosts.size() - 1) / 2;
+    int memories = lyingMemories() > 0 ? lyingMemories() : (memoryHosts.size() - 1) / 2;
     return Math.min(memories, (hosts.size() - 1) / 2);
   }
 
   String trusts() {
-    int spare = (memoryHosts.size() - lyingMemories - 1) / 2;
+    int spare = (memoryHosts.size() - lyingMemories() - 1) / 2;
     int faults = Math.min((hosts.size() - 1) / 2, fitsFaults() ? spare : hosts.size());
     return new Trust(
-            isByzantine(), addresses(Port.REPLICA), addresses(Port.MEMORY), faults, lyingMemories)
+            isByzantine(), addresses(Port.REPLICA), addresses(Port.MEMORY), faults, lyingMemories())
         .line();
   }
 
@@ -178,7 +164,7 @@ record NewGroup(
   }
 
   boolean fitsFaults() {
-    return lyingMemories > 0 && isTogether();
+    return lyingMemories() > 0 && isTogether();
   }
 
   private List<String> hostsOf(Port port) {
@@ -202,85 +188,31 @@ record NewGroup(
 
   /** Writes all files. The group file is the last, so that it never names a missing one. */
   void write(NewFiles files, Duration lifetime, List<String> aliases) throws IOException {
-    if (tls) {
-      List<Holder> holders =
-          Holder.all(
-              addresses(Port.REPLICA),
-              addresses(Port.MEMORY),
-              n -> List.of(hosts.get(n - 1)),
-              aliases);
-      holders.add(MEMBERS_CLIENT);
-      holders.addAll(clients());
-      IntStream.rangeClosed(2, isOrdering() ? 0 : signingClients)
-          .forEach(n -> holders.add(signingClient(n)));
-      writeCertificates(files, lifetime, aliases, holders);
-    }
-    if (hasKey()) {
-      byte[] key = new byte[32];
-      new SecureRandom().nextBytes(key);
-      files.writeSecret(KEY, HexFormat.of().formatHex(key) + "\n");
-      for (Holder client : tls ? List.<Holder>of() : clients()) {
-        client.writeToken(files, key);
-      }
-    }
-    if (isByzantine()) {
-      List<String> signers = new ArrayList<>(numbered("process", hosts.size()));
-      signers.addAll(numbered("client", signingClients + (hasLearner() ? 1 : 0)));
-      files.write(MEMBERS, new Membership(writeKeys(files, signers)));
-      writeMemoryKeys(files);
-      if (hasLearner()) {
-        int last = firstPort + ports(memoryHosts.size()) - 1;
-        String port = firstPort > 0 ? "" + last : LearnerFile.CLIENTS_DEFAULT;
-        files.write(LEARNER_FILE, LearnerFile.text(signingClients + 1, port));
-      }
-    }
+    log.writeCredentials(this, files, lifetime, aliases);
     if (isOrdering()) {
       new NewOrderers(this).write(files);
     }
     files.write(FILE, yaml());
   }
 
-  /** The credentials for Prometheus and for an application, with the least roles. */
-  List<Holder> clients() {
-    return hasLearner() || (isStore() && !isByzantine())
-        ? List.of(MONITOR, APPLICATION)
-        : List.of(MONITOR);
+  /** The holders of certificates: all members, and then these clients. */
+  List<Holder> holders(List<String> aliases, List<Holder> clients) {
+    List<Holder> holders =
+        Holder.all(
+            addresses(Port.REPLICA),
+            addresses(Port.MEMORY),
+            n -> List.of(hosts.get(n - 1)),
+            aliases);
+    holders.add(MEMBERS_CLIENT);
+    holders.addAll(clients);
+    return holders;
   }
 
-  private static Holder signingClient(int number) {
-    return Holder.of("client-" + number, Role.WRITER);
-  }
-
-  /** The machines of those of {@link #clients} that {@link #machines} lacks. */
+  /** The machines of the clients that {@link #machines} lacks. */
   List<Machine> clientMachines() {
-    List<Machine> machines = new ArrayList<>();
-    String client = "client --group " + FILE;
-    if (isStore() && !isByzantine()) {
-      machines.add(
-          new Machine("an application", APPLICATION.needs(tls), client + " put colour red"));
-    }
-    List<String> files = MONITOR.needs(tls);
-    files.addAll(isByzantine() ? List.of(MEMBERS) : List.of());
-    machines.add(new Machine("Prometheus", files, client + " status"));
+    List<Machine> machines = new ArrayList<>(log.applications(this));
+    machines.add(Machine.ofClient("Prometheus", needs(MONITOR), "status"));
     return machines;
-  }
-
-  void writeMemoryKeys(NewFiles files) throws IOException {
-    if (hasMemoryKeys()) {
-      files.write(
-          MEMORIES, new Membership(writeKeys(files, numbered("memory", memoryHosts.size()))));
-    }
-  }
-
-  /** Writes a private key for each signer, and returns their public keys. */
-  static List<PublicKey> writeKeys(NewFiles files, List<String> signers) throws IOException {
-    List<PublicKey> keys = new ArrayList<>();
-    for (String name : signers) {
-      PrivateKey key = PrivateKey.generate();
-      files.write(KEYS + "/" + name + ".pem", key);
-      keys.add(key.publicKey());
-    }
-    return keys;
   }
 
   static void writeCertificates(
@@ -305,17 +237,10 @@ record NewGroup(
         .toList();
   }
 
-  static List<String> numbered(String kind, int count) {
-    return IntStream.rangeClosed(1, count).mapToObj(number -> kind + "-" + number).toList();
-  }
-
   private String yaml() {
     StringBuilder text = new StringBuilder("# Every machine of the group has this same file.\n");
     text.append("# Paths are relative to it. docs/reference/settings.md explains all settings.\n");
-    if (!isByzantine()) { // a Byzantine group is identified by its keys
-      int id = new SecureRandom().nextInt(1, Integer.MAX_VALUE);
-      text.append("id: \"%08x\" # never change it, and give it to no other group\n".formatted(id));
-    }
+    text.append(log.identityYaml());
     text.append("service: ").append(service).append('\n');
     // Without ./ the name "none" would mean that nothing is kept.
     text.append("directory: ").append(scalar(data.equals("none") ? "./none" : data)).append('\n');
@@ -325,13 +250,11 @@ record NewGroup(
     if (!isOrdering()) {
       text.append("state-limit: auto # follows the smallest heap; or a size such as 200MiB\n");
     }
-    if (!isByzantine()) {
-      text.append("kept-by: majority # writes wait while most replicas are down or behind\n");
-    }
+    text.append(log.durabilityYaml());
     if (isStore()) {
       text.append("open-admin: true # 'remora client' also reaches replicas in your own program\n");
     }
-    if (service.equals("coordination")) {
+    if (isCoordination()) {
       text.append("hide-sessions: true # false lets anybody run dump, cons, wchc and wchp\n");
     }
     if (isOverRdma()) {
@@ -341,32 +264,7 @@ record NewGroup(
               ? "rdma:\n  profile: fast # spins, and a crash of most members loses data\n"
               : "rdma:\n  answer-from: disk # or ram: faster, but a crash of most members loses data\n");
     }
-    if (hasKey()) {
-      text.append("key-file: " + KEY + "\n");
-    }
-    if (tls) {
-      text.append("tls:\n  stores: " + CERTIFICATES + "\n");
-    }
-    if (isByzantine()) {
-      text.append("byzantine:\n  members: " + MEMBERS + "\n  keys: " + KEYS + "\n");
-      if (hasMemoryKeys()) {
-        text.append("  memories: " + MEMORIES + "\n");
-      }
-      text.append("  run: first # needs a new name whenever the group starts again without data\n");
-      text.append("  administrator: 1\n");
-      text.append("  signed-notes: true\n");
-      text.append(
-          "  features: " + String.join(" ", Release.CURRENT.features()) + " # never change it\n");
-      if (fitsFaults()) {
-        text.append("  fit-faults: true\n");
-      }
-      if (service.equals("coordination")) {
-        text.append("  limit-servers: true\n");
-      }
-      if (lyingMemories > 0) {
-        text.append("  lying-memories: " + lyingMemories + " # only a successor can change it\n");
-      }
-    }
+    text.append(log.credentialsYaml(this));
     text.append("memories:\n");
     addresses(Port.MEMORY).forEach(at -> text.append("  - listen: ").append(at).append('\n'));
     text.append("replicas:\n");
@@ -377,7 +275,7 @@ record NewGroup(
       if (!isStore() || firstPort == 0) {
         text.append("    admin: ").append(address(Port.ADMIN, member)).append('\n');
       }
-      if (isOverRdma() && (isStore() || hasLearner())) {
+      if (isOverRdma() && (isStore() || (isCoordination() && isByzantine()))) {
         text.append("    learners: ").append(address(Port.LEARNERS, member)).append('\n');
       }
     }
@@ -407,12 +305,6 @@ record NewGroup(
           together
               ? memberNeeds(caller, "process-" + n, "memory-" + n)
               : memberNeeds(caller, "process-" + n);
-      if (isByzantine()) {
-        files.add(KEYS + "/process-" + n + ".pem");
-      }
-      if (together && hasMemoryKeys()) {
-        files.add(KEYS + "/memory-" + n + ".pem");
-      }
       String command = (isStore() ? "replica" : service) + " --group " + FILE + " --number " + n;
       if (isOrdering()) {
         files.addAll(new NewOrderers(this).needs(n));
@@ -423,62 +315,39 @@ record NewGroup(
     }
     for (int n = together ? hosts.size() + 1 : 1; n <= memoryHosts.size(); n++) {
       List<String> files = memberNeeds(caller, "memory-" + n);
-      if (hasMemoryKeys()) {
-        files.add(KEYS + "/memory-" + n + ".pem");
-      }
       machines.add(
           new Machine(memoryHosts.get(n - 1), files, "memory --group " + FILE + " --number " + n));
     }
-    for (int n = 1; !isOrdering() && n <= signingClients; n++) {
-      List<String> files = n == 1 ? needs("client") : needs(signingClient(n));
-      files.add(KEYS + "/client-" + n + ".pem");
-      String action = hasLearner() ? " status" : " --client " + n + " get colour";
-      if (hasLearner() && n == 1) {
-        files.add(LEARNER_FILE);
-        action = " allow " + LEARNER + " 'digest:*'";
-      }
-      machines.add(new Machine("client " + n, files, "client --group " + FILE + action));
-    }
-    if (hasLearner()) {
-      List<String> files = needs(APPLICATION);
-      files.addAll(List.of(KEYS + "/client-" + (signingClients + 1) + ".pem", LEARNER_FILE));
-      String command = service + " --group " + FILE + " --learner " + LEARNER;
-      machines.add(new Machine("the application's machine", files, command));
-    }
-    if (!isByzantine() || isOrdering()) {
-      machines.add(
-          new Machine(SHARED_MACHINE, needs("client"), "client --group " + FILE + " status"));
-    }
+    machines.addAll(log.keyHolders(this));
     return machines;
   }
 
-  /** Clients with TLS do not get the shared key, with which they could act as members. */
+  /** The administrator's machine, in a group without signing clients. */
+  Machine sharedMachine() {
+    return Machine.ofClient(SHARED_MACHINE, needs("client"), "status");
+  }
+
   private List<String> memberNeeds(Holder caller, String... names) {
     List<String> files = needs(names);
     if (tls) {
       files.addAll(caller.files(true));
     }
-    if (tls && isOverRdma()) {
-      files.add(hasKey() ? KEY : MEMORIES);
-    }
+    files.addAll(log.memberKeys(this, names));
     return files;
   }
 
-  private List<String> needs(Holder signingClient) {
-    List<String> files = signingClient.needs(true);
-    files.add(MEMBERS);
+  List<String> needs(Holder client) {
+    List<String> files = client.needs(tls);
+    files.addAll(log.publicFiles());
     return files;
   }
 
-  private List<String> needs(String... names) {
+  List<String> needs(String... names) {
     List<String> files = new ArrayList<>(List.of(FILE, tls ? CERTIFICATES + "/ca.crt" : KEY));
     for (int i = 0; tls && i < names.length; i++) {
-      Holder holder = new Holder(names[i], List.of());
-      files.addAll(List.of(holder.certificateFile(), holder.keyFile()));
+      files.addAll(new Holder(names[i], List.of()).files(true));
     }
-    if (isByzantine()) {
-      files.add(MEMBERS);
-    }
+    files.addAll(log.publicFiles());
     return files;
   }
 }

@@ -23,6 +23,13 @@ record NewOrderers(NewGroup group) {
   static final String BLOCK = OrdererFiles.BLOCK;
   private static final String CRYPTO = "crypto";
 
+  /**
+   * The texts about one type of channel.
+   *
+   * @param ofPeer follows "A peer", if not every peer can join
+   */
+  record ChannelText(String type, String ofPeer, List<String> notes) {}
+
   /** The names in the directory that these files use. */
   List<String> names() {
     List<String> names = new ArrayList<>(List.of(CRYPTO, BLOCK));
@@ -99,6 +106,7 @@ record NewOrderers(NewGroup group) {
 
   /** Says how Fabric's programs use the new service. */
   void report(PrintWriter out, Path directory) {
+    ChannelText channel = group.log().channel(group);
     String admin = OrdererFiles.organisation(domain(1)) + "/users/Admin@" + domain(1) + "/tls";
     String tls = quoted(directory.resolve(admin).toString());
     out.printf(
@@ -117,20 +125,18 @@ record NewOrderers(NewGroup group) {
         All of Fabric's keys were made here, so this network is for development.
         """,
         CHANNEL,
-        group.isByzantine() ? "BFT" : "etcdraft",
+        channel.type(),
         tls,
         quoted(
             "https://" + address(Port.PARTICIPATION, 1) + "/participation/v1/channels/" + CHANNEL),
-        group.isByzantine() ? " (of Fabric 3)" : "",
+        channel.ofPeer(),
         directory.resolve(CRYPTO + "/peerOrganizations/org.test"),
         joinPeer(directory));
     if (group.isConsortium()) {
       out.println(
           "Each orderer has an organisation of its own. ordering/consortium.md says how each makes its own keys.");
     }
-    if (group.isByzantine()) {
-      out.println(gateway(group.hosts().size()));
-    }
+    channel.notes().forEach(out::println);
   }
 
   /** The command of Fabric that joins a peer to the channel. */

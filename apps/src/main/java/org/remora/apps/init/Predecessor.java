@@ -95,12 +95,12 @@ final class Predecessor {
     NewGroup.writeCertificates(files, lifetime, aliases, holders);
     int replicas = group.replicas().size();
     ByzantineGroup old = ByzantineGroup.of(group);
-    List<PublicKey> keys = NewGroup.writeKeys(files, NewGroup.numbered("process", replicas));
+    List<PublicKey> keys = NewByzantineLog.writeKeys(files, "process", replicas);
     for (int client = 1; client <= old.log().clients(); client++) {
       keys.add(PublicKey.of(old.verifier().key(replicas + client).toBytes()));
     }
     files.write(NewGroup.MEMBERS, new Membership(keys));
-    next.writeMemoryKeys(files);
+    NewByzantineLog.writeMemoryKeys(next, files);
     copy(file, FOLDER, files);
 
     Map<String, Object> yaml = load(file);
@@ -108,7 +108,7 @@ final class Predecessor {
     moveReplaced(group, (List<?>) Objects.requireNonNull(yaml.get("replicas")));
     Map<String, Object> section = map(yaml.get("byzantine"));
     section.put("members", NewGroup.MEMBERS);
-    if (next.hasMemoryKeys()) {
+    if (next.isOverRdma()) {
       section.put("memories", NewGroup.MEMORIES);
     }
     section.put("lying-memories", Integer.toString(next.lyingMemories()));
