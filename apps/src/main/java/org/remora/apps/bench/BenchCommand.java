@@ -32,6 +32,7 @@ import org.remora.memory.Names;
 import org.remora.subjects.ByzantineSubject;
 import org.remora.subjects.FailoverBench;
 import org.remora.subjects.LogSubjects;
+import org.remora.subjects.MeasuredLog;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
@@ -342,10 +343,10 @@ public final class BenchCommand implements Callable<Integer> {
     }
     List<Contender> contenders = new ArrayList<>();
     for (LogSubjects.Way way : withoutCard(LogSubjects.Way.TCP)) {
-      for (boolean tolerant : choices(byzantine)) {
-        for (boolean disks : choices(durable)) {
+      for (MeasuredLog log : logs()) {
+        for (boolean disks : durable ? List.of(false, true) : List.of(false)) {
           services.forEach(
-              machine -> contenders.add(LogSubjects.service(machine, way, tolerant, disks)));
+              machine -> contenders.add(LogSubjects.service(machine, way, log, disks)));
         }
       }
     }
@@ -355,18 +356,14 @@ public final class BenchCommand implements Callable<Integer> {
     return contenders;
   }
 
-  private static List<Boolean> choices(boolean alsoWith) {
-    return alsoWith ? List.of(false, true) : List.of(false);
+  private List<MeasuredLog> logs() {
+    return byzantine ? List.of(MeasuredLog.values()) : List.of(MeasuredLog.CRASH);
   }
 
   private List<Contender> overRdma() {
     InetAddress card = LocalCard.require(address);
-    List<Contender> contenders =
-        new ArrayList<>(
-            List.of(BareWrite.floor(card), LogSubjects.overRdma(card, false, stateMib)));
-    if (byzantine) {
-      contenders.add(LogSubjects.overRdma(card, true, 0));
-    }
+    List<Contender> contenders = new ArrayList<>(List.of(BareWrite.floor(card)));
+    logs().forEach(log -> contenders.add(log.overRdma(card, stateMib)));
     return contenders;
   }
 
@@ -392,10 +389,7 @@ public final class BenchCommand implements Callable<Integer> {
   private List<Contender> withDisks() {
     List<Contender> contenders = new ArrayList<>(List.of(Contender.durableFloor()));
     for (LogSubjects.Way way : withoutCard(LogSubjects.Way.TCP)) {
-      contenders.add(LogSubjects.durable(way, stateMib));
-      if (byzantine) {
-        ByzantineSubject.durable(way).forEach(contenders::add);
-      }
+      logs().forEach(log -> contenders.addAll(log.durable(way, stateMib)));
     }
     return contenders;
   }

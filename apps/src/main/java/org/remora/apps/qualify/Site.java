@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
@@ -211,36 +212,44 @@ final class Site {
    */
   Group trial(boolean byzantine, String transport, Settings settings, String nonce, Path directory)
       throws IOException {
-    boolean durable = settings.durable();
     byte[] secret = secret(nonce + " " + byzantine + " " + transport);
+    if (!byzantine) {
+      return builder("log", transport, settings, secret, settings.durable() ? directory : null)
+          .build();
+    }
     // A Byzantine memory records its first start beside its journal, so it always gets one.
-    boolean journals = durable || byzantine;
+    GroupBuilder trial = builder("byzantine", transport, settings, secret, directory);
+    TrialKeys.add(trial, machines(), secret, directory.resolve("keys"));
+    return trial.build();
+  }
+
+  /**
+   * The members and settings of a trial.
+   *
+   * @param section the section of the group file that tunes its log
+   * @param data the directory for its journals and stores; null for none
+   */
+  private GroupBuilder builder(
+      String section, String transport, Settings settings, byte[] secret, @Nullable Path data) {
     GroupBuilder trial =
         Group.builder()
             .key(secret)
             .set("transport", transport)
-            .set("directory", journals ? directory : "none");
+            .set("directory", data == null ? "none" : data);
     for (int machine = 1; machine <= machines(); machine++) {
       trial.member(endpoint(machine, 1), endpoint(machine, 2));
-      if (journals && !durable) {
+      if (data != null && !settings.durable()) {
         trial.set("memories." + machine + ".fsync", "none");
       }
     }
     if (transport.equals("rdma")) {
-      trial.set("rdma.answer-from", durable ? "disk" : "ram");
+      trial.set("rdma.answer-from", settings.durable() ? "disk" : "ram");
     }
-    settings
-        .tuning()
-        .forEach(
-            (name, value) -> {
-              if (name.startsWith(byzantine ? "byzantine." : "log.")
-                  || name.startsWith(transport + ".")) {
-                trial.set(name, value);
-              }
-            });
-    if (byzantine) {
-      TrialKeys.add(trial, machines(), secret, directory.resolve("keys"));
+    for (Map.Entry<String, String> each : settings.tuning().entrySet()) {
+      if (each.getKey().startsWith(section + ".") || each.getKey().startsWith(transport + ".")) {
+        trial.set(each.getKey(), each.getValue());
+      }
     }
-    return trial.build();
+    return trial;
   }
 }

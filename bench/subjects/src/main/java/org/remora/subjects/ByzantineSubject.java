@@ -218,7 +218,7 @@ public final class ByzantineSubject implements Subject {
           case LOCAL -> LocalMachine.of(keys.size(), memories).signers(signers).build();
           case TCP -> sockets.build();
           case UNIX -> sockets.unixSockets(directory).build();
-          case RDMA -> throw new IllegalArgumentException("RDMA needs LogSubjects.overRdma");
+          case RDMA -> throw new IllegalArgumentException("RDMA needs MeasuredLog.overRdma");
         };
     String liar = options.get(LIAR);
     machine = started;

@@ -1,6 +1,5 @@
 package org.remora.subjects;
 
-import java.net.InetAddress;
 import java.util.Map;
 import org.remora.bench.Contender;
 import org.remora.memory.Names;
@@ -37,13 +36,14 @@ public final class LogSubjects {
    *
    * @param disks whether they use the disk of the load, which must then have one
    */
-  public static Contender service(Machine machine, Way way, boolean byzantine, boolean disks) {
+  public static Contender service(Machine machine, Way way, MeasuredLog log, boolean disks) {
     return Contender.ofOwn(
-        (byzantine ? "Remora Byzantine, " : "Remora, ")
+        log.title
+            + ", "
             + Names.of(machine)
             + (way == Way.UNIX ? ", Unix" : "")
             + (disks ? ", disks" : ", no disks"),
-        (byzantine ? "four untrusted" : "three")
+        log.serviceMembersText
             + " members with their default settings; latency measured at a "
             + (machine == Machine.CLIENT ? "client" : "member"),
         MembersSubject.class,
@@ -52,8 +52,8 @@ public final class LogSubjects {
             Names.of(way),
             MembersSubject.MACHINE,
             machine.name(),
-            MembersSubject.BYZANTINE,
-            Boolean.toString(byzantine),
+            MembersSubject.LOG,
+            log.name(),
             MembersSubject.VOLATILE,
             Boolean.toString(!disks)));
   }
@@ -94,23 +94,6 @@ public final class LogSubjects {
                 MembersSubject.STATE,
                 Integer.toString(stateMib)));
     return log.withHeapMib(1024 + stateMib);
-  }
-
-  /** One of our logs through the card at this address; durable if the load has a disk. */
-  public static Contender overRdma(InetAddress card, boolean byzantine, int stateMib) {
-    return Contender.ofOwn(
-            byzantine ? "Remora Byzantine, RDMA" : "Remora, RDMA",
-            "three members on one card; latency measured at the leader",
-            MembersSubject.class,
-            Map.of(
-                MembersSubject.CARD,
-                card.getHostAddress(),
-                MembersSubject.BYZANTINE,
-                Boolean.toString(byzantine),
-                MembersSubject.STATE,
-                Integer.toString(stateMib)))
-        // The heap's size also limits direct memory, in which the three memories take 768 MiB.
-        .withHeapMib(1536 + stateMib);
   }
 
   private static Contender socket(String name, String way) {

@@ -39,8 +39,8 @@ public final class MembersSubject implements Subject {
   /** Option key; the value is the address of an RDMA card. Without it, the members use sockets. */
   static final String CARD = "card";
 
-  /** Option key; the value is {@code true} for the Byzantine log. */
-  static final String BYZANTINE = "byzantine";
+  /** Option key; the value is the name of a {@link MeasuredLog}. */
+  static final String LOG = "log";
 
   /**
    * Option key; the value is the name of a {@link LogSubjects.Machine}. With it, the client never
@@ -119,8 +119,8 @@ public final class MembersSubject implements Subject {
 
   private static Group group(Path directory, @Nullable String disk, Map<String, String> options)
       throws IOException {
-    boolean byzantine = Boolean.parseBoolean(options.get(BYZANTINE));
-    int count = byzantine && options.containsKey(MACHINE) ? 4 : 3;
+    MeasuredLog log = MeasuredLog.valueOf(options.getOrDefault(LOG, MeasuredLog.CRASH.name()));
+    int count = options.containsKey(MACHINE) ? log.serviceMembers : 3;
     boolean unix = "unix".equals(options.get(SocketLogSubject.TRANSPORT));
     byte[] key = new byte[32];
     new SecureRandom().nextBytes(key);
@@ -134,10 +134,7 @@ public final class MembersSubject implements Subject {
     if (card != null) {
       builder.set("transport", "rdma");
     }
-    if (byzantine) {
-      TrialKeys.add(builder, count, key, directory.resolve("keys"));
-      builder.set("byzantine.lying-memories", count - 3);
-    }
+    log.configure(builder, count, key, directory.resolve("keys"));
     return builder.build();
   }
 
