@@ -95,14 +95,23 @@ public final class ClosedLoop {
     }
     double seconds = (System.nanoTime() - start) / 1e9;
     Histogram seen = latencies.getIntervalHistogram();
-    return Measurement.of(
+    long written = usage.diskBytes() - before;
+    Upkeep meanwhile = subject.upkeep().since(upkeep);
+    return new Measurement(
         step,
-        seen,
-        seconds,
+        seen.getTotalCount() / seconds,
+        micros(seen.getValueAtPercentile(50)),
+        micros(seen.getValueAtPercentile(99)),
+        micros(seen.getValueAtPercentile(99.9)),
+        micros(seen.getMaxValue()),
         failed.get(),
-        usage.diskBytes() - before,
-        subject.upkeep().since(upkeep),
-        usage.residentBytes());
+        (double) written / Math.max(1, seen.getTotalCount()),
+        usage.residentBytes(),
+        meanwhile);
+  }
+
+  private static double micros(long nanos) {
+    return nanos / 1e3;
   }
 
   /** The number of commands that succeeded. */

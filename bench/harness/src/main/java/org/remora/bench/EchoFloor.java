@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
@@ -102,10 +103,7 @@ public final class EchoFloor implements Subject {
   @Override
   public void submit(byte[] command, Done done) throws IOException {
     underWay.add(new UnderWay(command.length, done));
-    OutputStream to = out;
-    if (to == null) {
-      throw new IllegalStateException("start() has not been called");
-    }
+    OutputStream to = Objects.requireNonNull(out, "start() has not been called");
     to.write(command);
   }
 

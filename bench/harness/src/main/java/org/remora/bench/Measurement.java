@@ -2,7 +2,6 @@ package org.remora.bench;
 
 import java.util.Locale;
 import java.util.Optional;
-import org.HdrHistogram.Histogram;
 
 /**
  * The throughput and latencies that one run of {@link ClosedLoop} has measured.
@@ -32,31 +31,6 @@ public record Measurement(
     long residentBytes,
     Upkeep upkeep) {
   private static final String MARK = "measured";
-
-  static Measurement of(
-      Step step,
-      Histogram latencies,
-      double seconds,
-      long failed,
-      long written,
-      Upkeep upkeep,
-      long resident) {
-    return new Measurement(
-        step,
-        latencies.getTotalCount() / seconds,
-        micros(latencies.getValueAtPercentile(50)),
-        micros(latencies.getValueAtPercentile(99)),
-        micros(latencies.getValueAtPercentile(99.9)),
-        micros(latencies.getMaxValue()),
-        failed,
-        (double) written / Math.max(1, latencies.getTotalCount()),
-        resident,
-        upkeep);
-  }
-
-  private static double micros(long nanos) {
-    return nanos / 1e3;
-  }
 
   /** The line that a worker prints. */
   String line() {

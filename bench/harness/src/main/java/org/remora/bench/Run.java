@@ -13,6 +13,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +68,9 @@ public record Run(List<Measurement> measurements, List<Double> warmUp, Optional<
     List<Measurement> measured = new ArrayList<>();
     List<Double> warmUp = new ArrayList<>();
     boolean finished = false;
-    Thread killer = killer(worker, load);
+    // This has no effect on a worker that has ended in time.
+    CompletableFuture.delayedExecutor((long) (1000 * load.secondsMax()), TimeUnit.MILLISECONDS)
+        .execute(worker::destroyForcibly);
     try (BufferedReader out = worker.inputReader(StandardCharsets.UTF_8)) {
       for (String line = out.readLine(); line != null; line = out.readLine()) {
         Measurement.parse(line).ifPresent(measured::add);
@@ -78,29 +81,10 @@ public record Run(List<Measurement> measurements, List<Double> warmUp, Optional<
       }
     }
     int code = worker.waitFor();
-    killer.interrupt();
     if (code == 0 && finished) {
       return new Run(measured, warmUp, Optional.empty());
     }
     return new Run(measured, warmUp, Optional.of("exit code " + code + ": " + lastLine(errors)));
-  }
-
-  private static Thread killer(Process worker, Load load) {
-    Thread killer =
-        new Thread(
-            () -> {
-              try {
-                TimeUnit.MILLISECONDS.sleep((long) (1000 * load.secondsMax()));
-                worker.destroyForcibly();
-              } catch (InterruptedException e) {
-                // It ended in time.
-                Thread.currentThread().interrupt();
-              }
-            },
-            "bench-time-out");
-    killer.setDaemon(true);
-    killer.start();
-    return killer;
   }
 
   private static List<String> command(Contender contender, Load load, Path files) {

@@ -10,20 +10,14 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads from Linux how much a disk has written, and how much memory this JVM takes. */
-final class Usage {
+/**
+ * Reads from Linux how much a disk has written, and how much memory this JVM takes.
+ *
+ * @param counters the counters of the block device; null if there are none
+ */
+record Usage(boolean isDurable, @Nullable Path counters) {
   private static final int SECTOR_BYTES = 512;
   private static final int SECTORS_WRITTEN_COLUMN = 6;
-
-  private final boolean isDurable;
-
-  /** The counters of the block device; null if there are none. */
-  private final @Nullable Path counters;
-
-  private Usage(boolean isDurable, @Nullable Path counters) {
-    this.isDurable = isDurable;
-    this.counters = counters;
-  }
 
   /** Watches the disk that holds a directory, or no disk if that is null. */
   static Usage of(@Nullable String directory) throws IOException {

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -271,10 +272,7 @@ public final class ByzantineSubject implements Subject {
 
   @Override
   public void submit(byte[] command, Done done) {
-    ProcessContext process = client;
-    if (process == null) {
-      throw new IllegalStateException("start() has not been called");
-    }
+    ProcessContext process = Objects.requireNonNull(client, "start() has not been called");
     process.execute(
         () -> {
           ByzantineClient session = sessions.get(next++ / TOGETHER % SESSIONS);

@@ -5,13 +5,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.bench.Run;
 import org.remora.socket.Endpoint;
 import org.remora.subjects.FailoverMarks.Mark;
 
@@ -220,10 +219,6 @@ public final class FailoverBench implements AutoCloseable {
       each.destroyForcibly();
     }
     hosts.forEach(MemoryProcess::close);
-    try (Stream<Path> files = Files.walk(directory)) {
-      for (Path each : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(each);
-      }
-    }
+    Run.delete(directory);
   }
 }

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.bench.Digest;
 import org.remora.bench.Subject;
@@ -54,18 +55,12 @@ public final class LocalLogSubject implements Subject {
 
   @Override
   public void poll() {
-    LocalMachine of = machine;
-    if (of != null) {
-      of.poll(LEADER, WAIT_NANOS);
-    }
+    Objects.requireNonNull(machine).poll(LEADER, WAIT_NANOS);
   }
 
   @Override
   public void submit(byte[] command, Done done) {
-    Replica to = leader;
-    if (to == null) {
-      throw new IllegalStateException("start() has not been called");
-    }
+    Replica to = Objects.requireNonNull(leader, "start() has not been called");
     var unused = to.append(Value.of(command)).whenComplete((result, failure) -> done.done(failure));
   }
 

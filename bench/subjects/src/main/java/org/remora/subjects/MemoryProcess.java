@@ -15,7 +15,7 @@ import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 
 /** A memory host in its own JVM, for benchmarks. It exits with the JVM that started it. */
-public final class MemoryProcess implements AutoCloseable {
+public record MemoryProcess(Process process, Endpoint endpoint) implements AutoCloseable {
   private static final List<String> JVM_OPTIONS =
       List.of("-XX:+UseSerialGC", "-Djava.net.preferIPv4Stack=true");
 
@@ -23,14 +23,6 @@ public final class MemoryProcess implements AutoCloseable {
   private static final List<String> HEAP = List.of("-Xms256m", "-Xmx512m");
 
   static final String KEY_FILE = "group.key";
-
-  private final Process process;
-  private final Endpoint endpoint;
-
-  private MemoryProcess(Process process, Endpoint endpoint) {
-    this.process = process;
-    this.endpoint = endpoint;
-  }
 
   /**
    * Hosts a memory until its standard input ends. Prints the address.
@@ -71,11 +63,6 @@ public final class MemoryProcess implements AutoCloseable {
       hosts.add(new MemoryProcess(each, Endpoint.parse(firstLine(each))));
     }
     return hosts;
-  }
-
-  /** The address of the host. */
-  Endpoint endpoint() {
-    return endpoint;
   }
 
   /** Stops the host. */

@@ -6,6 +6,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.bench.Digest;
@@ -79,19 +80,13 @@ public final class SocketLogSubject implements Subject {
 
   @Override
   public void submit(byte[] command, Done done) {
-    Log to = leader;
-    if (to == null) {
-      throw new IllegalStateException("start() has not been called");
-    }
+    Log to = Objects.requireNonNull(leader, "start() has not been called");
     var unused = to.append(Value.of(command)).whenComplete((result, failure) -> done.done(failure));
   }
 
   @Override
   public void poll() {
-    Node own = process;
-    if (own != null) {
-      own.poll(WAIT_NANOS);
-    }
+    Objects.requireNonNull(process).poll(WAIT_NANOS);
   }
 
   @Override
