@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.AddressConverter;
@@ -18,8 +17,8 @@ import org.remora.apps.common.ConstantConverter;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.LiarConverter;
 import org.remora.apps.common.OutputFile;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.common.Terminal;
-import org.remora.apps.common.Version;
 import org.remora.apps.devices.BareWrite;
 import org.remora.apps.devices.LocalCard;
 import org.remora.bench.Contender;
@@ -35,24 +34,17 @@ import org.remora.subjects.LogSubjects;
 import org.remora.subjects.MeasuredLog;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora bench} command: measures replicated logs side by side. */
 @Command(
     name = "bench",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description =
         "Measures a replicated log of three replicas. The benchmark 'log' compares latency and"
             + " throughput with other logs and with baselines (a thread hand-off, a socket echo),"
             + " each in its own JVM. The benchmark 'failover' measures the time from killing the"
             + " leader until a new leader has appended a command.",
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "In 'bench log', one client submits a new command whenever an earlier one completes. The"
@@ -67,15 +59,13 @@ import picocli.CommandLine.Spec;
       "  remora bench log --over rdma,tcp --byzantine",
       "  remora bench failover"
     })
-public final class BenchCommand implements Callable<Integer> {
+public final class BenchCommand extends Subcommand {
   private static final int OUTSTANDING_MAX = 4096;
   private static final int RATE_MAX = 10_000_000;
   private static final int BYTES_MAX = 1 << 15;
   private static final int STATE_MIB_MAX = 1 << 16;
   private static final int KILLS_MAX = 10_000;
   private static final int MISSES_MAX = 1_000;
-
-  @Spec private CommandSpec spec;
 
   @Parameters(
       paramLabel = "NAME",
@@ -324,7 +314,7 @@ public final class BenchCommand implements Callable<Integer> {
     Path built = peersDirectory();
     peers(built).forEach(peer -> contenders.add(peer.contender(built, durable)));
     BenchResult result = new BenchResult(contenders, measure(contenders));
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     if (json) {
       out.println(result.json());
     } else {
@@ -422,12 +412,12 @@ public final class BenchCommand implements Callable<Integer> {
       progress("");
       // Not a bug: the machine is too slow for this detector, or a process that was started has
       // died.
-      spec.commandLine().getErr().println("remora bench: " + e.getMessage());
+      err().println("remora bench: " + e.getMessage());
       return ExitCode.FAILS;
     }
     progress("");
     FailoverReport report = new FailoverReport(failovers, terms);
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     if (json) {
       out.println(report.json());
     } else {
@@ -530,7 +520,7 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private void progress(String what) {
-    Terminal.progress(spec.commandLine().getErr(), "%s", what);
+    Terminal.progress(err(), "%s", what);
   }
 
   /** The directory of the peers' modules, which the start script sets. */

@@ -1,8 +1,8 @@
 package org.remora.apps.bench;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
+import java.util.Formatter;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,6 +16,7 @@ import org.knowm.xchart.XYChartBuilder;
 import org.knowm.xchart.style.Styler.LegendPosition;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.ChartText;
+import org.remora.apps.common.JsonArrays;
 import org.remora.bench.Contender;
 import org.remora.bench.Measurement;
 import org.remora.bench.Operation;
@@ -126,9 +127,7 @@ final class BenchResult {
   }
 
   private static <T> double[] sorted(List<T> rounds, ToDoubleFunction<T> figure) {
-    double[] values = rounds.stream().mapToDouble(figure).toArray();
-    Arrays.sort(values);
-    return values;
+    return rounds.stream().mapToDouble(figure).sorted().toArray();
   }
 
   /** Whether every round of every contender worked, its replicas agreed and no command failed. */
@@ -148,56 +147,48 @@ final class BenchResult {
 
   private String tables(boolean durable) {
     int width = rows.stream().mapToInt(row -> row.contender.name().length()).reduce(22, Math::max);
-    StringBuilder text = new StringBuilder();
+    Formatter text = new Formatter(Locale.ROOT);
     for (Step step : rows.stream().map(row -> row.median.step()).distinct().toList()) {
       boolean tail = durable || step.rate() > 0;
-      text.append(String.format(Locale.ROOT, "%s: latency in µs%n", title(step)))
-          .append(" ".repeat(width))
-          .append(String.format(Locale.ROOT, " %9s %17s %9s", "p50", "p50 min..max", "p99"))
-          .append(tail ? String.format(Locale.ROOT, " %9s %9s", "p99.9", "longest") : "")
-          .append(durable ? " disk B/command resident MiB compactions snapshots" : "")
-          .append(
-              String.format(
-                  Locale.ROOT,
-                  " %11s %9s  path%n",
-                  step.operation().reads() ? "reads/s" : "commands/s",
-                  "failed"));
+      text.format("%s: latency in µs%n", title(step));
+      text.format("%s %9s %17s %9s", " ".repeat(width), "p50", "p50 min..max", "p99");
+      if (tail) {
+        text.format(" %9s %9s", "p99.9", "longest");
+      }
+      if (durable) {
+        text.format(" disk B/command resident MiB compactions snapshots");
+      }
+      text.format(
+          " %11s %9s  path%n", step.operation().reads() ? "reads/s" : "commands/s", "failed");
       for (Row row : rows) {
         Measurement median = row.median;
         if (median.step().equals(step)) {
+          String name = padded(row.contender.name(), width);
           String range = String.format(Locale.ROOT, "%.1f..%.1f", row.p50Min, row.p50Max);
-          text.append(padded(row.contender.name(), width))
-              .append(
-                  String.format(
-                      Locale.ROOT, " %9.1f %17s %9.1f", median.p50(), range, median.p99()))
-              .append(
-                  tail
-                      ? String.format(Locale.ROOT, " %9.0f %9.0f", median.p999(), median.max())
-                      : "")
-              .append(durable ? diskColumns(median) : "")
-              .append(
-                  String.format(Locale.ROOT, " %11.0f %9d", median.perSecond(), median.failed()))
-              .append(String.format(Locale.ROOT, "  %s%n", row.contender.path()));
+          text.format("%s %9.1f %17s %9.1f", name, median.p50(), range, median.p99());
+          if (tail) {
+            text.format(" %9.0f %9.0f", median.p999(), median.max());
+          }
+          if (durable) {
+            text.format("%s", diskColumns(median));
+          }
+          text.format(
+              " %11.0f %9d  %s%n", median.perSecond(), median.failed(), row.contender.path());
         }
       }
-      text.append(System.lineSeparator());
+      text.format("%n");
     }
     if (warmUps.values().stream().anyMatch(steps -> steps.size() > 1)) {
-      text.append(
-          String.format(
-              Locale.ROOT,
-              "from a cold start: commands/s in each %d s%n",
-              Run.WARM_UP_STEP_SECONDS));
+      text.format("from a cold start: commands/s in each %d s%n", Run.WARM_UP_STEP_SECONDS);
       warmUps.forEach(
           (contender, steps) -> {
-            text.append(padded(contender.name(), width));
-            steps.forEach(
-                perSecond -> text.append(String.format(Locale.ROOT, " %9.0f", perSecond)));
-            text.append(System.lineSeparator());
+            text.format("%s", padded(contender.name(), width));
+            steps.forEach(perSecond -> text.format(" %9.0f", perSecond));
+            text.format("%n");
           });
-      text.append(System.lineSeparator());
+      text.format("%n");
     }
-    failures.forEach(failure -> text.append("FAILED " + failure + System.lineSeparator()));
+    failures.forEach(failure -> text.format("FAILED %s%n", failure));
     return text.toString();
   }
 
@@ -273,11 +264,7 @@ final class BenchResult {
             generator.writeEndObject();
           }
           generator.writeEndArray();
-          generator.writeArrayFieldStart("failures");
-          for (String failure : failures) {
-            generator.writeString(failure);
-          }
-          generator.writeEndArray();
+          JsonArrays.strings(generator, "failures", failures);
         });
   }
 

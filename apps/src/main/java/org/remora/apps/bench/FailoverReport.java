@@ -1,36 +1,24 @@
 package org.remora.apps.bench;
 
-import java.util.Arrays;
+import java.util.Formatter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.remora.admin.text.JsonText;
-import org.remora.subjects.FailoverBench;
+import org.remora.subjects.FailoverBench.Failover;
 
-/** The times that a series of failovers took. */
-final class FailoverReport {
+/**
+ * The times that a series of failovers took.
+ *
+ * @param termsAtStart the number of terms until the first leader had settled; 1 without disturbance
+ */
+record FailoverReport(List<Failover> failovers, long termsAtStart) {
   private static final int BAR_MAX = 50;
 
-  private final List<FailoverBench.Failover> failovers;
-  private final long termsAtStart;
-
-  /**
-   * Creates the report.
-   *
-   * @param termsAtStart the number of terms until the first leader had settled; 1 without
-   *     disturbance
-   */
-  FailoverReport(List<FailoverBench.Failover> failovers, long termsAtStart) {
-    this.failovers = List.copyOf(failovers);
-    this.termsAtStart = termsAtStart;
-  }
-
-  private double[] millis(ToLongFunction<FailoverBench.Failover> part) {
-    double[] sorted = failovers.stream().mapToDouble(f -> part.applyAsLong(f) / 1e6).toArray();
-    Arrays.sort(sorted);
-    return sorted;
+  private double[] millis(ToLongFunction<Failover> part) {
+    return failovers.stream().mapToDouble(f -> part.applyAsLong(f) / 1e6).sorted().toArray();
   }
 
   private static double at(double[] sorted, double share) {
@@ -39,13 +27,13 @@ final class FailoverReport {
 
   /** The report as text. */
   String text() {
-    StringBuilder text = new StringBuilder();
-    line(text, "%-34s %8s %8s %8s %8s%n", "milliseconds", "min", "median", "90 %", "max");
-    row(text, "detection", millis(FailoverBench.Failover::detection));
-    row(text, "takeover", millis(FailoverBench.Failover::takeover));
-    double[] total = millis(FailoverBench.Failover::total);
+    Formatter text = new Formatter(Locale.ROOT);
+    text.format("%-34s %8s %8s %8s %8s%n", "milliseconds", "min", "median", "90 %", "max");
+    row(text, "detection", millis(Failover::detection));
+    row(text, "takeover", millis(Failover::takeover));
+    double[] total = millis(Failover::total);
     row(text, "total pause in appends", total);
-    text.append(System.lineSeparator());
+    text.format("%n");
     Map<Long, Integer> histogram = new TreeMap<>();
     for (double each : total) {
       histogram.merge((long) each, 1, Integer::sum);
@@ -53,38 +41,27 @@ final class FailoverReport {
     int most = histogram.values().stream().mapToInt(Integer::intValue).max().orElse(1);
     histogram.forEach(
         (millis, count) ->
-            line(
-                text,
+            text.format(
                 "%6d..%-6d ms %5d %s%n",
                 millis,
                 millis + 1,
                 count,
                 "#".repeat(Math.max(1, BAR_MAX * count / Math.max(most, BAR_MAX)))));
-    line(
-        text,
+    text.format(
         "%nleaders killed: %d; each was suspected after %d to %d missed heartbeat periods; at"
             + " start-up, it took %d leader election%s to get a stable leader%n",
         failovers.size(),
-        failovers.stream().mapToLong(FailoverBench.Failover::patience).min().orElse(0),
-        failovers.stream().mapToLong(FailoverBench.Failover::patience).max().orElse(0),
+        failovers.stream().mapToLong(Failover::patience).min().orElse(0),
+        failovers.stream().mapToLong(Failover::patience).max().orElse(0),
         termsAtStart,
         termsAtStart == 1 ? "" : "s");
     return text.toString();
   }
 
-  private static void row(StringBuilder text, String name, double[] sorted) {
-    line(
-        text,
+  private static void row(Formatter text, String name, double[] sorted) {
+    text.format(
         "%-34s %8.2f %8.2f %8.2f %8.2f%n",
-        name,
-        sorted[0],
-        at(sorted, 0.5),
-        at(sorted, 0.9),
-        sorted[sorted.length - 1]);
-  }
-
-  private static void line(StringBuilder text, String pattern, Object... values) {
-    text.append(String.format(Locale.ROOT, pattern, values));
+        name, sorted[0], at(sorted, 0.5), at(sorted, 0.9), sorted[sorted.length - 1]);
   }
 
   /** The report as one JSON object, with each failover. */
@@ -93,15 +70,13 @@ final class FailoverReport {
         generator -> {
           generator.writeNumberField("kills", failovers.size());
           generator.writeNumberField("termsAtStart", termsAtStart);
-          double[] total = millis(FailoverBench.Failover::total);
+          double[] total = millis(Failover::total);
           generator.writeNumberField("medianMillis", at(total, 0.5));
           generator.writeNumberField("maxMillis", total[total.length - 1]);
-          generator.writeNumberField(
-              "detectionMedianMillis", at(millis(FailoverBench.Failover::detection), 0.5));
-          generator.writeNumberField(
-              "takeoverMedianMillis", at(millis(FailoverBench.Failover::takeover), 0.5));
+          generator.writeNumberField("detectionMedianMillis", at(millis(Failover::detection), 0.5));
+          generator.writeNumberField("takeoverMedianMillis", at(millis(Failover::takeover), 0.5));
           generator.writeArrayFieldStart("failovers");
-          for (FailoverBench.Failover each : failovers) {
+          for (Failover each : failovers) {
             generator.writeStartObject();
             generator.writeNumberField("detectionMillis", each.detection() / 1e6);
             generator.writeNumberField("takeoverMillis", each.takeover() / 1e6);

@@ -6,35 +6,28 @@ import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.AddressConverter;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
-import org.remora.apps.common.Version;
+import org.remora.apps.common.JsonArrays;
+import org.remora.apps.common.Subcommand;
 import org.remora.verbs.Readiness;
 import org.remora.verbs.nic.Device;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * The {@code remora devices} command: shows what this machine offers for RDMA, and what is missing.
  */
 @Command(
     name = "devices",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = {
       "Shows the RDMA devices of this machine, what is missing, and how to fix it.",
       "With --serve on one machine and --probe on another, it tests whether "
           + "their cards behave as the algorithms require."
     },
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Exit code: 0 if Remora can use RDMA, 1 if something is missing or the cards fail a check",
@@ -43,9 +36,7 @@ import picocli.CommandLine.Spec;
       "Examples:",
       "  remora devices"
     })
-public final class DevicesCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
+public final class DevicesCommand extends Subcommand {
   @Option(
       names = "--serve",
       paramLabel = "ADDRESS",
@@ -88,7 +79,7 @@ public final class DevicesCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     if (serve != null && probe != null) {
       throw new BadInputException(
           "--serve cannot be combined with --probe: use --serve on one machine"
@@ -114,28 +105,21 @@ public final class DevicesCommand implements Callable<Integer> {
 
   private static void text(Readiness readiness, PrintWriter out) {
     for (Device device : readiness.devices()) {
-      out.println(
-          device.name()
-              + ": "
-              + device.queuePairsMax()
-              + " queue pairs, "
-              + device.memoryRegionsMax()
-              + " memory regions, atomics: "
-              + (device.atomics() ? "yes" : "no")
-              + ", memory windows: "
-              + (device.windows() ? "yes" : "no"));
+      out.printf(
+          "%s: %s queue pairs, %s memory regions, atomics: %s, memory windows: %s%n",
+          device.name(),
+          device.queuePairsMax(),
+          device.memoryRegionsMax(),
+          device.atomics() ? "yes" : "no",
+          device.windows() ? "yes" : "no");
       for (Device.Port port : device.ports()) {
-        out.println(
-            "  port "
-                + port.number()
-                + ": "
-                + (port.active() ? "active" : "down")
-                + ", "
-                + (port.ethernet() ? "Ethernet" : "InfiniBand")
-                + ", MTU "
-                + port.mtu()
-                + ", "
-                + String.join(" ", port.addresses()));
+        out.printf(
+            "  port %s: %s, %s, MTU %s, %s%n",
+            port.number(),
+            port.active() ? "active" : "down",
+            port.ethernet() ? "Ethernet" : "InfiniBand",
+            port.mtu(),
+            String.join(" ", port.addresses()));
       }
     }
     if (!readiness.devices().isEmpty()) {
@@ -195,11 +179,7 @@ public final class DevicesCommand implements Callable<Integer> {
       generator.writeBooleanField("active", port.active());
       generator.writeBooleanField("ethernet", port.ethernet());
       generator.writeNumberField("mtu", port.mtu());
-      generator.writeArrayFieldStart("addresses");
-      for (String address : port.addresses()) {
-        generator.writeString(address);
-      }
-      generator.writeEndArray();
+      JsonArrays.strings(generator, "addresses", port.addresses());
       generator.writeEndObject();
     }
     generator.writeEndArray();

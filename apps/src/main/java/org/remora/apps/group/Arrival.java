@@ -13,6 +13,7 @@ import org.remora.admin.MachineClient;
 import org.remora.admin.signed.Succession;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.Terminal;
 import org.remora.group.Group;
 import org.remora.group.Location;
@@ -67,7 +68,7 @@ final class Arrival {
   Location location(CommandSpec command, Group group, boolean hasReplica, String host) {
     certificates.within(command);
     certificates.check(group);
-    Seat first = MachineFiles.seats(group).get(0);
+    Seat first = Succession.seats(group).get(0);
     if (seconds < 0) {
       throw new BadInputException("--wait must be at least 0, not " + seconds);
     } else if (card != null && !group.isOverRdma()) {
@@ -96,7 +97,8 @@ final class Arrival {
     MachineFiles.saveOrWarn(group, parent.err());
     for (String name : seat.members()) {
       Path file = MachineListFiles.certificate(group, name).orElse(null);
-      if (file != null && !certificates.issueFor(group, name, host, kind == Kind.MOVED)) {
+      if (file != null
+          && !Procedures.of(group).certify(certificates, name, host, kind == Kind.MOVED)) {
         notes.println(
             "The authority is not here: issue " + file + " yourself, or give --authority.");
       }
@@ -129,8 +131,7 @@ final class Arrival {
         object -> {
           object.writeNumberField("machine", number);
           object.writeStringField("name", machine);
-          object.writeFieldName("files");
-          object.writeArray(files.toArray(String[]::new), 0, files.size());
+          JsonArrays.strings(object, "files", files);
           object.writeStringField("command", command);
           object.writeBooleanField("ready", lack.isEmpty());
         },

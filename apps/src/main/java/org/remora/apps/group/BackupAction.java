@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient;
 import org.remora.admin.AdminException;
 import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OrderingLoader;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
@@ -28,11 +29,9 @@ import org.remora.socket.ClientIdentity;
 import org.remora.store.KeyValueStore;
 import org.remora.store.backup.StoreBackup;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 /** The action {@code backup} of {@code remora client}. */
 @Command(
@@ -43,7 +42,6 @@ import picocli.CommandLine.Spec;
     footer = {"", "Examples:", "  remora client --group demo/group.yaml backup monday.backup"})
 final class BackupAction implements Callable<Integer> {
   @ParentCommand private ClientCommand parent;
-  @Spec private CommandSpec spec;
 
   @Parameters(paramLabel = "FILE")
   private Path file = Path.of("");
@@ -91,7 +89,7 @@ final class BackupAction implements Callable<Integer> {
 
   private void download(Group group, AdminClient client, Path to)
       throws IOException, AdminException, InterruptedException {
-    PrintWriter err = spec.commandLine().getErr();
+    PrintWriter err = parent.err();
     LongConsumer progress = bytes -> Terminal.progress(err, "%,d MB", bytes / 1_000_000);
     try {
       if (fromSurvivor) {
@@ -212,8 +210,7 @@ final class BackupAction implements Callable<Integer> {
           if (report != null) {
             object.writeBooleanField("hasMore", report.hasMore());
             object.writeNumberField("unread", report.unread());
-            object.writeFieldName("notes");
-            object.writeArray(report.notes().toArray(String[]::new), 0, report.notes().size());
+            JsonArrays.strings(object, "notes", report.notes());
           }
         },
         String.join(System.lineSeparator(), lines));

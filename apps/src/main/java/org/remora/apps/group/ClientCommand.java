@@ -270,12 +270,17 @@ public final class ClientCommand implements Runnable {
     try {
       return question.ask();
     } catch (StoreClient.NoAnswerException | AdminException e) {
-      spec.commandLine().getErr().println("remora client: " + e.getMessage());
-      return ExitCode.FAILS;
+      return fail(e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return ExitCode.FAILS;
     }
+  }
+
+  /** Prints why an action has failed, and returns the exit code. */
+  private int fail(@Nullable String why) {
+    err().println("remora client: " + why);
+    return ExitCode.FAILS;
   }
 
   PrintWriter out() {
@@ -337,8 +342,7 @@ public final class ClientCommand implements Runnable {
             print(object -> object.writeStringField("value", found.orElse(null)));
           } else {
             found.ifPresentOrElse(
-                out()::println,
-                () -> spec.commandLine().getErr().println("remora client: no value for " + key));
+                out()::println, () -> err().println("remora client: no value for " + key));
           }
           return found.isPresent() ? ExitCode.HOLDS : ExitCode.FAILS;
         });
@@ -403,19 +407,14 @@ public final class ClientCommand implements Runnable {
       return answered(
           () -> {
             Path state = handOver.run(file, client, timeout());
-            if (json) {
-              print(object -> object.writeStringField("state", state.toString()));
-            } else {
-              out()
-                  .println(
-                      "This group has permanently stopped accepting commands, and its final state"
-                          + " is saved. Copy the file "
-                          + state
-                          + " to each replica of the successor group "
-                          + next
-                          + ", and start that group");
-            }
-            return ExitCode.HOLDS;
+            return print(
+                object -> object.writeStringField("state", state.toString()),
+                "This group has permanently stopped accepting commands, and its final state"
+                    + " is saved. Copy the file "
+                    + state
+                    + " to each replica of the successor group "
+                    + next
+                    + ", and start that group");
           });
     }
   }
@@ -446,8 +445,7 @@ public final class ClientCommand implements Runnable {
       description = "Hands the lead over to a replica, once that has caught up.",
       footer = {"", "Examples:", "  remora client --group demo/group.yaml lead 2"})
   int lead(@Parameters(paramLabel = "REPLICA") int next) {
-    Group file = newest();
-    return ask(file, client -> told(new MachineClient(file, client).lead(next)));
+    return change(machines -> machines.lead(next));
   }
 
   @Command(
@@ -463,13 +461,7 @@ public final class ClientCommand implements Runnable {
               paramLabel = "N",
               description = "Replicas that are dead or lie. The switch does not wait for them.")
           int @Nullable [] without) {
-    Group file = newest();
-    return ask(
-        file,
-        client ->
-            told(
-                new MachineClient(file, client)
-                    .upgrade(version, without == null ? new int[0] : without)));
+    return change(machines -> machines.upgrade(version, without == null ? new int[0] : without));
   }
 
   @Command(
@@ -478,17 +470,21 @@ public final class ClientCommand implements Runnable {
           "Sets the agreed time of a typed service back to the members' clocks, after those were ahead. Each timer keeps the time that it has left.",
       footer = {"", "Examples:", "  remora client --group jobs/group.yaml reset-time"})
   int resetTime() {
+    return change(MachineClient::resetTime);
+  }
+
+  private interface Change {
+    boolean make(MachineClient machines) throws AdminException, InterruptedException;
+  }
+
+  private int change(Change change) {
     Group file = newest();
-    return ask(file, client -> told(new MachineClient(file, client).resetTime()));
+    return ask(file, client -> told(change.make(new MachineClient(file, client))));
   }
 
   private int told(boolean changed) {
-    if (json) {
-      print(object -> object.writeBooleanField("changed", changed));
-    } else {
-      out().println(changed ? "changed" : "no change");
-    }
-    return ExitCode.HOLDS;
+    return print(
+        object -> object.writeBooleanField("changed", changed), changed ? "changed" : "no change");
   }
 
   @Command(
@@ -555,11 +551,9 @@ public final class ClientCommand implements Runnable {
     return ask(
         client -> {
           Optional<LossReport> report = loss(client, count);
-          if (report.isEmpty()) {
-            spec.commandLine().getErr().println("remora client: no replica answers");
-            return ExitCode.FAILS;
-          }
-          return acceptLoss(client, report.get(), yes);
+          return report.isEmpty()
+              ? fail("no replica answers")
+              : acceptLoss(client, report.get(), yes);
         });
   }
 
@@ -603,9 +597,7 @@ public final class ClientCommand implements Runnable {
     } else if (accepted) {
       out().println("Accepted.");
     } else if (!silent.isEmpty()) {
-      spec.commandLine()
-          .getErr()
-          .println("remora client: no answer from replicas " + silent + "; repeat the command");
+      err().println("remora client: no answer from replicas " + silent + "; repeat the command");
     } else {
       out()
           .println(
@@ -628,12 +620,7 @@ public final class ClientCommand implements Runnable {
           "there is no token to print, because this group uses certificates: HTTP clients"
               + " authenticate with client.crt and client.key, or with client.p12");
     }
-    if (json) {
-      print(object -> object.writeStringField("token", token));
-    } else {
-      out().println(token);
-    }
-    return ExitCode.HOLDS;
+    return print(object -> object.writeStringField("token", token), token);
   }
 
   @Command(
@@ -662,9 +649,7 @@ public final class ClientCommand implements Runnable {
           } else {
             status.lines().forEach(out()::println);
           }
-          Optional<String> lack = status.lack();
-          lack.ifPresent(why -> spec.commandLine().getErr().println("remora client: " + why));
-          return lack.isEmpty() ? ExitCode.HOLDS : ExitCode.FAILS;
+          return status.lack().map(this::fail).orElse(ExitCode.HOLDS);
         });
   }
 }

@@ -14,9 +14,6 @@ interface HostedMemory {
         : new Verbs((org.remora.verbs.MemoryHost) host);
   }
 
-  /** Writes the fields of the object that is printed at the start. */
-  void started(JsonGenerator generator) throws IOException;
-
   /** Writes the fields of the object that is printed at the end. */
   void counted(JsonGenerator generator) throws IOException;
 
@@ -29,14 +26,13 @@ interface HostedMemory {
   /** The running host. */
   Host host();
 
+  private static String closed(long refused, long superseded, long malformed) {
+    return "%s refused, %s replaced by a newer connection, %s closed for malformed messages"
+        .formatted(refused, superseded, malformed);
+  }
+
   /** A memory behind sockets. */
   record Sockets(MemoryHost host) implements HostedMemory {
-    @Override
-    public void started(JsonGenerator generator) throws IOException {
-      generator.writeStringField("listen", host.endpoint().toString());
-      generator.writeStringField("incarnation", Long.toHexString(host.incarnation()));
-    }
-
     @Override
     public void counted(JsonGenerator generator) throws IOException {
       HostCounts counts = host.counts();
@@ -62,23 +58,12 @@ interface HostedMemory {
           + " connections: "
           + counts.admitted()
           + " admitted, "
-          + counts.refused()
-          + " refused, "
-          + counts.superseded()
-          + " replaced by a newer connection, "
-          + counts.malformed()
-          + " closed for malformed messages";
+          + closed(counts.refused(), counts.superseded(), counts.malformed());
     }
   }
 
   /** A memory behind an RDMA card. */
   record Verbs(org.remora.verbs.MemoryHost host) implements HostedMemory {
-    @Override
-    public void started(JsonGenerator generator) throws IOException {
-      generator.writeStringField("listen", listens());
-      generator.writeStringField("incarnation", Long.toHexString(host.incarnation()));
-    }
-
     @Override
     public void counted(JsonGenerator generator) throws IOException {
       org.remora.verbs.HostCounts counts = host.counts();
@@ -101,12 +86,7 @@ interface HostedMemory {
           + " changes of permission; "
           + counts.admitted()
           + " connections were admitted, "
-          + counts.refused()
-          + " refused, "
-          + counts.superseded()
-          + " replaced by a newer connection, "
-          + counts.malformed()
-          + " closed for malformed messages";
+          + closed(counts.refused(), counts.superseded(), counts.malformed());
     }
   }
 }

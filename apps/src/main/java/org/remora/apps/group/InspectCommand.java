@@ -6,17 +6,18 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.remora.admin.spi.OrderingModule;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OrderingLoader;
 import org.remora.apps.common.Terminal;
 import org.remora.apps.common.Version;
 import org.remora.group.StoreReport;
 import org.remora.group.StoreReport.State;
+import org.remora.memory.Names;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -117,7 +118,7 @@ public final class InspectCommand implements Callable<Integer> {
               head
                   + (report.state() == State.INTACT ? "intact" : report.state().name())
                   + "; "
-                  + name(report.kind())
+                  + Names.of(report.kind())
                   + log(report)
                   + (report.lastEntry() == 0 ? "" : ", last entry " + report.lastEntry())
                   + (report.closed() ? ", stopped cleanly" : ""));
@@ -143,31 +144,21 @@ public final class InspectCommand implements Callable<Integer> {
       throws IOException {
     object.writeBooleanField(
         "intact", reports.stream().allMatch(report -> report.state() == State.INTACT));
-    write(object, "logs", logs);
+    JsonArrays.strings(object, "logs", logs);
     object.writeArrayFieldStart("stores");
     for (StoreReport report : reports) {
       object.writeStartObject();
       object.writeStringField("path", report.path().toString());
-      object.writeStringField("kind", name(report.kind()));
-      object.writeStringField("state", name(report.state()));
+      object.writeStringField("kind", Names.of(report.kind()));
+      object.writeStringField("state", Names.of(report.state()));
       object.writeStringField("log", report.log().isEmpty() ? null : report.log());
       object.writeNumberField("lastEntry", report.lastEntry());
       object.writeBooleanField("closed", report.closed());
-      write(object, "problems", report.problems());
-      write(object, "notes", report.notes());
-      write(object, "keptAside", report.keptAside());
+      JsonArrays.strings(object, "problems", report.problems());
+      JsonArrays.strings(object, "notes", report.notes());
+      JsonArrays.strings(object, "keptAside", report.keptAside());
       object.writeEndObject();
     }
     object.writeEndArray();
-  }
-
-  private static void write(JsonGenerator object, String name, List<String> lines)
-      throws IOException {
-    object.writeFieldName(name);
-    object.writeArray(lines.toArray(String[]::new), 0, lines.size());
-  }
-
-  private static String name(Enum<?> constant) {
-    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

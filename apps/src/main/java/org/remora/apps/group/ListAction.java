@@ -7,6 +7,7 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.store.KeyPage;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
@@ -66,8 +67,7 @@ final class ListAction implements Callable<Integer> {
     if (parent.printsJson()) {
       parent.print(
           object -> {
-            object.writeFieldName("keys");
-            object.writeArray(forJson.toArray(String[]::new), 0, forJson.size());
+            JsonArrays.strings(object, "keys", forJson);
             object.writeBooleanField("more", hasMore);
           });
     } else if (hasMore && !out.checkError()) {

@@ -48,9 +48,7 @@ final class LossText {
                     + list(report.emptiedMemories()))
             .append(".\n");
         members(report, text);
-        text.append("The log can be restored from replica " + report.source())
-            .append(
-                ", which has all acknowledged changes up to" + " entry " + report.newest() + ".\n")
+        text.append(source(report))
             .append(
                 "A later change may be lost, unless a replica without a * has applied that"
                     + " change.\n");
@@ -68,9 +66,7 @@ final class LossText {
         text.append("The memories have overwritten the entries after " + report.newest())
             .append(", and no replica that answers has them.\n");
         members(report, text);
-        text.append("The log can be restored from replica " + report.source())
-            .append(", which has all acknowledged changes up to entry " + report.newest() + ".\n")
-            .append("All later changes would be lost.\n");
+        text.append(source(report)).append("All later changes would be lost.\n");
         if (!report.silentReplicas().isEmpty() || !report.silentMemories().isEmpty()) {
           text.append(
               "The loss can be accepted only while all members answer, because they may have these"
@@ -79,6 +75,11 @@ final class LossText {
       }
     }
     return text.toString();
+  }
+
+  private static String source(LossReport report) {
+    return "The log can be restored from replica %s, which has all acknowledged changes up to entry %s.\n"
+        .formatted(report.source(), report.newest());
   }
 
   private static void members(LossReport report, StringBuilder text) {

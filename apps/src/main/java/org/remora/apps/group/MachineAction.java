@@ -55,7 +55,7 @@ final class MachineAction implements Runnable {
         client -> {
           Group group = new MachineClient(known, client).refresh();
           List<Seat> seats =
-              MachineFiles.seats(group).stream().filter(seat -> !seat.isRemoved()).toList();
+              Succession.seats(group).stream().filter(seat -> !seat.isRemoved()).toList();
           return parent.print(
               object -> {
                 object.writeArrayFieldStart("machines");
@@ -92,7 +92,7 @@ final class MachineAction implements Runnable {
     return parent.answered(
         () -> {
           MachineClient client = client(group, arrival.certificates);
-          List<Seat> before = MachineFiles.seats(client.refresh());
+          List<Seat> before = Succession.seats(client.refresh());
           String machine =
               isMemory ? Seat.nameOfMemory(client.addMemory(location)) : "" + client.add(location);
           Group next = client.group();
@@ -163,7 +163,7 @@ final class MachineAction implements Runnable {
     return parent.answered(
         () -> {
           MachineClient client = client(group, arrival.certificates);
-          List<Seat> before = MachineFiles.seats(client.refresh());
+          List<Seat> before = Succession.seats(client.refresh());
           if (moves) {
             client.move(number, location);
           } else {
@@ -216,7 +216,7 @@ final class MachineAction implements Runnable {
   /** The members compare addresses only as text, because they must not wait for a name server. */
   private static void refuseOtherName(Group group, String machine, Location to) {
     InetAddress address = new InetSocketAddress(to.card(), 0).getAddress();
-    for (Seat seat : MachineFiles.seats(group)) {
+    for (Seat seat : Succession.seats(group)) {
       String host = seat.at().getHostString();
       if (address != null
           && to.firstPort() == 0

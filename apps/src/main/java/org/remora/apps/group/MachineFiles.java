@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
-import org.remora.admin.signed.Succession;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.OutputFile;
@@ -16,10 +15,6 @@ import org.remora.group.config.Seat;
 /** The files and the command that one machine of a group needs. */
 final class MachineFiles {
   private MachineFiles() {}
-
-  static List<Seat> seats(Group group) {
-    return Succession.seats(group);
-  }
 
   /** Writes the list of a crash group's machines beside the group file. */
   static Path save(Group group) {

@@ -408,7 +408,9 @@ public final class MemoryCommand implements Callable<Integer> {
         ? JsonText.object(
             generator -> {
               generator.writeNumberField("memory", memory.host().number());
-              memory.started(generator);
+              generator.writeStringField("listen", memory.listens());
+              generator.writeStringField(
+                  "incarnation", Long.toHexString(memory.host().incarnation()));
             })
         : "memory " + memory.host().number() + " listens at " + memory.listens();
   }

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.remora.admin.AdminClient;
+import org.remora.admin.signed.Succession;
 import org.remora.admin.spi.OrderingModule;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
@@ -84,7 +85,7 @@ final class OrderingLimits {
   /** As {@link #checkWithout}, unless the machine keeps its host, and so its keys. */
   static void checkReplacement(ClientCommand parent, Group group, int number, Location to) {
     if (appliesTo(group)
-        && MachineFiles.seats(group).stream()
+        && Succession.seats(group).stream()
             .anyMatch(
                 seat ->
                     seat.number() == number

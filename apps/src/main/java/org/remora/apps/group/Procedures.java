@@ -82,6 +82,14 @@ public abstract class Procedures {
   /** How a machine starts after {@code machine move}. */
   abstract Arrival.Kind arrivalAfterMove();
 
+  /**
+   * Issues the certificate of a member for its new host, unless it has that already.
+   *
+   * @param keepsKey whether the member takes its key along
+   * @return false if the authority is not here
+   */
+  abstract boolean certify(Revocation certificates, String name, String host, boolean keepsKey);
+
   /** Whether this machine, which has the memory with this number, is to run no replica. */
   abstract boolean lacksReplica(int number);
 
@@ -142,6 +150,11 @@ public abstract class Procedures {
     @Override
     Arrival.Kind arrivalAfterMove() {
       return Arrival.Kind.MOVED;
+    }
+
+    @Override
+    boolean certify(Revocation certificates, String name, String host, boolean keepsKey) {
+      return certificates.issueFor(group, name, host, keepsKey);
     }
 
     @Override
@@ -252,6 +265,11 @@ public abstract class Procedures {
     Arrival.Kind arrivalAfterMove() {
       // A successor has new stores, so a machine that moves starts empty too.
       return Arrival.Kind.REPLACED;
+    }
+
+    @Override
+    boolean certify(Revocation certificates, String name, String host, boolean keepsKey) {
+      return certificates.issueOnce(group, name);
     }
 
     @Override

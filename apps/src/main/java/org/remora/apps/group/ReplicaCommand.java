@@ -3,14 +3,13 @@ package org.remora.apps.group;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.ServiceHost;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.BadValueException;
 import org.remora.apps.common.LiarConverter;
-import org.remora.apps.common.Version;
+import org.remora.apps.common.Subcommand;
 import org.remora.byzantine.log.Liar;
 import org.remora.group.Group;
 import org.remora.group.Member;
@@ -20,19 +19,12 @@ import org.remora.store.StoreClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora replica} command: a replica of a key-value store on the replicated log. */
 @Command(
     name = "replica",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = "Runs a replica of a key-value store until it is stopped.",
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Runs until it receives a termination signal. With --until-input-ends, it also stops when"
@@ -43,9 +35,7 @@ import picocli.CommandLine.Spec;
       "Examples:",
       "  remora replica --group group.yaml --number 1 --with-memory"
     })
-public final class ReplicaCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
+public final class ReplicaCommand extends Subcommand {
   @Option(
       names = "--group",
       required = true,
@@ -108,11 +98,10 @@ public final class ReplicaCommand implements Callable<Integer> {
       return hosting.runMemory(spec, file, number, json);
     }
     MemberStarter member = hosting.member(file, number);
-    StoreService store = new StoreService(file, number, restore, spec.commandLine().getErr());
+    StoreService store = new StoreService(file, number, restore, err());
     if (liar != null) {
       member.liar(Names.of(liar), store::machine);
-      Hosting.say(
-          spec.commandLine().getErr(), "replica " + number + " lies on purpose: " + Names.of(liar));
+      Hosting.say(err(), "replica " + number + " lies on purpose: " + Names.of(liar));
     }
     try {
       ServiceHost host = ServiceHost.start(restore == null ? member : member.forRestore(), store);

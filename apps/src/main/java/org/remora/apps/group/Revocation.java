@@ -191,17 +191,8 @@ public final class Revocation implements MachineClient.Revoker {
     return needed;
   }
 
-  /**
-   * Issues the certificate of a member for its new host, unless it has that already.
-   *
-   * @param keepsKey whether the member takes its key along
-   * @return false if the authority is not here
-   */
-  boolean issueFor(Group group, String name, String host, boolean keepsKey) {
-    return group.toleratesLies() ? issueOnce(group, name) : reissue(group, name, host, keepsKey);
-  }
-
-  private boolean issueOnce(Group group, String name) {
+  /** As {@link Procedures#certify}, but keeps any certificate that is not revoked. */
+  boolean issueOnce(Group group, String name) {
     Path file = file(group, name);
     if (Files.exists(file) && !isRevoked(group, file)) {
       return true; // A second key would stay valid after this machine's replacement.
@@ -212,11 +203,12 @@ public final class Revocation implements MachineClient.Revoker {
     return true;
   }
 
-  private boolean reissue(Group group, String name, String host, boolean keepsKey) {
+  /** As {@link Procedures#certify}, and replaces a certificate for another host. */
+  boolean issueFor(Group group, String name, String host, boolean keepsKey) {
+    Path file = file(group, name);
     if (!canIssue(group)) {
       return false;
     }
-    Path file = file(group, name);
     Path key = file.resolveSibling(name + ".key");
     try {
       Collection<List<?>> names =

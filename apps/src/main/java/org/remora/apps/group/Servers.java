@@ -14,8 +14,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminException;
 import org.remora.admin.SignedClient;
+import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OutputFile;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.coordination.ServerRights;
@@ -137,8 +139,7 @@ public final class Servers {
       return parent.print(
           object -> {
             object.writeStringField("server", server);
-            object.writeFieldName("identities");
-            object.writeArray(identities.toArray(String[]::new), 0, identities.size());
+            JsonArrays.strings(object, "identities", identities);
           },
           server + " " + describe(identities));
     }
@@ -344,7 +345,7 @@ public final class Servers {
     int act(ByzantineGroup keys, SignedClient administrator)
         throws AdminException, InterruptedException {
       Map<Origin, List<String>> named =
-          new LinkedHashMap<>(ServerRights.parse(administrator.read(ServerRights.QUESTION)));
+          ServerRights.parse(administrator.read(ServerRights.QUESTION));
       Map<String, List<String>> all = new LinkedHashMap<>();
       for (int replica : keys.log().replicas().stream().toArray()) {
         all.put("replica-" + replica, named.getOrDefault(Origin.replica(replica), List.of()));
@@ -361,14 +362,7 @@ public final class Servers {
       List<String> lines = new ArrayList<>();
       all.forEach((server, identities) -> lines.add(server + " " + describe(identities)));
       return parent.print(
-          object -> {
-            object.writeObjectFieldStart("servers");
-            for (Map.Entry<String, List<String>> each : all.entrySet()) {
-              object.writeFieldName(each.getKey());
-              object.writeArray(each.getValue().toArray(String[]::new), 0, each.getValue().size());
-            }
-            object.writeEndObject();
-          },
+          object -> JsonText.write(Map.of("servers", all), object),
           String.join(System.lineSeparator(), lines));
     }
   }

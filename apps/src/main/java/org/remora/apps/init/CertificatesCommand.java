@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.cert.X509CertificateHolder;
@@ -20,26 +19,20 @@ import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OutputFile;
-import org.remora.apps.common.Version;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.group.Revocation;
 import org.remora.group.Group;
 import org.remora.group.config.InputFile;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora certificates} command: renews and adds the certificates of a group. */
 @Command(
     name = "certificates",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = "Renews the certificates of a group from 'remora init', and adds missing ones.",
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "A renewed certificate has the same key, which need not be on this machine. A member without"
@@ -50,11 +43,9 @@ import picocli.CommandLine.Spec;
       "  remora certificates shop",
       "  remora certificates shop process-4 memory-4 --authority /media/safe/authority"
     })
-public final class CertificatesCommand implements Callable<Integer> {
+public final class CertificatesCommand extends Subcommand {
   private static final String DRAFT = ".new";
   private static final int ALIASES_BYTES_MAX = 1 << 16;
-
-  @Spec private CommandSpec spec;
 
   @Parameters(index = "0", paramLabel = "DIR", description = "The directory with group.yaml.")
   private Path directory = Path.of("");
@@ -111,29 +102,36 @@ public final class CertificatesCommand implements Callable<Integer> {
         issued.add(issue(authority, holder, files, now, lifetime));
       }
       if (aliases != null) {
-        Files.deleteIfExists(directory.resolve(NewGroup.ALIASES + DRAFT));
-        files.write(NewGroup.ALIASES + DRAFT, aliases + "\n");
+        files.write(newDraft(NewGroup.ALIASES), aliases + "\n");
       }
       files.keep();
       if (aliases != null) {
-        Files.move(
-            directory.resolve(NewGroup.ALIASES + DRAFT),
-            directory.resolve(NewGroup.ALIASES),
-            ATOMIC_MOVE);
+        publish(NewGroup.ALIASES);
       }
       // A running member never sees half of a certificate.
       for (Issued each : issued) {
         // The key first: if the certificate does not follow, the next run makes both anew.
         for (int i = each.files.size() - 1; i >= 0; i--) {
-          String file = each.files.get(i);
-          Files.move(directory.resolve(file + DRAFT), directory.resolve(file), ATOMIC_MOVE);
+          publish(each.files.get(i));
         }
       }
     } catch (IOException e) {
       throw new BadInputException("cannot write to " + directory + ": " + OutputFile.reason(e));
     }
-    report(spec.commandLine().getOut(), issued);
+    report(out(), issued);
     return ExitCode.HOLDS;
+  }
+
+  /** The name for the draft of a file. */
+  private String newDraft(String file) throws IOException {
+    // A run that was killed may have left a draft.
+    Files.deleteIfExists(directory.resolve(file + DRAFT));
+    return file + DRAFT;
+  }
+
+  /** Replaces a file by its draft. */
+  private void publish(String file) throws IOException {
+    Files.move(directory.resolve(file + DRAFT), directory.resolve(file), ATOMIC_MOVE);
   }
 
   private List<Holder> holders(Group group) throws IOException {
@@ -243,15 +241,12 @@ public final class CertificatesCommand implements Callable<Integer> {
     }
     if (key == null) {
       KeyPair pair = Authority.newKey();
-      Files.deleteIfExists(directory.resolve(holder.keyFile() + DRAFT));
-      files.writeSecret(holder.keyFile() + DRAFT, Authority.text(pair));
+      files.writeSecret(newDraft(holder.keyFile()), Authority.text(pair));
       toCopy.add(holder.keyFile());
       key = Authority.publicKey(pair);
     }
     X509CertificateHolder certificate = authority.issue(holder, key, now, lifetime);
-    // A run that was killed may have left a draft.
-    Files.deleteIfExists(directory.resolve(holder.certificateFile() + DRAFT));
-    files.write(holder.certificateFile() + DRAFT, Authority.text(certificate));
+    files.write(newDraft(holder.certificateFile()), Authority.text(certificate));
     return new Issued(holder, toCopy, certificate.getNotAfter().toInstant());
   }
 
@@ -264,8 +259,8 @@ public final class CertificatesCommand implements Callable<Integer> {
                 for (Issued each : issued) {
                   object.writeStartObject();
                   object.writeStringField("name", each.holder.name());
-                  InitCommand.strings(object, "hosts", each.holder.hosts());
-                  InitCommand.strings(object, "files", each.files);
+                  JsonArrays.strings(object, "hosts", each.holder.hosts());
+                  JsonArrays.strings(object, "files", each.files);
                   object.writeStringField("until", each.until.toString());
                   object.writeEndObject();
                 }

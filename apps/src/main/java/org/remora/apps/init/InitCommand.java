@@ -14,32 +14,25 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.bouncycastle.util.IPAddress;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OutputFile;
-import org.remora.apps.common.Version;
+import org.remora.apps.common.Subcommand;
 import org.remora.byzantine.log.ByzantineLog;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora init} command: writes the file, the keys and the certificates of a group. */
 @Command(
     name = "init",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = "Creates a group: its file, keys and certificates.",
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Overwrites nothing. Exit code: 0 if the group was written, 2 for bad usage or bad input.",
@@ -54,7 +47,7 @@ import picocli.CommandLine.Spec;
       "  remora init bank --byzantine --hosts a,b,c,d",
       "  remora init trusting --byzantine --hosts a,b,c --memory-hosts d,e,f --clients 2"
     })
-public final class InitCommand implements Callable<Integer> {
+public final class InitCommand extends Subcommand {
   private static final int MEMBERS_MAX = 63;
   private static final int CLIENTS_MAX = 1_000;
   private static final int BYZANTINE_MEMORIES_MAX = 29;
@@ -68,8 +61,6 @@ public final class InitCommand implements Callable<Integer> {
           "--days",
           "--aliases",
           "--json");
-
-  @Spec private CommandSpec spec;
 
   @Parameters(paramLabel = "DIR", description = "The directory of the group; created if missing.")
   private Path directory = Path.of("");
@@ -230,7 +221,7 @@ public final class InitCommand implements Callable<Integer> {
     } catch (IOException e) {
       throw new BadInputException("cannot write to " + directory + ": " + OutputFile.reason(e));
     }
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     List<NewGroup.Machine> machines =
         isLocal()
             ? List.of()
@@ -575,7 +566,7 @@ public final class InitCommand implements Callable<Integer> {
     object.writeBooleanField("byzantine", group.isByzantine());
     object.writeNumberField("lyingMemories", group.lyingMemories());
     object.writeStringField("trusts", group.trusts());
-    strings(object, "files", written);
+    JsonArrays.strings(object, "files", written);
     if (group.isOrdering() && succeeds == null) {
       new NewOrderers(group).json(object);
     }
@@ -589,15 +580,10 @@ public final class InitCommand implements Callable<Integer> {
     for (NewGroup.Machine machine : machines) {
       object.writeStartObject();
       object.writeStringField("name", machine.name());
-      strings(object, "files", machine.files());
+      JsonArrays.strings(object, "files", machine.files());
       object.writeStringField("command", "remora " + machine.command());
       object.writeEndObject();
     }
     object.writeEndArray();
-  }
-
-  static void strings(JsonGenerator object, String field, List<String> all) throws IOException {
-    object.writeFieldName(field);
-    object.writeArray(all.toArray(String[]::new), 0, all.size());
   }
 }

@@ -7,33 +7,26 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OutputFile;
-import org.remora.apps.common.Version;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.group.Procedures;
 import org.remora.group.Group;
 import org.remora.group.config.Credentials;
 import org.remora.group.config.MachineListFiles;
 import org.remora.socket.ClientIdentity;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora issue} command: makes the credential of one client. */
 @Command(
     name = "issue",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = "Makes a certificate or token for one client, with a role.",
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "It needs the authority's key, or without TLS the group's key. The members accept the"
@@ -44,9 +37,7 @@ import picocli.CommandLine.Spec;
       "  remora issue shop grafana --role monitor",
       "  remora issue shop orders --role writer --prefix orders/"
     })
-public final class IssueCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
+public final class IssueCommand extends Subcommand {
   @Parameters(index = "0", paramLabel = "DIR", description = "The directory with group.yaml.")
   private Path directory = Path.of("");
 
@@ -147,7 +138,7 @@ public final class IssueCommand implements Callable<Integer> {
     Path base = directory.toAbsolutePath().normalize();
     MachineListFiles.ofEveryClient(group)
         .forEach(file -> files.add("" + base.relativize(file.toAbsolutePath().normalize())));
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     if (json) {
       out.print(
           JsonText.line(
@@ -155,7 +146,7 @@ public final class IssueCommand implements Callable<Integer> {
                 object.writeStringField("name", client.name());
                 object.writeStringField("role", client.role().toString());
                 object.writeStringField("prefix", client.prefix());
-                InitCommand.strings(object, "files", files);
+                JsonArrays.strings(object, "files", files);
               }));
     } else {
       out.printf("Wrote the credential of the %s %s.%n", client.role(), client.name());

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import org.remora.admin.AdminClient;
 import org.remora.admin.signed.Succession;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OutputFile;
-import org.remora.apps.common.Version;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.group.Procedures;
 import org.remora.apps.group.Revocation;
 import org.remora.group.Group;
@@ -31,20 +31,13 @@ import org.remora.group.config.Secrets;
 import org.remora.socket.ClientIdentity;
 import org.remora.socket.TlsSecurity;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora revoke} command: makes a running group refuse credentials for good. */
 @Command(
     name = "revoke",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = "Makes a running group refuse the credential of a client or machine, for good.",
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Open connections are refused too. A replica that is down learns of it from the others.",
@@ -54,9 +47,7 @@ import picocli.CommandLine.Spec;
       "  remora revoke shop orders",
       "  remora revoke shop machine-2"
     })
-public final class RevokeCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
+public final class RevokeCommand extends Subcommand {
   @Parameters(index = "0", paramLabel = "DIR", description = "The directory with group.yaml.")
   private Path directory = Path.of("");
 
@@ -144,7 +135,9 @@ public final class RevokeCommand implements Callable<Integer> {
     Map<String, String> holders = new LinkedHashMap<>();
     for (Path file : files) {
       if (!Files.exists(file)) {
-        throw noFile(file.toString());
+        throw new BadInputException(
+            file
+                + ": no such file. Run this where the credential was made, or give its file's path");
       } else if (tls == file.toString().endsWith(".token")) {
         throw new BadInputException(
             file + ": this group uses " + (tls ? "certificates" : "tokens"));
@@ -157,11 +150,6 @@ public final class RevokeCommand implements Callable<Integer> {
 
   private static Path certificate(Credentials credentials, String name) {
     return credentials.certificateFile(name).orElseThrow();
-  }
-
-  private static BadInputException noFile(String name) {
-    return new BadInputException(
-        name + ": no such file. Run this where the credential was made, or give its file's path");
   }
 
   private static List<String> ofMachine(Group group, String name) {
@@ -213,19 +201,15 @@ public final class RevokeCommand implements Callable<Integer> {
             .filter(seat -> hasProcess && !seat.hasReplica() && !seat.isRemoved())
             .map(Seat::name)
             .toList();
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     if (json) {
       out.print(
           JsonText.line(
               object -> {
-                InitCommand.strings(object, "revoked", revoked);
+                JsonArrays.strings(object, "revoked", revoked);
                 object.writeBooleanField("stored", holds);
-                object.writeObjectFieldStart("untold");
-                for (Map.Entry<Integer, String> each : untold.entrySet()) {
-                  object.writeStringField(each.getKey().toString(), each.getValue());
-                }
-                object.writeEndObject();
-                InitCommand.strings(object, "copyTo", memories);
+                JsonText.write(Map.of("untold", untold), object);
+                JsonArrays.strings(object, "copyTo", memories);
               }));
     } else {
       out.println(

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.remora.admin.ServiceHost;
@@ -20,27 +19,21 @@ import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
-import org.remora.apps.common.Version;
+import org.remora.apps.common.JsonArrays;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.group.Hosting;
 import org.remora.apps.group.LearnerFile;
 import org.remora.group.Group;
 import org.remora.log.LogStatus;
 import org.remora.store.StoreClient;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora up} command: runs all members of a group in this process. */
 @Command(
     name = "up",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = "Runs a whole group on this machine until Ctrl-C.",
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Prints a line with 'ready' when the group serves. The next start has all data again."
@@ -50,13 +43,11 @@ import picocli.CommandLine.Spec;
       "Examples:",
       "  remora up demo"
     })
-public final class UpCommand implements Callable<Integer> {
+public final class UpCommand extends Subcommand {
   private static final Duration POLL = Duration.ofMillis(20);
 
   /** After this time one serving replica is enough: the others may be spares, or far behind. */
   private static final long ALL_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
-
-  @Spec private CommandSpec spec;
 
   @Parameters(
       paramLabel = "DIR",
@@ -89,7 +80,7 @@ public final class UpCommand implements Callable<Integer> {
 
   /** Starts the hosts of a group, announces it when it serves, and waits for the end. */
   private int run(Group file, Ending ending) throws IOException, InterruptedException {
-    PrintWriter err = spec.commandLine().getErr();
+    PrintWriter err = err();
 
     try (LocalGroup group = new LocalGroup(directory, file)) {
       group.start(err);
@@ -111,9 +102,9 @@ public final class UpCommand implements Callable<Integer> {
                 && !group.isPreparing();
         if (ready && LearnerFile.areUsedBy(file)) {
           group.learners.start(err);
-          say(spec.commandLine().getOut(), announcement(file, group.learners.clients()));
+          say(out(), announcement(file, group.learners.clients()));
         } else if (ready) {
-          say(spec.commandLine().getOut(), announcement(file, group));
+          say(out(), announcement(file, group));
         } else if (late) {
           since = System.nanoTime();
           say(
@@ -149,8 +140,8 @@ public final class UpCommand implements Callable<Integer> {
             object.writeBooleanField("ready", true);
             object.writeStringField("service", "coordination");
             object.writeStringField("group", file.toString());
-            InitCommand.strings(object, "clients", List.copyOf(learners.values()));
-            InitCommand.strings(object, "learners", List.copyOf(learners.keySet()));
+            JsonArrays.strings(object, "clients", learners.values());
+            JsonArrays.strings(object, "learners", learners.keySet());
           });
     }
     String client = CommandLineText.line(List.of("client", "--group", file.toString()));
@@ -185,7 +176,7 @@ public final class UpCommand implements Callable<Integer> {
             object.writeBooleanField("ready", true);
             object.writeStringField("service", file.service().orElse("store"));
             object.writeStringField("group", file.toString());
-            InitCommand.strings(object, "clients", clients);
+            JsonArrays.strings(object, "clients", clients);
           });
     }
     if (file.service().orElse("").equals("ordering")) {

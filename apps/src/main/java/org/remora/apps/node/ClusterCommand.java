@@ -112,10 +112,8 @@ public final class ClusterCommand implements Runnable {
   /** {@code advice} follows a timeout. */
   private int ask(String advice, Action action) {
     RangeConverter.within("--timeout", timeout, 1, Integer.MAX_VALUE);
-    try {
-      try (SparseClient client = connect(files().read())) {
-        return action.run(client);
-      }
+    try (SparseClient client = connect(files().read())) {
+      return action.run(client);
     } catch (TimeoutException e) {
       spec.commandLine().getErr().println("remora cluster: " + e.getMessage() + "; " + advice);
       return ExitCode.FAILS;
@@ -155,6 +153,13 @@ public final class ClusterCommand implements Runnable {
           files().read().client(ProcessSet.of(running), Duration.ofSeconds(timeout))) {
         return few.cluster();
       }
+    }
+  }
+
+  private SortedMap<Integer, NodeStatus> statuses(SparseCluster cluster)
+      throws IOException, InterruptedException {
+    try (SparseClient client = connect(cluster)) {
+      return client.statuses();
     }
   }
 
@@ -242,10 +247,7 @@ public final class ClusterCommand implements Runnable {
         first -> {
           SparseCluster cluster = newest(first);
           save(cluster);
-          SortedMap<Integer, NodeStatus> all;
-          try (SparseClient client = connect(cluster)) {
-            all = client.statuses();
-          }
+          SortedMap<Integer, NodeStatus> all = statuses(cluster);
           List<Integer> silent =
               ProcessSet.all(cluster.nodes()).stream()
                   .filter(each -> !all.containsKey(each) && (node == null || node == each))
@@ -397,10 +399,7 @@ public final class ClusterCommand implements Runnable {
         "start the nodes that are left, and run this again",
         first -> {
           SparseCluster cluster = newest(first);
-          SortedMap<Integer, NodeStatus> all;
-          try (SparseClient client = connect(cluster)) {
-            all = client.statuses();
-          }
+          SortedMap<Integer, NodeStatus> all = statuses(cluster);
 
           ProcessSet running =
               ProcessSet.of(all.keySet().stream().mapToInt(each -> each).toArray());

@@ -1,14 +1,12 @@
 package org.remora.apps.node;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -24,7 +22,7 @@ import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OpenFiles;
 import org.remora.apps.common.RangeConverter;
-import org.remora.apps.common.Version;
+import org.remora.apps.common.Subcommand;
 import org.remora.crash.Consensus;
 import org.remora.group.GroupException;
 import org.remora.group.config.ListenAddress;
@@ -34,9 +32,7 @@ import org.remora.group.sparse.SparseNode;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code remora node}: runs nodes of a plan, and prints their decisions. */
 @Command(
@@ -47,11 +43,6 @@ import picocli.CommandLine.Spec;
           + " in the decisions of 'remora cluster'. It also joins one numbered instance, a single"
           + " decision beside those, and prints its value."
     },
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Exit code: 0 after --linger; 1 after --timeout, or if a node fails; 2 for bad usage or bad",
@@ -68,7 +59,7 @@ import picocli.CommandLine.Spec;
       "    remora node --plan plan.json --number 4 --only memory",
       "    remora node --plan plan.json --number 4 --only process",
     })
-public final class NodeCommand implements Callable<Integer> {
+public final class NodeCommand extends Subcommand {
   private static final Pattern RANGE = Pattern.compile("(\\d{1,9})(?:-(\\d{1,9}))?");
   private static final long REPORT_SECONDS = 10;
 
@@ -82,8 +73,6 @@ public final class NodeCommand implements Callable<Integer> {
     PROCESS,
     MEMORY
   }
-
-  @Spec private CommandSpec spec;
 
   @Option(
       names = "--plan",
@@ -379,15 +368,13 @@ public final class NodeCommand implements Callable<Integer> {
   }
 
   private void print(String line) {
-    PrintWriter out = spec.commandLine().getOut();
-    out.println(line);
-    out.flush();
+    out().println(line);
+    out().flush();
   }
 
   private void say(String line) {
-    PrintWriter err = spec.commandLine().getErr();
-    err.println(spec.qualifiedName() + ": " + line);
-    err.flush();
+    err().println(spec.qualifiedName() + ": " + line);
+    err().flush();
   }
 
   /** Parses the name of a part. */

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
@@ -16,28 +15,22 @@ import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.common.Terminal;
 import org.remora.apps.common.Version;
 import org.remora.bench.Run;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora qualify} command. */
 @Command(
     name = "qualify",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = {
       "Checks and measures the RDMA cards of a group's machines.",
       "Run it on the machine of each replica, with the same options. It runs the conformance"
           + " suites, probes all pairs of cards, restarts a memory, and measures a bare write, revocations, and both"
           + " logs with a failover, over RDMA and TCP. It uses no data and no port of the group."
     },
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Exit code: 0 if all checks pass, 1 if one fails or a machine is lost, 2 if a machine does not",
@@ -47,11 +40,9 @@ import picocli.CommandLine.Spec;
       "  remora qualify --group group.yaml --number 1 --output report.json",
       "  remora qualify --group group.yaml --number 1 --seconds 0.1 --region-mib 1"
     })
-public final class QualifyCommand implements Callable<Integer> {
+public final class QualifyCommand extends Subcommand {
   /** A memory has 1 GiB for all its regions. */
   private static final int REGION_MIB_MAX = 1_000;
-
-  @Spec private CommandSpec spec;
 
   @Option(
       names = "--group",
@@ -143,7 +134,7 @@ public final class QualifyCommand implements Callable<Integer> {
       throw new BadInputException(
           "--directory needs --durable, because the group answers from RAM");
     }
-    PrintWriter err = spec.commandLine().getErr();
+    PrintWriter err = err();
     FutureTask<Report> run = new FutureTask<>(() -> qualify(site, err));
     // A signal interrupts the run, which then deletes its files and notifies the other machines.
     try (Ending ending = new Ending(spec)) {
@@ -167,7 +158,7 @@ public final class QualifyCommand implements Callable<Integer> {
     } catch (ExecutionException e) {
       throw e.getCause() instanceof Exception cause ? cause : e;
     }
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     if (json) {
       out.print(report.json());
     } else {

@@ -28,22 +28,15 @@ import org.remora.verbs.channel.PeerAuthentication;
 /**
  * The steps of the check "write, restart, read". A host that answers from its disk saves nothing
  * when it stops. So a write is lost if the host's processor did not see it before the answer.
+ *
+ * @param card the address of the writer's card
  */
-final class RestartCheck {
+record RestartCheck(InetAddress card, int waitSeconds) {
   static final String PROPERTY = "an acknowledged write survives a restart of the host";
 
   private static final int REGISTERS = 256;
   private static final Region REGION =
       Region.of(1, "restart", REGISTERS, 8_192, Permission.open(1), LegalChange.NEVER);
-
-  private final InetAddress card;
-  private final int waitSeconds;
-
-  /** The writer's side, on the card with this address. */
-  RestartCheck(InetAddress card, int waitSeconds) {
-    this.card = card;
-    this.waitSeconds = waitSeconds;
-  }
 
   /** Starts the memory, with the contents of its journal. */
   static MemoryHost serve(InetSocketAddress at, Path journal) throws IOException {

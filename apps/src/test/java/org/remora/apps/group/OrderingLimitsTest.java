@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.admin.signed.Succession;
 import org.remora.apps.Ran;
 import org.remora.group.Group;
 import org.remora.group.config.Seat;
@@ -49,7 +50,7 @@ class OrderingLimitsTest {
   }
 
   private Seat seat(int number, String host, int firstPort) {
-    Seat first = MachineFiles.seats(Group.read(directory.resolve("group.yaml"))).get(0);
+    Seat first = Succession.seats(Group.read(directory.resolve("group.yaml"))).get(0);
     return new Seat(number, 0, 0, false, first.addressesOn(host, host, firstPort));
   }
 
