@@ -56,7 +56,7 @@ final class AdminCalls {
   private volatile Ports ports;
   private final Duration patience;
   private final Access access;
-  private final boolean mayLie;
+  private final Trust trust;
   private volatile List<HttpClient> http;
 
   /** Connections without a short time-out; null until a request has needed them. */
@@ -71,11 +71,11 @@ final class AdminCalls {
   /** By replica, why it last gave no status or report. */
   final Map<Integer, String> silences = new ConcurrentHashMap<>();
 
-  AdminCalls(Ports ports, int first, Duration patience, Access access, boolean mayLie) {
+  AdminCalls(Ports ports, int first, Duration patience, Access access, Trust trust) {
     this.ports = ports;
     this.patience = patience;
     this.access = access;
-    this.mayLie = mayLie;
+    this.trust = trust;
     at = first;
     http = access.connections(count());
   }
@@ -89,9 +89,7 @@ final class AdminCalls {
   }
 
   private Answer received(int replica, HttpResponse<byte[]> answer) {
-    if (!mayLie) {
-      answer.headers().firstValue(Ports.HEADER).ifPresent(header -> follow(replica, header));
-    }
+    trust.machinesIn(answer).ifPresent(header -> follow(replica, header));
     return new Answer(
         replica, answer.statusCode(), new String(answer.body(), StandardCharsets.UTF_8));
   }
@@ -201,13 +199,6 @@ final class AdminCalls {
     return String.valueOf(failure.getMessage()).startsWith(TIMEOUT);
   }
 
-  void requireTrust() {
-    if (mayLie) {
-      throw new UnsupportedOperationException(
-          "this request would believe a single replica of a Byzantine group");
-    }
-  }
-
   /** The attempts of one request, at one replica after another. */
   private final class Attempts {
     private final IntPredicate expected;
@@ -224,7 +215,7 @@ final class AdminCalls {
     private boolean isAboutCredentials;
 
     Attempts(IntPredicate expected) {
-      requireTrust();
+      trust.requireSingleReplica();
       this.expected = expected;
     }
 
@@ -333,8 +324,8 @@ final class AdminCalls {
           return Optional.of(answer.text());
         }
         silences.put(replica, FailureText.line(answer.text()));
-        if (answer.code() != 503 && !mayLie) {
-          throw new AdminException(refusal(answer));
+        if (answer.code() != 503) {
+          trust.refused(refusal(answer));
         }
       } catch (ExecutionException e) {
         silences.put(replica, FailureText.reason(e));

@@ -53,7 +53,7 @@ public final class AdminClient {
 
   final Duration patience;
   final AdminCalls calls;
-  private final boolean mayLie;
+  private final Trust trust;
 
   /**
    * Creates a client.
@@ -86,8 +86,8 @@ public final class AdminClient {
 
   private AdminClient(Ports ports, int first, Duration patience, Access access, boolean mayLie) {
     this.patience = patience;
-    this.mayLie = mayLie;
-    calls = new AdminCalls(ports, first, patience, access, mayLie);
+    trust = mayLie ? Trust.QUORUM : Trust.ANY_REPLICA;
+    calls = new AdminCalls(ports, first, patience, access, trust);
   }
 
   Ports ports() {
@@ -146,11 +146,8 @@ public final class AdminClient {
   private Optional<String> status(int replica, Asked asked)
       throws AdminException, InterruptedException {
     Optional<String> status = asked.await().map(EarlierReleases::withRelease);
-    if (!mayLie || status.isEmpty()) {
-      return status;
-    }
-    Optional<String> checked = ByzantineStatus.checked(replica, status.get());
-    if (checked.isEmpty()) {
+    Optional<String> checked = status.flatMap(text -> trust.checked(replica, text));
+    if (status.isPresent() && checked.isEmpty()) {
       calls.silences.put(replica, "its answer is not a status of this replica");
     }
     return checked;
@@ -201,10 +198,7 @@ public final class AdminClient {
    */
   public void awaitReady() throws AdminException, InterruptedException {
     long end = Platform.current().nanoTime() + patience.toNanos();
-    Function<List<Optional<String>>, @Nullable String> check =
-        mayLie
-            ? new ByzantineStatus(ports().removed())::missing
-            : new Readiness(post("/sessions").replica - 1)::missing;
+    Function<List<Optional<String>>, @Nullable String> check = trust.readiness(this);
     while (true) {
       String missing = check.apply(statuses());
       if (missing == null) {
@@ -235,7 +229,7 @@ public final class AdminClient {
    * @throws AdminException if it does not answer, or cannot lead
    */
   public boolean lead(int replica) throws AdminException, InterruptedException {
-    calls.requireTrust();
+    trust.requireSingleReplica();
     return calls
         .ask(replica, "POST", "/lead", patience.plus(AdminCalls.ANSWER_MAX))
         .await()
@@ -269,7 +263,7 @@ public final class AdminClient {
    * @throws AdminException if it refuses the request
    */
   public Optional<String> loss(int replica) throws AdminException, InterruptedException {
-    calls.requireTrust();
+    trust.requireSingleReplica();
     return calls.ask(replica, "GET", "/accept-loss").await();
   }
 
@@ -282,7 +276,7 @@ public final class AdminClient {
    * @return the numbers of the replicas that did not answer, or refused: see {@link #silence}
    */
   public List<Integer> acceptLoss(long entry) throws InterruptedException {
-    calls.requireTrust();
+    trust.requireSingleReplica();
     List<Integer> silent = new ArrayList<>();
     for (int replica = 1; replica <= calls.count(); replica++) {
       try {
@@ -313,7 +307,9 @@ public final class AdminClient {
    */
   public void backup(Path file, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
-    download("/backup", file, progress);
+    try (FileChannel out = create(file)) {
+      trust.backup(this, out, progress);
+    }
   }
 
   /**
@@ -322,25 +318,19 @@ public final class AdminClient {
    */
   public void backupOfSurvivor(Path file, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
-    calls.requireTrust();
+    trust.requireSingleReplica();
     calls.at = Readiness.furthest(statuses());
-    download("/backup?stale", file, progress);
+    try (FileChannel out = create(file)) {
+      calls.download("/backup?stale", out, progress);
+    }
   }
 
-  private void download(String path, Path file, LongConsumer progress)
-      throws IOException, AdminException, InterruptedException {
-    try (FileChannel out =
-        FileChannel.open(
-            file,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
-      if (mayLie) {
-        AgreedDownload.backup(this, patience, out, progress);
-        return;
-      }
-      calls.download(path, out, progress);
-    }
+  private static FileChannel create(Path file) throws IOException {
+    return FileChannel.open(
+        file,
+        StandardOpenOption.CREATE,
+        StandardOpenOption.TRUNCATE_EXISTING,
+        StandardOpenOption.WRITE);
   }
 
   /**

@@ -12,21 +12,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.embedded.EmbeddedService;
-import org.remora.admin.machines.Ports;
 import org.remora.admin.metrics.MetricsPage;
-import org.remora.admin.signed.SignedRoutes;
 import org.remora.crash.log.CapturedState;
 import org.remora.group.Member;
 import org.remora.group.StateLimit;
-import org.remora.group.config.NoteSignatures;
 import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
-import org.remora.log.Origin;
 import org.remora.log.internal.MemberName;
 import org.remora.memory.Value;
 import org.remora.socket.ClientIdentity;
@@ -100,7 +95,7 @@ public final class AdminServer implements AutoCloseable {
     builder.status.supervision = supervision;
     builder.route(RevocationRoute.of(supervision));
     if (supervision.service().isPresent()) {
-      new ServiceRoutes(member, supervision).all().forEach(builder::route);
+      new ServiceRoutes(member, supervision, builder.rules).all().forEach(builder::route);
     }
     member.stateLimit().ifPresent(builder::stateLimit);
     builder.store = member.group().storeOf(member.number());
@@ -109,13 +104,9 @@ public final class AdminServer implements AutoCloseable {
           member.restore(file);
           return "the group has restored the backup";
         });
-    if (member.log().toleratesLies()) {
-      builder.isSigned = (hash, by) -> NoteSignatures.acceptsRestore(member.group(), hash, by);
-      SignedRoutes.of(member, builder.access).forEach(builder::route);
-    } else {
-      MachineRoutes.of(member).forEach(builder::route);
-      member.machines().watch(group -> builder.machines = Ports.header(group));
-    }
+    builder.member = member;
+    builder.routes.addAll(
+        builder.rules.routes(member, builder.access, header -> builder.machines = header));
     return builder;
   }
 
@@ -142,6 +133,7 @@ public final class AdminServer implements AutoCloseable {
    */
   public static final class Builder {
     private final Log log;
+    private final PortRules rules;
     private Access access;
     private volatile String machines = "";
     final List<InetSocketAddress> addresses = new ArrayList<>();
@@ -154,7 +146,7 @@ public final class AdminServer implements AutoCloseable {
     private final List<String> open = new ArrayList<>();
     private final MemberStatus status;
     private @Nullable Path store;
-    private BiPredicate<String, String> isSigned;
+    private @Nullable Member member;
     private Backup.Restorer restorer =
         file -> {
           throw new IOException("this service cannot restore a backup");
@@ -166,8 +158,7 @@ public final class AdminServer implements AutoCloseable {
       page = new MetricsPage("process", log.process());
       status.certificates = page::validities;
       this.access = access;
-      // Without its group, a replica cannot check the administrator's signature.
-      isSigned = (hash, signature) -> log.origin().equals(Origin.TRUSTED);
+      rules = PortRules.of(log);
     }
 
     /** Listens at this address, in place of any other. */
@@ -311,8 +302,8 @@ public final class AdminServer implements AutoCloseable {
         throw new IllegalArgumentException(
             name + " has no admin port: give it 'admin: PORT' in the group");
       }
-      page.measure(log, now -> status.health(now).thenApply(Health::word));
-      List<Route> all = new ArrayList<>(new LogRoutes(log).all());
+      page.measure(log, now -> status.health(now).thenApply(Health::word), rules::progressMetrics);
+      List<Route> all = new ArrayList<>(new LogRoutes(log, rules).all());
       all.add(
           Route.of("GET", "/health", request -> status.health())
               .needs(ClientIdentity.Role.MONITOR));
@@ -322,7 +313,10 @@ public final class AdminServer implements AutoCloseable {
       all.add(page.route());
       RestoreRoute restores =
           new RestoreRoute(
-              log, store != null && Files.isDirectory(store) ? store : null, restorer, isSigned);
+              log,
+              store != null && Files.isDirectory(store) ? store : null,
+              restorer,
+              (backup, signature) -> rules.acceptsRestore(member, backup, signature));
       all.add(restores.route());
       all.addAll(routes);
       for (String path : open) {

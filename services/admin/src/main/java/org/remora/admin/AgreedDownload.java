@@ -191,8 +191,9 @@ final class AgreedDownload {
    * an answered command, so the choice of the entry affects only progress. Each attempt aims
    * further ahead, because a busy log may pass the entry before the requests arrive.
    */
-  static void backup(AdminClient client, Duration patience, FileChannel out, LongConsumer progress)
+  static void backup(AdminClient client, FileChannel out, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
+    Duration patience = client.patience;
     long end = System.nanoTime() + patience.toNanos();
     ProcessSet removed = client.ports().removed();
     int[] replicas =

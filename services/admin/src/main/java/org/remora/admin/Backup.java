@@ -64,7 +64,7 @@ public final class Backup {
    */
   public static String restore(Group group, AdminClient admin, Path file, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
-    return new RestoreClient(admin, file, progress).run(group);
+    return MachineSteps.of(group, admin).restore(new RestoreClient(admin, file, progress));
   }
 
   /**

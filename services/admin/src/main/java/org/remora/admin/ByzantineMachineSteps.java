@@ -1,5 +1,6 @@
 package org.remora.admin;
 
+import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import org.remora.admin.signed.Succession;
 import org.remora.group.Group;
 import org.remora.group.Location;
 import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.NoteSignatures;
 import org.remora.group.config.Replacement;
 import org.remora.group.config.Successions;
 import org.remora.log.internal.HealthDetails;
@@ -110,6 +112,18 @@ final class ByzantineMachineSteps extends MachineSteps {
         pause(end, "replica " + replica + " does not lead: " + why);
       }
     }
+  }
+
+  @Override
+  Map<String, String> authorize(String path, int replica) {
+    return Map.of(
+        RestoreRoute.SIGNATURE,
+        NoteSignatures.signOrder(group, ServiceRoutes.signed(path, replica)));
+  }
+
+  @Override
+  String restore(RestoreClient backup) throws IOException, AdminException, InterruptedException {
+    return backup.atAllReplicas(group);
   }
 
   private static void pause(long end, String failure) throws AdminException, InterruptedException {

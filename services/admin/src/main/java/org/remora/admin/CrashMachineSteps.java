@@ -1,5 +1,6 @@
 package org.remora.admin;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,16 @@ final class CrashMachineSteps extends MachineSteps {
   @Override
   boolean lead(int replica) throws AdminException, InterruptedException {
     return AdminClient.of(group, group.admins(), 1, admin.patience).lead(replica);
+  }
+
+  @Override
+  Map<String, String> authorize(String path, int replica) {
+    return Map.of();
+  }
+
+  @Override
+  String restore(RestoreClient backup) throws IOException, AdminException, InterruptedException {
+    return backup.atAnyReplica();
   }
 
   private static String path(String verb, String machine) {

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.remora.crash.log.Backups;
-import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.ClientSessions;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LossRecovery;
@@ -24,9 +23,11 @@ final class LogRoutes {
   private static final List<String> SETTINGS = List.of("ring", "window", "entry-bytes");
 
   private final Log log;
+  private final PortRules rules;
 
-  LogRoutes(Log log) {
+  LogRoutes(Log log, PortRules rules) {
     this.log = log;
+    this.rules = rules;
   }
 
   List<Route> all() {
@@ -42,40 +43,12 @@ final class LogRoutes {
         Route.of("GET POST", "/accept-loss", this::acceptLoss)
             .needs(ClientIdentity.Role.ADMINISTRATOR)
             .parameters("entry"),
-        Backup.route(this::capture));
-  }
-
-  private CompletableFuture<CapturedState> capture(Request request) {
-    Backups backups = feature(Backups.class, "make backups");
-    if (!log.toleratesLies()) {
-      return request.parameters().containsKey("stale") ? backups.captureStale() : backups.capture();
-    }
-    String entry = request.parameters().getOrDefault("entry", Value.EMPTY).asText();
-    if (!entry.matches("[0-9]{1,18}")) {
-      throw new HttpException(
-          400,
-          "one replica of a Byzantine group may lie: use 'remora client backup', which asks all"
-              + " replicas for /backup?entry=N and compares their answers");
-    }
-    return backups
-        .captureAt(Long.parseLong(entry))
-        .thenApply(
-            state ->
-                state.orElseThrow(
-                    () ->
-                        new HttpException(
-                            409, "it has passed entry " + entry + ", or is far from it")));
+        Backup.route(request -> rules.capture(feature(Backups.class, "make backups"), request)));
   }
 
   private <T> T feature(Class<T> kind, String ability) {
     return log.feature(kind)
-        .orElseThrow(
-            () ->
-                new HttpException(
-                    501,
-                    (log.toleratesLies() ? "the Byzantine log" : "this log")
-                        + " cannot "
-                        + ability));
+        .orElseThrow(() -> new HttpException(501, rules.noun + " cannot " + ability));
   }
 
   private CompletableFuture<Response> openSession() {

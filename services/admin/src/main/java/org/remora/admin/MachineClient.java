@@ -27,10 +27,7 @@ public final class MachineClient {
 
   /** Uses a client of this group. */
   public MachineClient(Group group, AdminClient admin) {
-    steps =
-        group.toleratesLies()
-            ? new ByzantineMachineSteps(group, admin)
-            : new CrashMachineSteps(group, admin);
+    steps = MachineSteps.of(group, admin);
   }
 
   /** Names the TLS keys that a Byzantine group is to refuse after a machine has left. */
@@ -144,7 +141,7 @@ public final class MachineClient {
     for (int replica : without) {
       group.number("the number of the replica", replica, group.replicas().size());
     }
-    return new ServiceOrders(group, steps.admin).upgrade(version, ProcessSet.of(without));
+    return new ServiceOrders(steps).upgrade(version, ProcessSet.of(without));
   }
 
   /**
@@ -155,7 +152,8 @@ public final class MachineClient {
    * @throws AdminException unless a majority answers, with clocks within a minute of this machine's
    */
   public boolean resetTime() throws AdminException, InterruptedException {
-    return new ServiceOrders(refresh(), steps.admin).resetTime();
+    refresh();
+    return new ServiceOrders(steps).resetTime();
   }
 
   /**

@@ -1,5 +1,6 @@
 package org.remora.admin;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +10,10 @@ import org.remora.group.Location;
 import org.remora.group.config.Seat;
 import org.remora.group.config.Successions;
 
-/** The steps of {@link MachineClient} on one kind of log. Not thread-safe. */
+/**
+ * The steps of {@link MachineClient} and {@link Backup#restore} on one kind of log. Not
+ * thread-safe.
+ */
 abstract class MachineSteps {
   AdminClient admin;
   Group group;
@@ -19,6 +23,12 @@ abstract class MachineSteps {
   MachineSteps(Group group, AdminClient admin) {
     this.group = group;
     this.admin = admin;
+  }
+
+  static MachineSteps of(Group group, AdminClient admin) {
+    return group.toleratesLies()
+        ? new ByzantineMachineSteps(group, admin)
+        : new CrashMachineSteps(group, admin);
   }
 
   abstract Group refresh() throws AdminException, InterruptedException;
@@ -35,6 +45,13 @@ abstract class MachineSteps {
   abstract void remove(String machine) throws AdminException, InterruptedException;
 
   abstract boolean lead(int replica) throws AdminException, InterruptedException;
+
+  /** The headers with which a replica accepts the order at a path of {@link ServiceRoutes}. */
+  abstract Map<String, String> authorize(String path, int replica);
+
+  /** Sends a backup to the replicas that need it. Returns a line for people. */
+  abstract String restore(RestoreClient backup)
+      throws IOException, AdminException, InterruptedException;
 
   /**
    * What a new replica that serves still lacks, as an addition to its progress; null for nothing.

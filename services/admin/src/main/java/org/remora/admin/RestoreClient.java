@@ -52,16 +52,15 @@ final class RestoreClient {
     }
   }
 
-  /**
-   * One replica is enough on the crash log. Among liars all get the file, and f + 1 must confirm.
-   */
-  String run(Group group) throws IOException, AdminException, InterruptedException {
-    if (!group.toleratesLies()) {
-      return at(
-          admin
-              .send("GET", "/health", NO_BODY, Map.of(), code -> code == 200 || code == 503)
-              .replica());
-    }
+  /** One replica is enough on the crash log. */
+  String atAnyReplica() throws IOException, AdminException, InterruptedException {
+    Answer health =
+        admin.send("GET", "/health", NO_BODY, Map.of(), code -> code == 200 || code == 503);
+    return at(health.replica());
+  }
+
+  /** Among liars all get the file, and f + 1 must confirm. */
+  String atAllReplicas(Group group) throws IOException, AdminException, InterruptedException {
     var unused = Succession.administrator(group);
     int count = group.replicas().size();
     for (int replica = 1; replica <= count; replica++) {

@@ -63,7 +63,7 @@ abstract class Role {
   /** Catches up with the replacements that happened while this member was down. */
   void begin(LongPredicate pause) throws IOException, InterruptedException {
     stops = pause;
-    if (first != null && first.toleratesLies()) {
+    if (first != null) {
       Successions.keepNotes(GroupFile.of(first)); // They may come from Group.withMachines.
     }
     connect(true);
@@ -113,7 +113,7 @@ abstract class Role {
 
   /** Whether the newest group is the successor of a Byzantine log. */
   final boolean succeeds() {
-    return group().toleratesLies() && Successions.predecessor(group()).isPresent();
+    return Successions.predecessor(group()).isPresent();
   }
 
   /** Whether another machine has this member's place in the newest group. */

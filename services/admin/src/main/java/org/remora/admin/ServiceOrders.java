@@ -6,9 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import org.remora.group.Group;
 import org.remora.group.GroupException;
-import org.remora.group.config.NoteSignatures;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.platform.Platform;
 
@@ -16,12 +14,12 @@ import org.remora.memory.platform.Platform;
 final class ServiceOrders {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(15);
 
-  private final Group group;
+  private final MachineSteps steps;
   private final AdminClient admin;
 
-  ServiceOrders(Group group, AdminClient admin) {
-    this.group = group;
-    this.admin = admin;
+  ServiceOrders(MachineSteps steps) {
+    this.steps = steps;
+    admin = steps.admin;
   }
 
   /** As {@link MachineClient#upgrade}. */
@@ -75,13 +73,7 @@ final class ServiceOrders {
       throws AdminException, InterruptedException {
     List<AdminCalls.Asked> asked = new ArrayList<>();
     for (int replica : replicas.stream().toArray()) {
-      Map<String, String> headers =
-          group.toleratesLies()
-              ? Map.of(
-                  RestoreRoute.SIGNATURE,
-                  NoteSignatures.signOrder(group, ServiceRoutes.signed(path, replica)))
-              : Map.of();
-      asked.add(admin.calls.ask(replica, "POST", path, headers, ANSWER_MAX));
+      asked.add(admin.calls.ask(replica, "POST", path, steps.authorize(path, replica), ANSWER_MAX));
     }
     List<String> answers = new ArrayList<>();
     List<String> failures = new ArrayList<>();

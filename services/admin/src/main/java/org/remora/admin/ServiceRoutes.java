@@ -8,9 +8,7 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.group.Member;
-import org.remora.group.config.NoteSignatures;
 import org.remora.group.spi.Supervision;
-import org.remora.log.Origin;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.platform.Platform;
 import org.remora.socket.ClientIdentity;
@@ -29,11 +27,13 @@ final class ServiceRoutes {
 
   private final Member member;
   private final Supervision supervision;
+  private final PortRules rules;
   private final Platform platform = Platform.current();
 
-  ServiceRoutes(Member member, Supervision supervision) {
+  ServiceRoutes(Member member, Supervision supervision, PortRules rules) {
     this.member = member;
     this.supervision = supervision;
+    this.rules = rules;
   }
 
   List<Route> all() {
@@ -53,9 +53,7 @@ final class ServiceRoutes {
 
   private Supervision.Service check(String path, Request request) {
     String signature = request.header(RestoreRoute.SIGNATURE).orElse("");
-    if (!member.log().origin().equals(Origin.TRUSTED)
-        && !NoteSignatures.acceptsOrder(
-            member.group(), signed(path + request.rest(), member.number()), signature)) {
+    if (!rules.acceptsOrder(member, signed(path + request.rest(), member.number()), signature)) {
       throw new HttpException(403, "only the administrator may give this order");
     }
     return supervision.service().orElseThrow();

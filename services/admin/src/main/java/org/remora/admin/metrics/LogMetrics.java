@@ -4,6 +4,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.log.FaultStatus;
@@ -13,17 +14,22 @@ import org.remora.log.internal.Meters;
 import org.remora.memory.platform.Platform;
 
 /** The metrics of a replica or learner, but for those of {@code ReplicaMetrics}. */
-final class LogMetrics {
+public final class LogMetrics {
   /** The health of a member that has not answered the scrape in time. */
   static final String NO_ANSWER = "NO_ANSWER";
 
   private final Log log;
   private final Function<LogStatus, CompletableFuture<String>> health;
+  private final BiFunction<LogStatus, Long, String> progress;
   private final Meters.@Nullable Results results;
 
-  LogMetrics(Log log, Function<LogStatus, CompletableFuture<String>> health) {
+  LogMetrics(
+      Log log,
+      Function<LogStatus, CompletableFuture<String>> health,
+      BiFunction<LogStatus, Long, String> progress) {
     this.log = log;
     this.health = health;
+    this.progress = progress;
     results = log.feature(Meters.Feature.class).map(LogMetrics::start).orElse(null);
   }
 
@@ -83,27 +89,28 @@ final class LogMetrics {
         .orElse(CompletableFuture.completedFuture(Optional.empty()));
   }
 
-  private Samples addStatus(Samples to, LogStatus status, Optional<Long> lag) {
+  private String addStatus(Samples to, LogStatus status, Optional<Long> lag) {
     lag.ifPresent(
         entries ->
             to.gauge(
                 "log_lag",
                 "Entries that this member knows to be decided, and has not applied",
                 entries));
-    if (log.toleratesLies()) { // ReplicaMetrics has these names on the crash log.
-      to.flag("log_leads", "1 if this replica is the leader", status.leads())
-          .flag(
-              "log_serves",
-              "1 if this replica is healthy enough to serve requests",
-              status.health().serves())
-          .gauge("log_term", "The term number of the known leader", status.term())
-          .gauge("log_applied", "The last entry applied", status.applied())
-          .gauge(
-              "log_decided",
-              "The last entry known to be decided",
-              status.applied() + lag.orElse(0L));
-    }
-    return to;
+    return to + progress.apply(status, lag.orElse(0L));
+  }
+
+  /** The gauges about leader and entries, under the names that {@code ReplicaMetrics} uses. */
+  public static String progress(LogStatus status, long lag) {
+    return new Samples()
+        .flag("log_leads", "1 if this replica is the leader", status.leads())
+        .flag(
+            "log_serves",
+            "1 if this replica is healthy enough to serve requests",
+            status.health().serves())
+        .gauge("log_term", "The term number of the known leader", status.term())
+        .gauge("log_applied", "The last entry applied", status.applied())
+        .gauge("log_decided", "The last entry known to be decided", status.applied() + lag)
+        .toString();
   }
 
   private static LogStatus addFaults(Samples to, FaultStatus.Report report) {

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -139,9 +140,17 @@ public final class MetricsPage {
     service = lines;
   }
 
-  /** Measures a log from now on. The function gives the health of log and service together. */
-  public void measure(Log measured, Function<LogStatus, CompletableFuture<String>> health) {
-    log = new LogMetrics(measured, health);
+  /**
+   * Measures a log from now on.
+   *
+   * @param health gives the health of log and service together
+   * @param progress gives further lines for a status and a lag
+   */
+  public void measure(
+      Log measured,
+      Function<LogStatus, CompletableFuture<String>> health,
+      BiFunction<LogStatus, Long, String> progress) {
+    log = new LogMetrics(measured, health, progress);
   }
 
   /** The route that serves this page. */
