@@ -26,7 +26,8 @@ module org.remora.admin {
   exports org.remora.admin;
   exports org.remora.admin.text to
       org.remora.apps,
-      org.remora.ordering;
+      org.remora.ordering,
+      org.remora.store;
   exports org.remora.admin.signed to
       org.remora.apps,
       org.remora.store;

@@ -1,5 +1,8 @@
 package org.remora.admin;
 
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
@@ -196,6 +199,10 @@ public final class Access {
       http.add(builder.sslContext(contexts.apply("process-" + replica)).build());
     }
     return http;
+  }
+
+  URI uri(InetSocketAddress replica, String path) throws UnknownHostException {
+    return URI.create(scheme() + "://" + AdminClient.forUri(replica) + path);
   }
 
   HttpRequest.Builder authorize(HttpRequest.Builder request) {

@@ -113,7 +113,7 @@ final class AdminCalls {
       Download download = new Download(out, progress);
       int replica = attempts.replica;
       try {
-        HttpRequest request = request(replica, "GET", path, NO_BODY).build();
+        HttpRequest request = get(replica, path);
         if (attempts.accepts(
             received(replica, download.run(attempts.connection(), request, patience)))) {
           return;
@@ -135,8 +135,7 @@ final class AdminCalls {
 
   CompletableFuture<HttpResponse<InputStream>> stream(int replica, String path)
       throws UnknownHostException {
-    return http.get(replica - 1)
-        .sendAsync(request(replica, "GET", path, NO_BODY).build(), BodyHandlers.ofInputStream());
+    return http.get(replica - 1).sendAsync(get(replica, path), BodyHandlers.ofInputStream());
   }
 
   /** As {@link AdminClient#send}. */
@@ -146,8 +145,7 @@ final class AdminCalls {
     for (Attempts attempts = new Attempts(expected); ; attempts.next()) {
       int replica = attempts.replica;
       try {
-        HttpRequest.Builder request = request(replica, method, path, body);
-        headers.forEach(request::header);
+        HttpRequest.Builder request = request(replica, method, path, body, headers);
         Answer answer = received(replica, attempts.send(request, body.length));
         if (attempts.accepts(answer)) {
           return answer;
@@ -164,8 +162,7 @@ final class AdminCalls {
     for (long end = Platform.current().nanoTime() + patience.toNanos(); ; ) {
       String why;
       try {
-        HttpRequest.Builder request = request(replica, method, path, body);
-        headers.forEach(request::header);
+        HttpRequest.Builder request = request(replica, method, path, body, headers);
         Duration timeout = patience.plusMillis(body.length / 8); // for links of 64 kbit/s
         Answer answer =
             received(
@@ -180,11 +177,18 @@ final class AdminCalls {
       } catch (UnknownHostException | ExecutionException e) {
         why = FailureText.reason(e);
       }
-      if (Platform.current().nanoTime() - end > 0) {
-        throw new AdminException("replica " + replica + " does not serve: " + why);
-      }
-      Platform.current().sleep(TimeUnit.MILLISECONDS.toNanos(AdminClient.PAUSE_MILLIS));
+      pause(end, "replica " + replica + " does not serve: " + why);
     }
+  }
+
+  /**
+   * Waits before the next attempt, or fails with this message if the time {@code end} has passed.
+   */
+  static void pause(long end, String failure) throws AdminException, InterruptedException {
+    if (Platform.current().nanoTime() - end > 0) {
+      throw new AdminException(failure);
+    }
+    Platform.current().sleep(TimeUnit.MILLISECONDS.toNanos(AdminClient.PAUSE_MILLIS));
   }
 
   private synchronized List<HttpClient> distant() {
@@ -231,7 +235,7 @@ final class AdminCalls {
       if (bytes < Upload.BYTES_MIN) {
         return client.send(request.timeout(left.compareTo(limit) < 0 ? left : limit).build(), body);
       }
-      HttpRequest probe = request(replica, "GET", "/", NO_BODY).build();
+      HttpRequest probe = get(replica, "/");
       return Upload.await(
           client.sendAsync(request.timeout(left).build(), body), client, probe, limit);
     }
@@ -281,11 +285,7 @@ final class AdminCalls {
   }
 
   Asked ask(int replica, String method, String path) {
-    return ask(replica, method, path, ANSWER_MAX);
-  }
-
-  Asked ask(int replica, String method, String path, Duration timeout) {
-    return ask(replica, method, path, Map.of(), timeout);
+    return ask(replica, method, path, Map.of(), ANSWER_MAX);
   }
 
   Asked ask(
@@ -294,8 +294,7 @@ final class AdminCalls {
       return new Asked(replica, CompletableFuture.failedFuture(new IOException("it was removed")));
     }
     try {
-      HttpRequest.Builder request = request(replica, method, path, NO_BODY);
-      headers.forEach(request::header);
+      HttpRequest.Builder request = request(replica, method, path, NO_BODY, headers);
       // A busy host or a slow link may need longer for a handshake each time.
       HttpClient client = (slow.contains(replica) ? distant() : http).get(replica - 1);
       Duration limit = slow.contains(replica) ? timeout.multipliedBy(SLOW_FACTOR) : timeout;
@@ -359,20 +358,18 @@ final class AdminCalls {
         + (reached ? HttpPort.NO_ANSWER_YET : FailureText.reason(why));
   }
 
-  private HttpRequest.Builder request(int replica, String method, String path, byte[] body)
+  private HttpRequest get(int replica, String path) throws UnknownHostException {
+    return request(replica, "GET", path, NO_BODY, Map.of()).build();
+  }
+
+  private HttpRequest.Builder request(
+      int replica, String method, String path, byte[] body, Map<String, String> headers)
       throws UnknownHostException {
-    URI uri =
-        URI.create(
-            access.scheme()
-                + "://"
-                + AdminClient.forUri(ports.addresses().get(replica - 1))
-                + path);
-    return access.authorize(
-        HttpRequest.newBuilder(uri)
-            .method(
-                method,
-                body.length == 0 && !method.equals("PUT")
-                    ? BodyPublishers.noBody()
-                    : BodyPublishers.ofByteArray(body)));
+    URI uri = access.uri(ports.addresses().get(replica - 1), path);
+    boolean hasBody = body.length > 0 || method.equals("PUT");
+    HttpRequest.Builder request = access.authorize(HttpRequest.newBuilder(uri));
+    request.method(method, hasBody ? BodyPublishers.ofByteArray(body) : BodyPublishers.noBody());
+    headers.forEach(request::header);
+    return request;
   }
 }

@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
@@ -140,15 +139,14 @@ public final class AdminClient {
    * @throws AdminException if it refuses the request, unless replicas may lie
    */
   public Optional<String> status(int replica) throws AdminException, InterruptedException {
-    return status(replica, calls.ask(replica, "GET", "/status"));
+    return status(calls.ask(replica, "GET", "/status"));
   }
 
-  private Optional<String> status(int replica, Asked asked)
-      throws AdminException, InterruptedException {
+  private Optional<String> status(Asked asked) throws AdminException, InterruptedException {
     Optional<String> status = asked.await().map(EarlierReleases::withRelease);
-    Optional<String> checked = status.flatMap(text -> trust.checked(replica, text));
+    Optional<String> checked = status.flatMap(text -> trust.checked(asked.replica, text));
     if (status.isPresent() && checked.isEmpty()) {
-      calls.silences.put(replica, "its answer is not a status of this replica");
+      calls.silences.put(asked.replica, "its answer is not a status of this replica");
     }
     return checked;
   }
@@ -169,7 +167,7 @@ public final class AdminClient {
     AdminException refusal = null;
     for (Asked each : asked) {
       try {
-        statuses.add(status(each.replica, each));
+        statuses.add(status(each));
       } catch (AdminException e) {
         refusal = e;
         statuses.add(Optional.empty());
@@ -204,10 +202,7 @@ public final class AdminClient {
       if (missing == null) {
         return;
       }
-      if (Platform.current().nanoTime() - end > 0) {
-        throw new AdminException("not ready in " + patience.toSeconds() + " s: " + missing);
-      }
-      Platform.current().sleep(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
+      AdminCalls.pause(end, "not ready in " + patience.toSeconds() + " s: " + missing);
     }
   }
 
@@ -231,7 +226,7 @@ public final class AdminClient {
   public boolean lead(int replica) throws AdminException, InterruptedException {
     trust.requireSingleReplica();
     return calls
-        .ask(replica, "POST", "/lead", patience.plus(AdminCalls.ANSWER_MAX))
+        .ask(replica, "POST", "/lead", Map.of(), patience.plus(AdminCalls.ANSWER_MAX))
         .await()
         .orElseThrow(
             () ->
@@ -345,10 +340,8 @@ public final class AdminClient {
     String path = RevocationRoute.PATH + entry.name() + "/" + entry.id();
     Map<String, String> headers = Map.of(RestoreRoute.SIGNATURE, entry.signature());
     List<AdminCalls.Asked> all = new ArrayList<>();
-    for (int replica = 1; replica <= calls.count(); replica++) {
-      if (!ports().removed().contains(replica)) {
-        all.add(calls.ask(replica, "POST", path, headers, patience));
-      }
+    for (int replica : ports().replicas().stream().toArray()) {
+      all.add(calls.ask(replica, "POST", path, headers, patience));
     }
     SortedMap<Integer, String> failures = new TreeMap<>();
     for (AdminCalls.Asked asked : all) {

@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient.Confirmed;
+import org.remora.admin.http.Daemons;
 import org.remora.admin.http.FailureText;
 import org.remora.memory.ProcessSet;
 
@@ -73,9 +74,7 @@ final class AgreedDownload {
       throws IOException, InterruptedException {
     try {
       for (int replica : answers.keySet()) {
-        Thread reader = new Thread(() -> read(replica), "remora-backup-" + replica);
-        reader.setDaemon(true);
-        reader.start();
+        Daemons.thread("remora-backup-" + replica, () -> read(replica)).start();
       }
       while (true) {
         byte[] agreed = next(patienceNanos, refusedNanos);
@@ -196,8 +195,7 @@ final class AgreedDownload {
     Duration patience = client.patience;
     long end = System.nanoTime() + patience.toNanos();
     ProcessSet removed = client.ports().removed();
-    int[] replicas =
-        ProcessSet.all(client.ports().addresses().size()).without(removed).stream().toArray();
+    int[] replicas = client.ports().replicas().stream().toArray();
     long most = 0;
     long ahead = 0;
     long before = -1;

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient.Confirmed;
@@ -109,7 +108,7 @@ final class ByzantineMachineSteps extends MachineSteps {
               replica,
               serving);
         }
-        pause(end, "replica " + replica + " does not lead: " + why);
+        AdminCalls.pause(end, "replica " + replica + " does not lead: " + why);
       }
     }
   }
@@ -126,18 +125,10 @@ final class ByzantineMachineSteps extends MachineSteps {
     return backup.atAllReplicas(group);
   }
 
-  private static void pause(long end, String failure) throws AdminException, InterruptedException {
-    if (Platform.current().nanoTime() - end > 0) {
-      throw new AdminException(failure);
-    }
-    Platform.current().sleep(TimeUnit.MILLISECONDS.toNanos(AdminClient.PAUSE_MILLIS));
-  }
-
   private static ProcessSet serving(List<Optional<String>> statuses) {
     return ProcessSet.of(
         IntStream.rangeClosed(1, statuses.size())
-            .filter(
-                p -> statuses.get(p - 1).map(Json::parse).filter(MachineSteps::serves).isPresent())
+            .filter(p -> serves(Json.fields(statuses.get(p - 1))))
             .toArray());
   }
 
@@ -186,10 +177,7 @@ final class ByzantineMachineSteps extends MachineSteps {
                   .toArray());
       if (others.size() >= needed) {
         if (change.resize() != null) {
-          requireRelease(
-              others.stream()
-                  .mapToObj(p -> Json.parse(statuses.get(p - 1).orElseThrow()))
-                  .toList());
+          requireRelease(others.stream().mapToObj(p -> Json.fields(statuses.get(p - 1))).toList());
         }
         break;
       }
@@ -197,7 +185,7 @@ final class ByzantineMachineSteps extends MachineSteps {
       if (!Succession.newest(group).equals(group)) {
         throw new AdminException("another change came first; run the command again");
       }
-      pause(
+      AdminCalls.pause(
           end,
           "the group would need %s besides machine %s, but only %s serve; nothing was changed"
               .formatted(

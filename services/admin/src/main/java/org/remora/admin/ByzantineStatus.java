@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.remora.admin.http.FailureText;
 import org.remora.admin.text.JsonText;
 import org.remora.memory.ProcessSet;
 
@@ -104,8 +103,7 @@ final class ByzantineStatus {
       int replica = answer.getKey();
       Map<String, Object> status = answer.getValue();
       if (!"UP".equals(status.get("health"))) {
-        String detail = status.containsKey("detail") ? ": " + status.get("detail") : "";
-        return "replica " + replica + " is " + FailureText.line(status.get("health") + detail);
+        return Readiness.health(replica, status);
       } else if (number(status, "applied") < entry) {
         return "replica " + replica + " lacks entry " + entry + ", which another replica reports";
       }

@@ -36,13 +36,13 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.http.FailureText;
 import org.remora.admin.machines.Ports;
 import org.remora.memory.Value;
 import org.remora.socket.ClientIdentity;
@@ -419,10 +419,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   static Response failure(Throwable thrown) {
-    Throwable why =
-        thrown instanceof CompletionException && thrown.getCause() != null
-            ? thrown.getCause()
-            : thrown;
+    Throwable why = FailureText.unwrapped(thrown);
     if (why instanceof HttpException refusal) {
       return Response.text(refusal.code(), String.valueOf(refusal.getMessage()));
     }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.remora.admin.text.JsonText;
 
 /** Parses the JSON objects that the admin port sends to its clients. */
@@ -38,6 +39,11 @@ final class Json {
     } catch (IOException e) {
       throw new UncheckedIOException("the answer is not valid JSON: " + json, e);
     }
+  }
+
+  /** The fields of a status; none if its replica has not answered. */
+  static Map<String, Object> fields(Optional<String> status) {
+    return status.map(Json::parse).orElse(Map.of());
   }
 
   private static Map<String, Object> object(JsonParser parser, boolean isOutermost)

@@ -86,7 +86,7 @@ final class LogRoutes {
     throw new CompletionException(why.getCause());
   }
 
-  private static Response changed(boolean changed) {
+  static Response changed(boolean changed) {
     return Response.text(200, changed ? "changed" : "no change");
   }
 

@@ -162,7 +162,7 @@ public final class MachineClient {
    * @throws AdminException if another replica answers at its admin port
    */
   public boolean answers(int number) throws AdminException, InterruptedException {
-    return isOf(number, steps.admin.status(number).map(Json::parse).orElse(Map.of()));
+    return isOf(number, Json.fields(steps.admin.status(number)));
   }
 
   private static boolean isOf(int number, Map<String, Object> status) throws AdminException {

@@ -63,9 +63,7 @@ abstract class MachineSteps {
   abstract boolean hasMemory(int number) throws AdminException, InterruptedException;
 
   final List<Map<String, Object>> statuses() throws AdminException, InterruptedException {
-    return admin.statuses().stream()
-        .map(status -> status.map(Json::parse).orElse(Map.of()))
-        .toList();
+    return admin.statuses().stream().map(Json::fields).toList();
   }
 
   final boolean isWhole() {

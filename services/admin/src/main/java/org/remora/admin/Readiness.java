@@ -2,7 +2,6 @@ package org.remora.admin;
 
 import static org.remora.admin.Json.number;
 
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -38,8 +37,7 @@ final class Readiness {
    * is.
    */
   @Nullable String missing(List<Optional<String>> statuses) {
-    List<Map<String, Object>> all = new ArrayList<>();
-    statuses.forEach(status -> all.add(status.map(Json::parse).orElse(Map.of())));
+    List<Map<String, Object>> all = statuses.stream().map(Json::fields).toList();
     if (entry < 0) {
       if (all.get(asked).isEmpty()) {
         return "replica " + (asked + 1) + " does not answer";
@@ -99,7 +97,7 @@ final class Readiness {
     return "DISK_FAILS".equals(replica.get("health"));
   }
 
-  private static String health(long number, Map<String, Object> replica) {
+  static String health(long number, Map<String, Object> replica) {
     String detail = replica.containsKey("detail") ? ": " + replica.get("detail") : "";
     return "replica " + number + " is " + FailureText.line(replica.get("health") + detail);
   }
@@ -111,8 +109,7 @@ final class Readiness {
 
   /** A replica of an earlier release cannot compare, and must not hold up its own upgrade. */
   private static long agreed(Map<String, Object> replica, Map<String, Object> with) {
-    List<Long> all =
-        replica.containsKey("agreedUpTo") ? Json.numbers(replica, "agreedUpTo") : List.of();
+    List<Long> all = Json.numbers(replica, "agreedUpTo");
     if (all.isEmpty()) {
       return Long.MAX_VALUE;
     }

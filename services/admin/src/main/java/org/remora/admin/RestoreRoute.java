@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.http.Daemons;
 import org.remora.log.Log;
 import org.remora.memory.Value;
 import org.remora.memory.hash.Sha256;
@@ -72,9 +73,7 @@ final class RestoreRoute implements AutoCloseable {
   }
 
   private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "remora-restore");
-    thread.setDaemon(true);
-    return thread;
+    return Daemons.thread("remora-restore", work);
   }
 
   /** Names the replica, or a liar could use the signature that it got at the others. */

@@ -32,17 +32,14 @@ final class ServiceOrders {
     List<Optional<String>> statuses = admin.statuses();
     List<String> obstacles = new ArrayList<>();
     for (int replica : voters.stream().toArray()) {
-      Map<String, Object> status = statuses.get(replica - 1).map(Json::parse).orElse(Map.of());
+      Map<String, Object> status = Json.fields(statuses.get(replica - 1));
+      long program = Json.number(status, MemberStatus.PROGRAM_VERSION);
       if (status.isEmpty()) {
         obstacles.add("replica " + replica + " does not answer");
       } else if (!status.containsKey(MemberStatus.PROGRAM_VERSION)) {
         obstacles.add("replica " + replica + " runs no typed service, or a release before 0.5");
-      } else if (Json.number(status, MemberStatus.PROGRAM_VERSION) != version) {
-        obstacles.add(
-            "replica "
-                + replica
-                + " has a program of version "
-                + Json.number(status, MemberStatus.PROGRAM_VERSION));
+      } else if (program != version) {
+        obstacles.add("replica " + replica + " has a program of version " + program);
       }
     }
     if (!obstacles.isEmpty()) {
@@ -62,7 +59,7 @@ final class ServiceOrders {
   }
 
   private ProcessSet replicas() {
-    return ProcessSet.all(admin.calls.count()).without(admin.ports().removed());
+    return admin.ports().replicas();
   }
 
   private int majority() {
@@ -79,12 +76,12 @@ final class ServiceOrders {
     List<String> failures = new ArrayList<>();
     for (AdminCalls.Asked each : asked) {
       try {
-        each.await()
-            .ifPresentOrElse(
-                answers::add,
-                () ->
-                    failures.add(
-                        "replica " + each.replica + ": " + admin.silence(each.replica).orElse("")));
+        Optional<String> answer = each.await();
+        if (answer.isPresent()) {
+          answers.add(answer.get());
+        } else {
+          failures.add("replica " + each.replica + ": " + admin.silence(each.replica).orElse(""));
+        }
       } catch (AdminException refused) {
         failures.add(String.valueOf(refused.getMessage()));
       }

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
+import org.remora.admin.http.FailureText;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.group.Member;
 import org.remora.group.spi.Supervision;
@@ -99,12 +99,9 @@ final class ServiceRoutes {
     return changed.handle(
         (isChanged, thrown) -> {
           if (thrown == null) {
-            return Response.text(200, isChanged ? "changed" : "no change");
+            return LogRoutes.changed(isChanged);
           }
-          Throwable why =
-              thrown instanceof CompletionException && thrown.getCause() != null
-                  ? thrown.getCause()
-                  : thrown;
+          Throwable why = FailureText.unwrapped(thrown);
           return Response.text(
               why instanceof ClosedReplicaException ? 503 : REFUSED,
               String.valueOf(why.getMessage()));

@@ -3,7 +3,6 @@ package org.remora.admin;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -390,8 +389,7 @@ public final class SignedClient implements AutoCloseable {
   /** The body of one replica's answer. */
   private CompletableFuture<Value> exchange(int replica, String path, HttpRequest.Builder request) {
     try {
-      String authority = AdminClient.forUri(replicas.get(replica - 1));
-      request.uri(URI.create(security.scheme() + "://" + authority + path));
+      request.uri(security.uri(replicas.get(replica - 1), path));
     } catch (UnknownHostException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.http.Daemons;
 
 /**
  * Sends a body of unknown length, from a thread of its own. One chunk is under way at a time, so a
@@ -34,12 +35,7 @@ final class StreamSender extends OutputStream {
   /** The future fails if the body is incomplete. The caller must close the connection then. */
   CompletableFuture<@Nullable Void> start() {
     return CompletableFuture.runAsync(
-        this::run,
-        task -> {
-          Thread thread = new Thread(task, "remora-http-download");
-          thread.setDaemon(true);
-          thread.start();
-        });
+        this::run, task -> Daemons.thread("remora-http-download", task).start());
   }
 
   /** Whether a chunk is under way. Otherwise the stream is producing the next one. */

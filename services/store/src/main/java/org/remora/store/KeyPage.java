@@ -1,14 +1,11 @@
 package org.remora.store;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.remora.admin.text.JsonText;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -24,8 +21,6 @@ import org.remora.memory.ValueWriter;
 public record KeyPage(List<String> keys, boolean more) {
   /** The most keys of a page. Long keys end it sooner. */
   public static final int KEYS_MAX = 1000;
-
-  private static final JsonFactory JSON = new JsonFactory();
 
   /** Copies the list. */
   public KeyPage {
@@ -54,24 +49,19 @@ public record KeyPage(List<String> keys, boolean more) {
   }
 
   String json() {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(text)) {
-      json.writeStartObject();
-      json.writeFieldName("keys");
-      json.writeArray(keys.toArray(String[]::new), 0, keys.size());
-      json.writeBooleanField("more", more);
-      json.writeEndObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException("internal error: writing JSON to a string failed", e);
-    }
-    return text + "\n";
+    return JsonText.line(
+        json -> {
+          json.writeFieldName("keys");
+          json.writeArray(keys.toArray(String[]::new), 0, keys.size());
+          json.writeBooleanField("more", more);
+        });
   }
 
   /** Reads the result of {@link #json}. It skips the fields that a later release may add. */
   static KeyPage parse(String text) throws IOException {
     List<String> keys = null;
     Boolean more = null;
-    try (JsonParser json = JSON.createParser(text)) {
+    try (JsonParser json = JsonText.parser(text)) {
       json.nextToken();
       for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
         if (json.nextToken() == JsonToken.START_ARRAY && name.equals("keys")) {

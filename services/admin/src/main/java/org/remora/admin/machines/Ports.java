@@ -55,6 +55,11 @@ public record Ports(int version, List<InetSocketAddress> addresses, ProcessSet r
     return at.getHostString() + ":" + at.getPort();
   }
 
+  /** The replicas that were not removed. */
+  public ProcessSet replicas() {
+    return ProcessSet.all(addresses.size()).without(removed);
+  }
+
   /** The number of replicas that can be called. */
   public int present() {
     return addresses.size() - removed.size();

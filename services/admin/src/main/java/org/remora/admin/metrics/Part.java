@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.http.Daemons;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -17,12 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Part {
   private static final Executor THREADS =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread made = new Thread(task, "remora-metrics");
-            made.setDaemon(true);
-            return made;
-          });
+      Executors.newCachedThreadPool(task -> Daemons.thread("remora-metrics", task));
 
   final String name;
   private final Duration timeout;

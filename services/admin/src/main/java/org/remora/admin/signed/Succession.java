@@ -140,14 +140,14 @@ public final class Succession {
     boolean lacksReplicas =
         old.hasReplica() && group.replicas().size() - group.removed().size() <= 3;
     int fewest = group.lyingMemories() > 0 && old.hasMemory() ? 4 : 3;
-    if (lacksReplicas || (old.hasMemory() && memories(group) <= fewest)) {
+    boolean lacksMemories = old.hasMemory() && memories(group) <= fewest;
+    if (lacksReplicas || lacksMemories) {
+      String members = lacksMemories ? "memories" : "replicas";
       throw new GroupException(
           "fewer than %d %s would tolerate no %s: replace machine %s, or add another first"
               .formatted(
-                  old.hasMemory() && memories(group) <= fewest ? fewest : 3,
-                  Seat.areWhole(seats(group))
-                      ? "machines"
-                      : old.hasMemory() && memories(group) <= fewest ? "memories" : "replicas",
+                  lacksMemories ? fewest : 3,
+                  Seat.areWhole(seats(group)) ? "machines" : members,
                   old.hasReplica() || fewest > 3 ? "liar" : "failure",
                   name));
     }

@@ -7,6 +7,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.remora.admin.http.Daemons;
 import org.remora.memory.Clock;
 import org.remora.memory.platform.Platform;
 
@@ -22,14 +23,7 @@ public final class ThreadClock implements Clock, Executor, AutoCloseable {
   /** Its thread gets this name, and starts with the first task. */
   public ThreadClock(String name) {
     this.name = name;
-    thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread made = new Thread(task, name);
-              made.setDaemon(true);
-              return made;
-            });
+    thread = new ScheduledThreadPoolExecutor(1, task -> Daemons.thread(name, task));
     thread.setRemoveOnCancelPolicy(true);
   }
 

@@ -77,18 +77,7 @@ public final class PrometheusText {
     return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
   }
 
-  /** Adds a gauge without labels. */
-  public void gauge(String name, Number value) {
-    type(name, "gauge").sample(name, Map.of(), value);
-  }
-
   /** Adds a gauge with one sample for each value of a label. */
-  public void gauge(String name, String label, Map<?, ? extends Number> values) {
-    type(name, "gauge");
-    values.forEach((key, value) -> sample(name, Map.of(label, String.valueOf(key)), value));
-  }
-
-  /** As {@link #gauge(String, String, Map)}, with a help text. */
   public void gauge(String name, String help, String label, Map<?, ? extends Number> values) {
     family(name, "gauge", help);
     values.forEach((key, value) -> sample(name, Map.of(label, String.valueOf(key)), value));

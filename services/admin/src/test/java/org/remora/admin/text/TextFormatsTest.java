@@ -11,14 +11,15 @@ class TextFormatsTest {
   @Test
   void prometheusTextKeepsNamesAndEscapesLabels() {
     PrometheusText text = new PrometheusText();
-    text.gauge("plain", 1);
-    text.gauge("height", "channel", Map.of("a\"b\\c\n", 0.5));
+    text.type("plain", "gauge").sample("plain", Map.of(), 1);
+    text.gauge("height", "Blocks", "channel", Map.of("a\"b\\c\n", 0.5));
     text.type("sent", "counter").sample("sent", new TreeMap<>(Map.of("a", "1", "b", "2")), 3L);
     assertThat(text)
         .hasToString(
             """
         # TYPE plain gauge
         plain 1
+        # HELP height Blocks
         # TYPE height gauge
         height{channel="a\\"b\\\\c\\n"} 0.5
         # TYPE sent counter
