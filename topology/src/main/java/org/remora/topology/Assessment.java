@@ -205,15 +205,7 @@ public record Assessment(
               + " nodes, but the given graph has "
               + graph.nodes());
     }
-    CompactGraph drawn = CompactGraph.of(layers.nodes(), layers.edges());
-    int lost = 0;
-    for (int v = 0; v < drawn.nodes(); v++) {
-      for (int i = 0; i < drawn.degree(v); i++) {
-        int u = drawn.neighbour(v, i);
-        lost += v < u && !graph.hasEdge(v, u) ? 1 : 0;
-      }
-    }
-    int missing = lost;
+    int missing = CompactGraph.of(layers.nodes(), layers.edges()).edgesMissingIn(graph);
     SeedCertificate certificate =
         new SeedCertificate(graph.nodes(), origin.permutations(), origin.matchings());
     return t -> certificate.tolerance(t, origin.choiceBits(), missing);
@@ -233,15 +225,7 @@ public record Assessment(
         || PolarityGraph.nodes(q) > 5 * graph.nodes() + 100) {
       return false;
     }
-    CompactGraph part = new CompactGraph(PolarityGraph.of(q, graph.nodes()));
-    for (int v = 0; v < part.nodes(); v++) {
-      for (int i = 0; i < part.degree(v); i++) {
-        if (!graph.hasEdge(v, part.neighbour(v, i))) {
-          return false;
-        }
-      }
-    }
-    return true;
+    return new CompactGraph(PolarityGraph.of(q, graph.nodes())).edgesMissingIn(graph) == 0;
   }
 
   /** Bounds on the eigenvalues; more {@code patience} gives tighter ones in large graphs. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalDouble;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -207,23 +208,27 @@ public record Cabling(List<Node> nodes, List<Cable> cables, List<String> notes) 
     }
     all.addAll(DoubtfulDevices.inGraph(this, graph.adjacency()));
     all.addAll(Ports.warnings(this));
+    requireAllOrNoZones(node -> node.attributes().containsKey("zone"));
     List<String> labels = new ArrayList<>(nodes.size());
     List<String> zones = new ArrayList<>();
-    String without = null;
     for (Node node : nodes) {
       labels.add(node.name());
       String zone = node.attributes().get("zone");
       if (zone != null) {
         zones.add(zone);
-      } else if (without == null) {
-        without = node.name();
       }
-    }
-    if (without != null && !zones.isEmpty()) {
-      throw new BadGraphException(
-          "node " + without + " has no zone, but others do: give a zone to every node or to none");
     }
     return new GraphFiles.GraphFile(
         labels, graph, zones.isEmpty() ? null : Zones.of(zones), null, all);
+  }
+
+  /** Throws {@link BadGraphException} if only some of the nodes have a zone. */
+  void requireAllOrNoZones(Predicate<Node> hasZone) {
+    Node without = nodes.stream().filter(hasZone.negate()).findFirst().orElse(null);
+    if (without != null && nodes.stream().anyMatch(hasZone)) {
+      String name = without.name();
+      throw new BadGraphException(
+          "node " + name + " has no zone, but others do: give a zone to every node or to none");
+    }
   }
 }

@@ -3,6 +3,7 @@ package org.remora.topology;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jgrapht.Graph;
 import org.jgrapht.graph.DefaultEdge;
 import org.jgrapht.graph.SimpleGraph;
@@ -86,12 +87,9 @@ public final class CompactGraph {
     for (int v = 0; v < nodes(); v++) {
       graph.addVertex(v);
     }
-    for (int v = 0; v < nodes(); v++) {
-      for (int i = 0; i < degree(v); i++) {
-        if (v < neighbour(v, i)) {
-          graph.addEdge(v, neighbour(v, i));
-        }
-      }
+    EdgeList edges = edgeList();
+    for (int i = 0; i < edges.size(); i++) {
+      graph.addEdge(edges.from(i), edges.to(i));
     }
     return graph;
   }
@@ -125,11 +123,7 @@ public final class CompactGraph {
 
   /** The smallest degree. */
   public int minDegree() {
-    int min = Integer.MAX_VALUE;
-    for (int v = 0; v < nodes(); v++) {
-      min = Math.min(min, degree(v));
-    }
-    return min;
+    return IntStream.range(0, nodes()).map(this::degree).min().orElseThrow();
   }
 
   /** Whether every node has the same degree. */
@@ -159,6 +153,28 @@ public final class CompactGraph {
       }
     }
     return count == nodes();
+  }
+
+  /** How many edges of this graph another graph with the same nodes lacks. */
+  int edgesMissingIn(CompactGraph other) {
+    int missing = 0;
+    for (int v = 0; v < nodes(); v++) {
+      for (int i = 0; i < degree(v); i++) {
+        int u = neighbour(v, i);
+        missing += v < u && !other.hasEdge(v, u) ? 1 : 0;
+      }
+    }
+    return missing;
+  }
+
+  /** Whether these ascending numbers are distinct nodes of this graph. */
+  boolean areNodes(int[] sorted) {
+    for (int i = 0; i < sorted.length; i++) {
+      if (sorted[i] < 0 || sorted[i] >= nodes() || (i > 0 && sorted[i] == sorted[i - 1])) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** The edges, each once with the smaller end first, in ascending order. */

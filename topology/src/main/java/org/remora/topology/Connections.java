@@ -3,6 +3,7 @@ package org.remora.topology;
 import java.io.IOException;
 import java.io.Writer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.core.EdgeList;
@@ -46,12 +47,10 @@ public record Connections(List<End> ends, int busiestPort) {
   public static Connections of(Network network, CompactGraph plan, int portMax) {
     int[][] load = new int[plan.nodes()][];
     int[][] port = new int[plan.nodes()][];
+    List<List<End>> each = new ArrayList<>();
     for (int h = 0; h < load.length; h++) {
       port[h] = network.ports(h);
       load[h] = new int[port[h].length];
-    }
-    List<List<End>> each = new ArrayList<>();
-    for (int h = 0; h < load.length; h++) {
       each.add(new ArrayList<>());
     }
     EdgeList edges = plan.edgeList();
@@ -91,12 +90,7 @@ public record Connections(List<End> ends, int busiestPort) {
     }
     List<End> all = new ArrayList<>(2 * edges.size());
     each.forEach(all::addAll);
-    int busiest = 0;
-    for (int[] ports : load) {
-      for (int links : ports) {
-        busiest = Math.max(busiest, links);
-      }
-    }
+    int busiest = Arrays.stream(load).flatMapToInt(Arrays::stream).max().orElse(0);
     return new Connections(all, busiest);
   }
 

@@ -3,6 +3,7 @@ package org.remora.topology;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.bounds.Connectivity;
 import org.remora.topology.bounds.DefiniteCheck;
@@ -64,13 +65,7 @@ final class MoreLinks {
   }
 
   private static EdgeList without(EdgeList edges, int gone) {
-    EdgeList rest = new EdgeList(edges.size());
-    for (int i = 0; i < edges.size(); i++) {
-      if (i != gone) {
-        rest.add(edges.from(i), edges.to(i));
-      }
-    }
-    return rest;
+    return edges.select(i -> i != gone);
   }
 
   /** Joins the smallest and the largest part without {@code cut}, by nodes far from it. */
@@ -149,11 +144,7 @@ final class MoreLinks {
   }
 
   private static EdgeList first(EdgeList edges, int count) {
-    EdgeList some = new EdgeList(count);
-    for (int i = 0; i < count; i++) {
-      some.add(edges.from(i), edges.to(i));
-    }
-    return some;
+    return edges.select(i -> i < count);
   }
 
   private Certificate certify(EdgeList far, int count) {
@@ -172,11 +163,8 @@ final class MoreLinks {
     double[] start = Lanczos.randomStart(n, new SeedStream(new Seed("00"), "more-links"));
     Lanczos lanczos = new Lanczos(laplacian, start, Math.min(n - 1, 120), true);
     double[] slow = lanczos.vector(lanczos.low());
-    List<Integer> order = new ArrayList<>();
-    for (int v = 0; v < n; v++) {
-      order.add(v);
-    }
-    order.sort(Comparator.comparingDouble(v -> slow[v]));
+    List<Integer> order =
+        IntStream.range(0, n).boxed().sorted(Comparator.comparingDouble(v -> slow[v])).toList();
     EdgeList far = new EdgeList(LINKS_MAX);
     boolean[] taken = new boolean[n];
     for (int i = 0; i < n / 2 && far.size() < LINKS_MAX; i++) {

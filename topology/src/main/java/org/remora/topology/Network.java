@@ -84,10 +84,7 @@ public final class Network {
     }
     all.addAll(DoubtfulDevices.inNetwork(cabling, isHost));
     List<String> unplaced =
-        order.stream()
-            .filter(v -> cabling.nodes().get(v).zone() == null)
-            .map(v -> cabling.nodes().get(v).name())
-            .toList();
+        order.stream().filter(v -> rack(v) == null).map(this::nodeName).toList();
     if (!unplaced.isEmpty() && unplaced.size() < hosts.length) {
       all.add(
           "warning: some hosts have no rack, and the result is too good if they share one: "
@@ -155,7 +152,7 @@ public final class Network {
     Map<String, Integer> first = new HashMap<>();
     Arrays.setAll(group, h -> h);
     for (int h = 0; h < hosts.length; h++) {
-      String rack = cabling.nodes().get(hosts[h]).zone();
+      String rack = rack(hosts[h]);
       if (rack != null) {
         join(group, h, first.merge("rack " + rack, h, Math::min));
       }
@@ -191,7 +188,7 @@ public final class Network {
   }
 
   private String zoneName(int firstHost) {
-    String rack = cabling.nodes().get(hosts[firstHost]).zone();
+    String rack = rack(hosts[firstHost]);
     if (rack != null) {
       return rack;
     }

@@ -1,6 +1,6 @@
 package org.remora.topology;
 
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -75,11 +75,7 @@ public record NetworkPlan(
       int[] chosen = choose(n, size, zones, i == 0 ? null : chance);
       OutageReport report = Outages.of(network, (left, count) -> holds(chosen, left), size);
       if (best == null || report.survived() > best.outages().survived()) {
-        List<String> names = new ArrayList<>();
-        for (int host : chosen) {
-          names.add(network.name(host));
-        }
-        best = new Group(names, report);
+        best = new Group(Arrays.stream(chosen).mapToObj(network::name).toList(), report);
       }
     }
     return Objects.requireNonNull(best);

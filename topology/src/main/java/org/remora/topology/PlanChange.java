@@ -6,7 +6,6 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.build.Layers;
 import org.remora.topology.build.TopUp;
@@ -207,9 +206,7 @@ public final class PlanChange {
     EdgeList edges = Planner.outer(drawn.edgeList(), ignoresZones(plan, old) ? null : zones);
     CompactGraph layered = CompactGraph.of(budgets.length, edges);
     int[] room = new int[budgets.length];
-    for (int v = 0; v < room.length; v++) {
-      room[v] = budgets[v] - layered.degree(v);
-    }
+    Arrays.setAll(room, v -> budgets[v] - layered.degree(v));
     EdgeList all = plan.graph().edgeList();
     for (int i = 0; i < all.size(); i++) {
       int a = oldToNew[all.from(i)];
@@ -232,8 +229,7 @@ public final class PlanChange {
   private static boolean ignoresZones(Plan plan, CompactGraph layers) {
     EdgeList edges = layers.edgeList();
     return Planner.outer(edges, plan.zones()).size() < edges.size()
-        && IntStream.range(0, edges.size())
-            .allMatch(i -> plan.graph().hasEdge(edges.from(i), edges.to(i)));
+        && layers.edgesMissingIn(plan.graph()) == 0;
   }
 
   /** Keeps the remaining edges and puts each new node into the middle of random edges. */
@@ -241,7 +237,6 @@ public final class PlanChange {
       Plan plan, int nodes, @Nullable Zones zones, int[] oldToNew, SeedStream chance) {
     EdgeList left = new EdgeList(plan.graph().edges());
     EdgeList all = plan.graph().edgeList();
-    int next = 0;
     for (int i = 0; i < all.size(); i++) {
       int a = oldToNew[all.from(i)];
       int b = oldToNew[all.to(i)];
@@ -249,9 +244,7 @@ public final class PlanChange {
         left.add(a, b);
       }
     }
-    for (int to : oldToNew) {
-      next = Math.max(next, to + 1);
-    }
+    int next = Arrays.stream(oldToNew).max().orElseThrow() + 1;
     CompactGraph graph = CompactGraph.of(nodes, left);
     for (int x = next; x < nodes; x++) {
       graph = inserted(graph, x, plan.degree() / 2, zones, chance);

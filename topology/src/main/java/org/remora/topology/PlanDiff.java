@@ -43,20 +43,21 @@ public record PlanDiff(
 
   /** Compares two plans by the names of their nodes. */
   public static PlanDiff between(Plan earlier, Plan later) {
-    return between(
-        earlier.labels(), links(earlier.labels(), earlier.graph()),
-        later.labels(), links(later.labels(), later.graph()));
+    return between(earlier.labels(), earlier.graph(), later.labels(), later.graph());
   }
 
   /** Compares the contents of two files by the names of the nodes. */
   public static PlanDiff between(GraphFiles.GraphFile earlier, GraphFiles.GraphFile later) {
-    return between(
-        earlier.labels(), links(earlier.labels(), earlier.graph()),
-        later.labels(), links(later.labels(), later.graph()));
+    return between(earlier.labels(), earlier.graph(), later.labels(), later.graph());
   }
 
   private static PlanDiff between(
-      List<String> earlier, List<Link> earlierLinks, List<String> later, List<Link> laterLinks) {
+      List<String> earlier,
+      CompactGraph earlierGraph,
+      List<String> later,
+      CompactGraph laterGraph) {
+    List<Link> earlierLinks = links(earlier, earlierGraph);
+    List<Link> laterLinks = links(later, laterGraph);
     return new PlanDiff(
         minus(later, earlier),
         minus(earlier, later),
@@ -83,12 +84,6 @@ public record PlanDiff(
 
   private static <T> List<T> minus(List<T> all, List<T> without) {
     Set<T> gone = new HashSet<>(without);
-    List<T> rest = new ArrayList<>();
-    for (T item : all) {
-      if (!gone.contains(item)) {
-        rest.add(item);
-      }
-    }
-    return rest;
+    return all.stream().filter(item -> !gone.contains(item)).toList();
   }
 }

@@ -9,6 +9,7 @@ import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
@@ -203,11 +204,8 @@ public final class PlanJson {
 
   private static void writeTexts(JsonGenerator json, String name, List<String> texts)
       throws IOException {
-    json.writeArrayFieldStart(name);
-    for (String text : texts) {
-      json.writeString(text);
-    }
-    json.writeEndArray();
+    json.writeFieldName(name);
+    json.writeArray(texts.toArray(String[]::new), 0, texts.size());
   }
 
   private static void writeNumbers(JsonGenerator json, String name, int[] numbers, int base)
@@ -339,10 +337,8 @@ public final class PlanJson {
     if (!tree.text("generator").equals(Construction.RandomLayers.GENERATOR)) {
       throw new BadGraphException("plan file: unknown generator " + tree.text("generator"));
     }
-    List<Construction.Change> changes = new ArrayList<>();
-    for (JsonTree change : tree.objects("changes")) {
-      changes.add(change(change));
-    }
+    List<Construction.Change> changes =
+        tree.objects("changes").stream().map(PlanJson::change).toList();
     return new Construction.RandomLayers(
         new Seed(tree.text("seed")),
         tree.whole("initialNodes"),
@@ -359,11 +355,7 @@ public final class PlanJson {
   }
 
   private static List<Integer> boxed(int[] numbers) {
-    List<Integer> list = new ArrayList<>(numbers.length);
-    for (int number : numbers) {
-      list.add(number);
-    }
-    return list;
+    return Arrays.stream(numbers).boxed().toList();
   }
 
   private static @Nullable ZoneReport zoneReport(JsonTree tree) {

@@ -2,6 +2,7 @@ package org.remora.topology;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.build.RackLift;
 import org.remora.topology.io.HostList;
@@ -182,11 +183,9 @@ public record PlanRequest(
 
   /** The budget of each node. */
   int[] budgetOfEach() {
-    int[] each = new int[labels.size()];
-    for (int v = 0; v < each.length; v++) {
-      each[v] = budgets.isEmpty() ? degree : budgets.get(v);
-    }
-    return each;
+    return IntStream.range(0, nodes())
+        .map(v -> budgets.isEmpty() ? degree : budgets.get(v))
+        .toArray();
   }
 
   int[] zoneOfEach() {

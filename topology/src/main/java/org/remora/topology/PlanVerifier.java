@@ -260,17 +260,15 @@ public final class PlanVerifier {
     }
     ZoneReport found = ZoneReport.of(plan.graph(), zones, plan.tolerance().certified());
     check(
-        "consensus survives the crash of all processes in any "
-            + count(claimed.lossesSurvived(), "zone", "zones")
-            + "; "
-            + count(claimed.innerEdges(), "link has", "links have")
-            + " both ends in the same zone",
+        "consensus survives the crash of all processes in any " + describe(claimed),
         found.implies(claimed) && claimed.lossesFatal() <= zones.names().size(),
-        "recomputed: any "
-            + count(found.lossesSurvived(), "zone", "zones")
-            + "; "
-            + count(found.innerEdges(), "link has", "links have")
-            + " both ends in the same zone");
+        "recomputed: any " + describe(found));
+  }
+
+  private static String describe(ZoneReport report) {
+    String links = count(report.innerEdges(), "link has", "links have");
+    String zones = count(report.lossesSurvived(), "zone", "zones");
+    return zones + "; " + links + " both ends in the same zone";
   }
 
   private static String count(int number, String singular, String plural) {

@@ -2,9 +2,10 @@ package org.remora.topology;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.bounds.SeedCertificate;
 import org.remora.topology.bounds.UniversalBound;
@@ -48,6 +49,7 @@ public final class Planner {
   private static final int CIRCULANTS = 120;
   private static final int SMALL_NODES_MAX = 64;
   private static final int FINALISTS = 3;
+  private static final int SHORTLISTED = 4 * FINALISTS;
   private static final int COMPARED_NODES_MAX = 1_000;
 
   /** Zones are given to survive the crash of one, so that comes before the number of crashes. */
@@ -62,7 +64,12 @@ public final class Planner {
   }
 
   /** A graph and its construction. */
-  private record Built(CompactGraph graph, Construction origin) {}
+  private record Built(CompactGraph graph, Construction origin) {
+    /** A graph whose construction supports no certificate. */
+    static Built named(String name, Adjacency graph) {
+      return new Built(new CompactGraph(graph), new Construction.Other(name));
+    }
+  }
 
   /**
    * Makes a plan.
@@ -189,10 +196,8 @@ public final class Planner {
     }
     Built first = plain.get(0);
     SeedStream chance = new SeedStream(request.seed(), "placement");
-    return List.of(
-        new Built(
-            new CompactGraph(Placement.of(first.graph().adjacency(), zones.raw(), chance)),
-            new Construction.Other(first.origin().name() + ", renumbered for the zones")));
+    Adjacency placed = Placement.of(first.graph().adjacency(), zones.raw(), chance);
+    return List.of(Built.named(first.origin().name() + ", renumbered for the zones", placed));
   }
 
   private static List<Built> usual(PlanRequest request) {
@@ -219,8 +224,7 @@ public final class Planner {
       return small(request);
     }
     if (d == 2) {
-      return List.of(
-          new Built(new CompactGraph(SmallGraphs.ring(n, 1)), new Construction.Other("ring")));
+      return List.of(Built.named("ring", SmallGraphs.ring(n, 1)));
     }
     int polarity = polarityTolerance(n, d);
     if (polarity > 0 && n <= COMPARED_NODES_MAX) {
@@ -243,23 +247,18 @@ public final class Planner {
     int n = request.nodes();
     int h = n / 2;
     if (n % 2 == 0 || (h % 2 == 1 && request.degree() > h)) {
-      return new Built(
-          new CompactGraph(SmallGraphs.completeBipartite(h, n - h)),
-          new Construction.Other("complete bipartite"));
+      return Built.named("complete bipartite", SmallGraphs.completeBipartite(h, n - h));
     }
     if (h % 2 == 0) {
-      return new Built(
-          new CompactGraph(SmallGraphs.ring(n, h / 2)),
-          new Construction.Other("ring of near neighbours"));
+      return Built.named("ring of near neighbours", SmallGraphs.ring(n, h / 2));
     }
-    CompactGraph ring = new CompactGraph(SmallGraphs.ring(n, (h - 1) / 2));
+    Adjacency ring = SmallGraphs.ring(n, (h - 1) / 2);
     // Node v and its near-antipode v + h: a matching of all but one.
     EdgeList edges = ring.edgeList();
     for (int v = 0; v < h; v++) {
       edges.add(v, v + h);
     }
-    return new Built(
-        CompactGraph.of(n, edges), new Construction.Other("ring of near neighbours with chords"));
+    return Built.named("ring of near neighbours with chords", Adjacency.of(n, edges));
   }
 
   private static int seedTolerance(int n, int d) {
@@ -325,13 +324,7 @@ public final class Planner {
     if (zones == null) {
       return edges;
     }
-    EdgeList kept = new EdgeList(edges.size());
-    for (int i = 0; i < edges.size(); i++) {
-      if (zones.zone(edges.from(i)) != zones.zone(edges.to(i))) {
-        kept.add(edges.from(i), edges.to(i));
-      }
-    }
-    return kept;
+    return edges.select(i -> zones.zone(edges.from(i)) != zones.zone(edges.to(i)));
   }
 
   /** For each layer the candidate with the fewest edges inside zones, of as many as time allows. */
@@ -368,7 +361,7 @@ public final class Planner {
     List<Adjacency> bases = new ArrayList<>();
     int rest = d;
     while (rest >= racks - 1) {
-      bases.add(complete(racks).adjacency());
+      bases.add(SmallGraphs.complete(racks));
       rest -= racks - 1;
     }
     if (rest >= 2) {
@@ -383,25 +376,12 @@ public final class Planner {
         fill(request, lifted), new Construction.Other("lift of a graph of " + racks + " racks"));
   }
 
-  private static CompactGraph complete(int n) {
-    EdgeList edges = new EdgeList(n * n / 2);
-    for (int a = 0; a < n; a++) {
-      for (int b = a + 1; b < n; b++) {
-        edges.add(a, b);
-      }
-    }
-    return CompactGraph.of(n, edges);
-  }
-
   /** Up to 64 nodes: a quick attack ranks many graphs, and the few best are assessed fully. */
   private static List<Built> small(PlanRequest request) {
     int n = request.nodes();
     int d = request.degree();
     List<Built> all = new ArrayList<>();
-    for (Map.Entry<String, Adjacency> named : SmallGraphs.named(n, d).entrySet()) {
-      all.add(
-          new Built(new CompactGraph(named.getValue()), new Construction.Other(named.getKey())));
-    }
+    SmallGraphs.named(n, d).forEach((name, graph) -> all.add(Built.named(name, graph)));
     if (PolarityGraph.smallestOrder(n, d) > 0) {
       all.add(polarity(request));
     }
@@ -425,25 +405,15 @@ public final class Planner {
       fatal[i] =
           AdversarySearch.search(all.get(i).graph().adjacency(), 400L * n, attack).crashes(n);
     }
-    List<Integer> order = new ArrayList<>();
-    for (int i = 0; i < fatal.length; i++) {
-      order.add(i);
-    }
-    order.sort(Comparator.comparing(i -> -fatal[i]));
-    List<Built> finalists = new ArrayList<>();
-    for (int i : order.subList(0, Math.min(4 * FINALISTS, order.size()))) {
+    Comparator<Integer> bestFirst = Comparator.comparing(i -> -fatal[i]);
+    List<Integer> shortlist =
+        IntStream.range(0, fatal.length).boxed().sorted(bestFirst).limit(SHORTLISTED).toList();
+    for (int i : shortlist) {
       SeedStream attack = new SeedStream(request.seed(), "final " + i);
       fatal[i] =
           AdversarySearch.search(all.get(i).graph().adjacency(), 6_000L * n, attack).crashes(n);
     }
-    List<Integer> last = new ArrayList<>(order.subList(0, Math.min(4 * FINALISTS, order.size())));
-    last.sort(Comparator.comparing(i -> -fatal[i]));
-    int best = fatal[last.get(0)];
-    for (int i : last) {
-      if (fatal[i] == best && finalists.size() < FINALISTS) {
-        finalists.add(all.get(i));
-      }
-    }
-    return finalists;
+    int best = fatal[Collections.min(shortlist, bestFirst)];
+    return shortlist.stream().filter(i -> fatal[i] == best).limit(FINALISTS).map(all::get).toList();
   }
 }

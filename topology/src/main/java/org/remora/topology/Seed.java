@@ -1,7 +1,6 @@
 package org.remora.topology;
 
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Locale;
@@ -66,10 +65,6 @@ public record Seed(String hex) {
 
   /** A seed of 256 bits, derived from this one and {@code label}. */
   Seed derive(String label) {
-    MessageDigest sha = SeedStream.sha256();
-    sha.update(HexFormat.of().parseHex(hex));
-    sha.update((byte) 0);
-    sha.update(label.getBytes(StandardCharsets.UTF_8));
-    return new Seed(HexFormat.of().formatHex(sha.digest()));
+    return new Seed(HexFormat.of().formatHex(SeedStream.key(this, label)));
   }
 }

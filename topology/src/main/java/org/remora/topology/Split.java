@@ -53,22 +53,13 @@ public final class Split {
 
   /** Checks from the edges alone that the groups are sets of nodes that share no memory. */
   public boolean separates(CompactGraph graph) {
-    if (!areNodes(left, graph.nodes()) || !areNodes(right, graph.nodes())) {
+    if (!graph.areNodes(left) || !graph.areNodes(right)) {
       return false;
     }
     boolean[] a = graph.adjacency().closedNeighbourhood(left);
     boolean[] b = graph.adjacency().closedNeighbourhood(right);
     for (int v = 0; v < a.length; v++) {
       if (a[v] && b[v]) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private static boolean areNodes(int[] sorted, int nodes) {
-    for (int i = 0; i < sorted.length; i++) {
-      if (sorted[i] < 0 || sorted[i] >= nodes || (i > 0 && sorted[i] == sorted[i - 1])) {
         return false;
       }
     }

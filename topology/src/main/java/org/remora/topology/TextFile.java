@@ -95,25 +95,13 @@ public final class TextFile {
   private static String characters(byte[] bytes) {
     String start = start(bytes);
     if (start.startsWith("\u00EF\u00BB\u00BF")) {
-      return text(
-          bytes,
-          3,
-          StandardCharsets.UTF_8,
-          "the file is not valid UTF-8, although it starts with a UTF-8 byte order mark");
+      return afterMark(bytes, 3, StandardCharsets.UTF_8, "UTF-8");
     }
     if (start.startsWith("\u00FF\u00FE")) {
-      return text(
-          bytes,
-          2,
-          StandardCharsets.UTF_16LE,
-          "the file is not valid UTF-16, although it starts with a UTF-16 byte order mark");
+      return afterMark(bytes, 2, StandardCharsets.UTF_16LE, "UTF-16");
     }
     if (start.startsWith("\u00FE\u00FF")) {
-      return text(
-          bytes,
-          2,
-          StandardCharsets.UTF_16BE,
-          "the file is not valid UTF-16, although it starts with a UTF-16 byte order mark");
+      return afterMark(bytes, 2, StandardCharsets.UTF_16BE, "UTF-16");
     }
     if (start.length() > 3 && start.charAt(0) != 0 && start.charAt(1) == 0) {
       return text(bytes, 0, StandardCharsets.UTF_16LE, "the file is not text");
@@ -139,6 +127,13 @@ public final class TextFile {
           "the file is not UTF-8, and its encoding is uncertain: save it as UTF-8");
     }
     return text;
+  }
+
+  private static String afterMark(byte[] bytes, int markBytes, Charset charset, String name) {
+    String error =
+        "the file is not valid %s, although it starts with a %s byte order mark"
+            .formatted(name, name);
+    return text(bytes, markBytes, charset, error);
   }
 
   private static Charset charset(String name) {

@@ -44,12 +44,8 @@ public final class Witness {
    * reach no majority.
    */
   public boolean refutes(CompactGraph graph) {
-    for (int i = 0; i < survivors.length; i++) {
-      if (survivors[i] < 0
-          || survivors[i] >= graph.nodes()
-          || (i > 0 && survivors[i] == survivors[i - 1])) {
-        return false;
-      }
+    if (!graph.areNodes(survivors)) {
+      return false;
     }
     int reached = 0;
     for (boolean covered : graph.adjacency().closedNeighbourhood(survivors)) {

@@ -57,18 +57,12 @@ public final class ZoneFile {
     }
     labels = read.nodes().stream().map(Cabling.Node::name).toList();
     notes = read.notes();
-    String without = null;
+    read.requireAllOrNoZones(node -> node.zone() != null);
     for (Cabling.Node node : read.nodes()) {
       String zone = node.zone();
       if (zone != null) {
         zones.put(node.name(), zone);
-      } else if (without == null) {
-        without = node.name();
       }
-    }
-    if (without != null && !zones.isEmpty()) {
-      throw new BadGraphException(
-          "node " + without + " has no zone, but others do: give a zone to every node or to none");
     }
   }
 
@@ -243,10 +237,6 @@ public final class ZoneFile {
 
   /** The largest degree in the file, 0 if it has none. */
   public int largestBudget() {
-    int most = 0;
-    for (int degree : degrees.values()) {
-      most = Math.max(most, degree);
-    }
-    return most;
+    return degrees.values().stream().reduce(0, Math::max);
   }
 }

@@ -54,12 +54,9 @@ public record ZoneReport(
     int ideal = count < 2 ? 0 : (graph.maxDegree() + count - 2) / (count - 1);
     int fatal = fatalUpToTwo(graph, zones);
     int survived = fatal == 0 ? Math.min(2, count) : fatal - 1;
-    int[] sizes = zones.sizes();
-    Arrays.sort(sizes);
-    int lost = 0;
+    int[] lost = LossReport.machinesIn(zones);
     for (int k = 1; k <= count && fatal == 0; k++) {
-      lost += sizes[count - k];
-      if (lost <= certified) {
+      if (lost[k] <= certified) {
         survived = Math.max(survived, k);
       }
     }

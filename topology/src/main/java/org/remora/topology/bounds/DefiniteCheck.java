@@ -1,5 +1,6 @@
 package org.remora.topology.bounds;
 
+import java.util.Arrays;
 import org.remora.topology.Seed;
 import org.remora.topology.core.Adjacency;
 import org.remora.topology.core.SeedStream;
@@ -75,9 +76,7 @@ public final class DefiniteCheck {
     double rowMax = 0;
     for (int v = 0; v < n; v++) {
       double[] row = rows[v];
-      for (int u = v; u < n; u++) {
-        row[u] = constant;
-      }
+      Arrays.fill(row, v, n, constant);
       row[v] += sign * (laplacian.degree(v) - shift);
       for (int i = offsets[v]; i < offsets[v + 1]; i++) {
         int u = graph.targets()[i];

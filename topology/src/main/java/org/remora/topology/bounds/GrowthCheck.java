@@ -91,14 +91,7 @@ public final class GrowthCheck {
   }
 
   private void run(int steps, SeedStream chance) {
-    double[] previous = new double[3 * n];
-    double[] pair = new double[2];
-    for (int i = 0; i < 3 * n; i++) {
-      if (i % 2 == 0) {
-        chance.nextGaussians(pair);
-      }
-      previous[i] = pair[i % 2];
-    }
+    double[] previous = Lanczos.randomStart(3 * n, chance);
     norms[0] = norm(previous);
     double[] current = new double[3 * n];
     step(previous, current, 1);

@@ -180,19 +180,14 @@ public final class SeedCertificate {
     int top = first + step * low;
     double max = term.applyAsDouble(top);
     double sum = 1;
-    for (int k = top - step; k >= first; k -= step) {
-      double below = term.applyAsDouble(k) - max;
-      if (below < -NEGLIGIBLE) {
-        break;
+    for (int outward : new int[] {-step, step}) {
+      for (int k = top + outward; k >= first && k <= last; k += outward) {
+        double below = term.applyAsDouble(k) - max;
+        if (below < -NEGLIGIBLE) {
+          break;
+        }
+        sum += StrictMath.exp(below);
       }
-      sum += StrictMath.exp(below);
-    }
-    for (int k = top + step; k <= last; k += step) {
-      double below = term.applyAsDouble(k) - max;
-      if (below < -NEGLIGIBLE) {
-        break;
-      }
-      sum += StrictMath.exp(below);
     }
     return Math.min(0, max + StrictMath.log(sum));
   }

@@ -1,5 +1,6 @@
 package org.remora.topology.build;
 
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,12 +27,7 @@ public final class RackLift {
 
   /** Whether these sizes of zones are at least three, and all equal. */
   public static boolean fits(int[] sizes) {
-    for (int size : sizes) {
-      if (size != sizes[0]) {
-        return false;
-      }
-    }
-    return sizes.length >= 3;
+    return sizes.length >= 3 && Arrays.stream(sizes).allMatch(size -> size == sizes[0]);
   }
 
   /**

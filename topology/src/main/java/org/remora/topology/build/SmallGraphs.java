@@ -1,9 +1,8 @@
 package org.remora.topology.build;
 
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.remora.topology.core.Adjacency;
 import org.remora.topology.core.EdgeList;
 import org.remora.topology.core.SeedStream;
@@ -48,11 +47,12 @@ public final class SmallGraphs {
 
   /** The nearest neighbours on a ring: degree 2·pairs. */
   public static Adjacency ring(int n, int pairs) {
-    int[] offsets = new int[pairs];
-    for (int i = 0; i < pairs; i++) {
-      offsets[i] = i + 1;
-    }
-    return circulant(n, offsets);
+    return circulant(n, IntStream.rangeClosed(1, pairs).toArray());
+  }
+
+  /** Every node joined to every other. */
+  public static Adjacency complete(int n) {
+    return ring(n, n / 2);
   }
 
   /** Every node of the first a joined to every one of the other b. */
@@ -120,14 +120,10 @@ public final class SmallGraphs {
   /** The named graphs of exactly n nodes and degree at most d, by name. */
   public static Map<String, Adjacency> named(int n, int d) {
     Map<String, Adjacency> found = new LinkedHashMap<>();
-    List<Integer> orders = new ArrayList<>();
     for (int q = 2; q + 1 <= d && 2 * PolarityGraph.nodes(q) <= n; q++) {
       if (PrimePowerField.isPrimePower(q) && 2 * PolarityGraph.nodes(q) == n) {
-        orders.add(q);
+        found.put("incidence of the projective plane of order " + q, PolarityGraph.incidence(q));
       }
-    }
-    for (int q : orders) {
-      found.put("incidence of the projective plane of order " + q, PolarityGraph.incidence(q));
     }
     if (n == 10 && d >= 3) {
       found.put("Petersen", petersen());

@@ -149,14 +149,8 @@ public final class TopUp {
   /** Tries every pair of the few nodes that are left. */
   private static void scan(
       Adjacency graph, int[] zone, int[] missing, Set<Long> taken, EdgeList added) {
-    int[] open = new int[missing.length];
-    int count = 0;
-    for (int v = 0; v < missing.length; v++) {
-      if (missing[v] > 0) {
-        open[count++] = v;
-      }
-    }
-    open = Arrays.copyOf(open, Math.min(count, SCAN_MAX));
+    int[] open =
+        IntStream.range(0, missing.length).filter(v -> missing[v] > 0).limit(SCAN_MAX).toArray();
     for (int i = 0; i < open.length; i++) {
       for (int j = i + 1; j < open.length; j++) {
         join(graph, open[i], open[j], zone, missing, taken, added);

@@ -1,6 +1,7 @@
 package org.remora.topology.core;
 
 import java.util.Arrays;
+import java.util.function.IntPredicate;
 
 /**
  * A growing list of undirected edges. Each edge is stored with its smaller node number first. The
@@ -28,6 +29,17 @@ public final class EdgeList {
     for (int i = 0; i < other.size; i++) {
       add(other.from(i), other.to(i));
     }
+  }
+
+  /** A new list of the edges whose indexes pass a test, in their order. */
+  public EdgeList select(IntPredicate byIndex) {
+    EdgeList kept = new EdgeList(size);
+    for (int i = 0; i < size; i++) {
+      if (byIndex.test(i)) {
+        kept.add(from(i), to(i));
+      }
+    }
+    return kept;
   }
 
   /** The number of edges, including loops and duplicates. */

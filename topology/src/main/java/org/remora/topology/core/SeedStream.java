@@ -26,15 +26,20 @@ public final class SeedStream {
 
   /** Starts a stream. Streams of one seed with different labels are independent. */
   public SeedStream(Seed seed, String label) {
-    sha.update(HexFormat.of().parseHex(seed.hex()));
-    sha.update((byte) 0);
-    sha.update(label.getBytes(StandardCharsets.UTF_8));
-    System.arraycopy(sha.digest(), 0, input, 0, 32);
+    System.arraycopy(key(seed, label), 0, input, 0, 32);
     words.position(32);
   }
 
+  /** The 32 bytes from which the stream with this label follows. */
+  public static byte[] key(Seed seed, String label) {
+    MessageDigest sha = sha256();
+    sha.update(HexFormat.of().parseHex(seed.hex()));
+    sha.update((byte) 0);
+    return sha.digest(label.getBytes(StandardCharsets.UTF_8));
+  }
+
   /** A new digest, which every Java runtime must provide. */
-  public static MessageDigest sha256() {
+  private static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {

@@ -85,7 +85,7 @@ final class DotLexer {
     while (at < text.length()) {
       char c = text.charAt(at);
       if (c <= ' ') {
-        line += c == '\n' || (c == '\r' && !text.startsWith("\n", at + 1)) ? 1 : 0;
+        countLines(at, at + 1);
         at++;
       } else if (c == '#' || text.startsWith("//", at)) {
         while (at < text.length() && text.charAt(at) != '\n' && text.charAt(at) != '\r') {

@@ -169,15 +169,15 @@ public final class HostFinder {
       switches += kind != null && !kind ? 1 : 0;
       doubtful = kind == null ? nodes.get(v).name() : doubtful;
     }
-    if (switches == 0 || (hosts > 0 && hosts + switches < kinds.length)) {
-      if (hosts > 0 && switches > 0) {
-        throw new BadGraphException(
-            "cannot tell whether "
-                + doubtful
-                + " is a host or a switch: select the hosts with --hosts,"
-                + " for example --hosts 'web*'");
-      }
+    if (switches == 0) {
       return false;
+    }
+    if (hosts > 0 && hosts + switches < kinds.length) {
+      throw new BadGraphException(
+          "cannot tell whether "
+              + doubtful
+              + " is a host or a switch: select the hosts with --hosts,"
+              + " for example --hosts 'web*'");
     }
     boolean others = hosts == 0;
     int count = mark(v -> others ? kinds[v] == null : Boolean.TRUE.equals(kinds[v]));

@@ -19,9 +19,9 @@ public final class JsonTree {
   private static final int DEPTH_MAX = 16;
 
   private final String path;
-  private final Map<String, Object> fields;
+  private final Map<?, ?> fields;
 
-  private JsonTree(String path, Map<String, Object> fields) {
+  private JsonTree(String path, Map<?, ?> fields) {
     this.path = path;
     this.fields = fields;
   }
@@ -30,15 +30,9 @@ public final class JsonTree {
   public static JsonTree read(JsonParser parser) throws IOException {
     parser.nextToken();
     if (value(parser, 0) instanceof Map<?, ?> map) {
-      return of("", map);
+      return new JsonTree("", map);
     }
     throw new BadGraphException("line 1: a graph must be one JSON object");
-  }
-
-  private static JsonTree of(String path, Map<?, ?> map) {
-    Map<String, Object> fields = new LinkedHashMap<>();
-    map.forEach((key, value) -> fields.put(String.valueOf(key), value));
-    return new JsonTree(path, fields);
   }
 
   private static Object value(JsonParser parser, int depth) throws IOException {
@@ -76,25 +70,21 @@ public final class JsonTree {
   private static Object array(JsonParser parser, int depth) throws IOException {
     int[] numbers = new int[16];
     int count = 0;
-    List<Object> list = new ArrayList<>();
-    boolean mixed = false;
-    while (parser.nextToken() != JsonToken.END_ARRAY) {
-      if (!mixed && parser.currentToken() == JsonToken.VALUE_NUMBER_INT) {
-        if (count == numbers.length) {
-          numbers = Arrays.copyOf(numbers, 2 * count);
-        }
-        numbers[count++] = parser.getIntValue();
-      } else {
-        if (!mixed) {
-          for (int i = 0; i < count; i++) {
-            list.add((long) numbers[i]);
-          }
-          mixed = true;
-        }
-        list.add(value(parser, depth + 1));
+    while (parser.nextToken() == JsonToken.VALUE_NUMBER_INT) {
+      if (count == numbers.length) {
+        numbers = Arrays.copyOf(numbers, 2 * count);
       }
+      numbers[count++] = parser.getIntValue();
     }
-    return mixed ? list : Arrays.copyOf(numbers, count);
+    if (parser.currentToken() == JsonToken.END_ARRAY) {
+      return Arrays.copyOf(numbers, count);
+    }
+    List<Object> mixed = new ArrayList<>();
+    Arrays.stream(numbers, 0, count).asLongStream().forEach(mixed::add);
+    do {
+      mixed.add(value(parser, depth + 1));
+    } while (parser.nextToken() != JsonToken.END_ARRAY);
+    return mixed;
   }
 
   private BadGraphException wrong(String name, String what) {
@@ -122,7 +112,8 @@ public final class JsonTree {
   /** All fields that {@link #scalar} reads. */
   Map<String, String> scalars() {
     Map<String, String> scalars = new LinkedHashMap<>();
-    for (String name : fields.keySet()) {
+    for (Object key : fields.keySet()) {
+      String name = key.toString();
       String value = scalar(name);
       if (value != null) {
         scalars.put(name, value);
@@ -163,7 +154,7 @@ public final class JsonTree {
   /** The value of a field that must be an object. */
   public JsonTree object(String name) {
     if (fields.get(name) instanceof Map<?, ?> map) {
-      return of(path + name + ".", map);
+      return new JsonTree(path + name + ".", map);
     }
     throw wrong(name, "an object");
   }
@@ -175,7 +166,7 @@ public final class JsonTree {
       if (!(item instanceof Map<?, ?> map)) {
         throw wrong(name, "a list of objects");
       }
-      objects.add(of(path + name + ".", map));
+      objects.add(new JsonTree(path + name + ".", map));
     }
     return objects;
   }
@@ -195,11 +186,7 @@ public final class JsonTree {
   /** Whole numbers, each lowered by {@code base}. */
   public int[] wholes(String name, int base) {
     if (fields.get(name) instanceof int[] numbers) {
-      int[] lowered = numbers.clone();
-      for (int i = 0; i < lowered.length; i++) {
-        lowered[i] -= base;
-      }
-      return lowered;
+      return Arrays.stream(numbers).map(number -> number - base).toArray();
     }
     throw wrong(name, "a list of whole numbers");
   }

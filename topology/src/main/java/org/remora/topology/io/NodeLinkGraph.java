@@ -28,7 +28,6 @@ public final class NodeLinkGraph {
     List<JsonTree> nodes = tree.objects("nodes");
     List<JsonTree> links = tree.objects(tree.isList("links") ? "links" : "edges");
     String idName = idName(nodes);
-    boolean byIndex = idName == null;
     List<String> names = new ArrayList<>();
     for (JsonTree node : nodes) {
       String name = idName == null ? Integer.toString(names.size()) : node.scalar(idName);
@@ -43,7 +42,7 @@ public final class NodeLinkGraph {
       node.scalars().forEach((key, value) -> cabling.attribute(index, key, value, 0));
     }
     Map<String, Integer> index = new HashMap<>();
-    if (byIndex || countsFromZero(links, names, cabling)) {
+    if (idName == null || countsFromZero(links, names, cabling)) {
       for (int i = 0; i < names.size(); i++) {
         index.put(Integer.toString(i), i);
       }

@@ -22,6 +22,9 @@ final class Circle implements Drawing {
   private static final double FONT = 12;
   private static final String LINK = "#777777";
 
+  /** The angles between which the nodes of a zone lie. */
+  private record Arc(String zone, double start, double end) {}
+
   private final Svg svg;
   private final EdgeList edges;
   private final Plan plan;
@@ -30,12 +33,10 @@ final class Circle implements Drawing {
   private final boolean[] survivor;
   private final boolean[] reached;
   private final double[] angle;
-  private final List<double[]> arcs = new ArrayList<>();
-  private final List<String> arcNames = new ArrayList<>();
+  private final List<Arc> arcs = new ArrayList<>();
   private final double radius;
   private final double labels;
   private final double zoneFont;
-  private final double zones;
   private final double center;
   private final double font;
 
@@ -59,7 +60,8 @@ final class Circle implements Drawing {
             Math.max(150, places * (FONT + 1) / (2 * Math.PI)),
             Summary.WIDTH / 2 - 10 - labels - (arcs.isEmpty() ? 0 : 100));
     zoneFont = Math.max(13, Math.min(radius / 22, 5 * radius / Math.max(1, arcs.size())));
-    zones = arcNames.isEmpty() ? 0 : Svg.widest(arcNames) * zoneFont + 2 * zoneFont;
+    List<String> names = arcs.stream().map(Arc::zone).toList();
+    double zones = arcs.isEmpty() ? 0 : Svg.widest(names) * zoneFont + 2 * zoneFont;
     center = Math.max(Summary.WIDTH / 2, radius + labels + zones + 10);
     font = Math.max(13, center / 38);
   }
@@ -85,12 +87,9 @@ final class Circle implements Drawing {
         angle[v] = 2 * Math.PI * next++ / places - Math.PI / 2;
       }
       if (zoned != null) {
-        arcs.add(
-            new double[] {
-              2 * Math.PI * (from - 0.4) / places - Math.PI / 2,
-              2 * Math.PI * (next - 0.6) / places - Math.PI / 2
-            });
-        arcNames.add(zoned.name(group.get(0)));
+        double start = 2 * Math.PI * (from - 0.4) / places - Math.PI / 2;
+        double end = 2 * Math.PI * (next - 0.6) / places - Math.PI / 2;
+        arcs.add(new Arc(zoned.name(group.get(0)), start, end));
       }
       next += gap;
     }
@@ -113,9 +112,7 @@ final class Circle implements Drawing {
     for (int v = 0; v < n; v++) {
       node(v);
     }
-    for (int g = 0; g < arcs.size(); g++) {
-      zone(arcs.get(g), arcNames.get(g));
-    }
+    arcs.forEach(this::zone);
     legend();
   }
 
@@ -159,19 +156,14 @@ final class Circle implements Drawing {
 
   /** A link as a curve that bends towards the middle. */
   private void curve(int a, int b) {
-    double midX = (x(angle[a], radius) + x(angle[b], radius)) / 4 + center / 2;
-    double midY = (y(angle[a], radius) + y(angle[b], radius)) / 4 + center / 2;
-    svg.empty(
-        "path",
-        "d",
-        Svg.format(
-            "M%.1f %.1fQ%.1f %.1f %.1f %.1f",
-            x(angle[a], radius),
-            y(angle[a], radius),
-            midX,
-            midY,
-            x(angle[b], radius),
-            y(angle[b], radius)));
+    double fromX = x(angle[a], radius);
+    double fromY = y(angle[a], radius);
+    double toX = x(angle[b], radius);
+    double toY = y(angle[b], radius);
+    double midX = (fromX + toX) / 4 + center / 2;
+    double midY = (fromY + toY) / 4 + center / 2;
+    String path = Svg.format("M%.1f %.1fQ%.1f %.1f %.1f %.1f", fromX, fromY, midX, midY, toX, toY);
+    svg.empty("path", "d", path);
   }
 
   private void node(int v) {
@@ -185,33 +177,10 @@ final class Circle implements Drawing {
 
   private void mark(double x, double y, double size, boolean square, boolean filled) {
     if (square) {
-      svg.empty(
-          "rect",
-          "x",
-          x - size,
-          "y",
-          y - size,
-          "width",
-          2 * size,
-          "height",
-          2 * size,
-          "fill",
-          Svg.SURVIVOR,
-          "stroke",
-          "#000");
+      svg.rect(x - size, y - size, 2 * size, 2 * size, "fill", Svg.SURVIVOR, "stroke", "#000");
     } else {
-      svg.empty(
-          "circle",
-          "cx",
-          x,
-          "cy",
-          y,
-          "r",
-          size,
-          "fill",
-          filled ? Svg.REACHED : "#fff",
-          "stroke",
-          "#444");
+      String fill = filled ? Svg.REACHED : "#fff";
+      svg.empty("circle", "cx", x, "cy", y, "r", size, "fill", fill, "stroke", "#444");
     }
   }
 
@@ -224,13 +193,10 @@ final class Circle implements Drawing {
     boolean upright = n <= 12 && arcs.isEmpty();
     boolean middle = upright && Math.abs(StrictMath.cos(at)) < 0.3;
     double turn = Math.toDegrees(at) + (left ? 180 : 0);
-    svg.text(
-        "text",
-        text,
-        "x",
+    svg.textAt(
         x,
-        "y",
         y + (middle ? (StrictMath.sin(at) < 0 ? 0 : 0.7 * size) : 0.35 * size),
+        text,
         "font-size",
         size,
         "fill",
@@ -241,27 +207,21 @@ final class Circle implements Drawing {
         upright ? "" : Svg.format("rotate(%.2f %.1f %.1f)", turn, x, y));
   }
 
-  private void zone(double[] arc, String name) {
+  private void zone(Arc arc) {
     double distance = radius + labels;
-    svg.empty(
-        "path",
-        "fill",
-        "none",
-        "stroke",
+    svg.outline(
         "#444",
-        "stroke-width",
         Math.max(2, zoneFont / 6),
-        "d",
         Svg.format(
             "M%.1f %.1fA%.1f %.1f 0 %d 1 %.1f %.1f",
-            x(arc[0], distance),
-            y(arc[0], distance),
+            x(arc.start(), distance),
+            y(arc.start(), distance),
             distance,
             distance,
-            arc[1] - arc[0] > Math.PI ? 1 : 0,
-            x(arc[1], distance),
-            y(arc[1], distance)));
-    label((arc[0] + arc[1]) / 2, distance + zoneFont / 2, zoneFont, name, "#000");
+            arc.end() - arc.start() > Math.PI ? 1 : 0,
+            x(arc.end(), distance),
+            y(arc.end(), distance)));
+    label((arc.start() + arc.end()) / 2, distance + zoneFont / 2, zoneFont, arc.zone(), "#000");
   }
 
   private void legend() {
@@ -271,8 +231,7 @@ final class Circle implements Drawing {
       read += one ? 1 : 0;
     }
     double y = 2 * center + font;
-    svg.text(
-        "text", Svg.worstCase(plan), "x", font, "y", y, "font-size", font, "font-weight", "bold");
+    svg.heading(font, y, Svg.worstCase(plan), font);
     if (stuck > 0) {
       entry(1, true, true, "surviving nodes: " + stuck + " (they cannot reach consensus)");
       entry(2, false, true, "crashed nodes with a surviving neighbour: " + (read - stuck));
@@ -283,13 +242,13 @@ final class Circle implements Drawing {
           "crashed nodes with no surviving neighbour: "
               + (n - read)
               + " (at least half of all nodes)");
-      line(4, Svg.SURVIVOR, "", "link from a surviving node to a neighbour");
+      line(4, Svg.SURVIVOR, "none", "link from a surviving node to a neighbour");
     }
     int hidden = 0;
     for (int i = 0; i < edges.size(); i++) {
       hidden += survivor[edges.from(i)] || survivor[edges.to(i)] ? 0 : 1;
     }
-    line(5, LINK, "", drawsAll() ? "other link" : "other links (not drawn): " + hidden);
+    line(5, LINK, "none", drawsAll() ? "other link" : "other links (not drawn): " + hidden);
     if (reinforcement != null) {
       int crashes = reinforcement.tolerance();
       String more =
@@ -301,21 +260,14 @@ final class Circle implements Drawing {
   private void entry(int row, boolean square, boolean filled, String text) {
     double y = 2 * center + font * (1 + 1.7 * row);
     mark(2.5 * font, y - 0.35 * font, 0.45 * font, square, filled);
-    svg.text("text", text, "x", 4.5 * font, "y", y, "font-size", font);
+    svg.textAt(4.5 * font, y, text, "font-size", font);
   }
 
   private void line(int row, String colour, String dashes, String text) {
     double y = 2 * center + font * (1 + 1.7 * row);
+    String path = Svg.format("M%.1f %.1fh%.1f", font, y - 0.35 * font, 3 * font);
     svg.empty(
-        "path",
-        "d",
-        Svg.format("M%.1f %.1fh%.1f", font, y - 0.35 * font, 3 * font),
-        "stroke",
-        colour,
-        "stroke-width",
-        font / 5,
-        "stroke-dasharray",
-        dashes.isEmpty() ? "none" : dashes);
-    svg.text("text", text, "x", 4.5 * font, "y", y, "font-size", font);
+        "path", "d", path, "stroke", colour, "stroke-width", font / 5, "stroke-dasharray", dashes);
+    svg.textAt(4.5 * font, y, text, "font-size", font);
   }
 }

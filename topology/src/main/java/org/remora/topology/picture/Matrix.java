@@ -102,13 +102,13 @@ final class Matrix implements Drawing {
 
   @Override
   public void draw() {
-    svg.text("text", heading, "x", font, "y", font, "font-size", font, "font-weight", "bold");
+    svg.heading(font, font, heading, font);
     cells();
     int largest = Arrays.stream(kinds).mapToInt(row -> Arrays.stream(row).sum()).max().orElse(1);
     svg.begin("g", "font-size", labelFont);
     for (int row = 0; row < names.size(); row++) {
       double middle = (row + 0.5) * cell + 0.35 * labelFont;
-      svg.text("text", names.get(row), "x", left - 5, "y", top + middle, "text-anchor", "end");
+      svg.textAt(left - 5, top + middle, names.get(row), "text-anchor", "end");
       svg.text(
           "text",
           names.get(row),
@@ -122,8 +122,7 @@ final class Matrix implements Drawing {
       }
     }
     svg.end();
-    svg.text(
-        "text", "worst known case", "x", left + side + font, "y", top - 5, "font-size", 0.9 * font);
+    svg.textAt(left + side + font, top - 5, "worst known case", "font-size", 0.9 * font);
     legend();
   }
 
@@ -151,9 +150,7 @@ final class Matrix implements Drawing {
       }
       svg.empty("path", "fill", SHADES.get(shade), "d", path);
     }
-    svg.empty(
-        "rect", "x", left, "y", top, "width", side, "height", side, "fill", "none", "stroke",
-        "#444");
+    svg.rect(left, top, side, side, "fill", "none", "stroke", "#444");
     if (cell < Math.max(18, 11 * Svg.width(Integer.toString(most)) + 1)) {
       return;
     }
@@ -161,13 +158,10 @@ final class Matrix implements Drawing {
     for (int row = 0; row < links.length; row++) {
       for (int column = 0; column < links.length; column++) {
         int count = links[row][column];
-        svg.text(
-            "text",
-            Integer.toString(count),
-            "x",
+        svg.textAt(
             left + (column + 0.5) * cell,
-            "y",
             top + (row + 0.5) * cell + 4,
+            Integer.toString(count),
             "fill",
             count > 0 && shade(count) > 2 ? "#fff" : "#000");
       }
@@ -194,17 +188,7 @@ final class Matrix implements Drawing {
           svg.key(
               x, line(1.2), font, SHADES.get(shade(low)), low + (high == low ? "" : "–" + high));
     }
-    svg.text(
-        "text",
-        Svg.worstCase(plan),
-        "x",
-        font,
-        "y",
-        line(3),
-        "font-size",
-        font,
-        "font-weight",
-        "bold");
+    svg.heading(font, line(3), Svg.worstCase(plan), font);
     List<String> meanings =
         List.of(
             "surviving nodes: %d (they cannot reach consensus)",
@@ -238,19 +222,10 @@ final class Matrix implements Drawing {
     for (PlanDiff.Link link : more.links()) {
       int a = rowOf[plan.labels().indexOf(link.a())];
       int b = rowOf[plan.labels().indexOf(link.b())];
-      svg.empty(
-          "path",
-          "fill",
-          "none",
-          "stroke",
-          Svg.ADDED,
-          "stroke-width",
-          3,
-          "d",
-          square(a, b) + square(b, a));
+      svg.outline(Svg.ADDED, 3, square(a, b) + square(b, a));
       if (named++ < LINKS_NAMED_MAX) {
         String text = Svg.shortened(link.a()) + " – " + Svg.shortened(link.b());
-        svg.text("text", text, "x", 2.4 * font, "y", line(7.5 + named), "font-size", font);
+        svg.textAt(2.4 * font, line(7.5 + named), text, "font-size", font);
       }
     }
   }

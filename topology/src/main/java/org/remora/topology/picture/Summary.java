@@ -94,14 +94,14 @@ public final class Summary {
     double y = 0.3 * LINE;
     for (String headline : headlines) {
       y += LINE;
-      svg.text("text", headline, "x", FONT, "y", y, "font-size", 15, "font-weight", "bold");
+      svg.heading(FONT, y, headline, 15);
     }
     y += 0.3 * LINE;
     double unit = (WIDTH - FONT - BAR_X) / n;
     for (LossReport.Row row : rows) {
       y += LINE;
       double font = Math.min(FONT, (BAR_X - 2 * FONT) / (0.9 * Svg.width(row.text())));
-      svg.text("text", row.text(), "x", FONT, "y", y, "font-size", font);
+      svg.textAt(FONT, y, row.text(), "font-size", font);
       svg.box(BAR_X, y - 11, n * unit, FONT, "#fff");
       svg.box(BAR_X, y - 11, (row.machines() + row.crashes().tolerance()) * unit, FONT, CRASHED);
       svg.box(BAR_X, y - 11, row.machines() * unit, FONT, LOST);

@@ -74,6 +74,14 @@ final class Svg {
   void begin(String name, Object... attributes) {
     try {
       xml.writeStartElement(name);
+    } catch (XMLStreamException e) {
+      throw failed(e);
+    }
+    add(attributes);
+  }
+
+  private void add(Object... attributes) {
+    try {
       for (int i = 0; i < attributes.length; i += 2) {
         Object value = attributes[i + 1];
         xml.writeAttribute(
@@ -107,30 +115,39 @@ final class Svg {
     end(content);
   }
 
+  /** A text that begins at x, on the base line y, with further attributes. */
+  void textAt(double x, double y, String content, Object... more) {
+    begin("text", "x", x, "y", y);
+    add(more);
+    end(content);
+  }
+
+  /** A text in bold. */
+  void heading(double x, double y, String content, Number font) {
+    textAt(x, y, content, "font-size", font, "font-weight", "bold");
+  }
+
+  /** A rectangle with further attributes. */
+  void rect(double x, double y, double width, double height, Object... more) {
+    begin("rect", "x", x, "y", y, "width", width, "height", height);
+    add(more);
+    end();
+  }
+
+  /** A path that is not filled. */
+  void outline(String colour, Number width, String path) {
+    empty("path", "fill", "none", "stroke", colour, "stroke-width", width, "d", path);
+  }
+
   /** A filled rectangle with a thin border. */
   void box(double x, double y, double width, double height, String fill) {
-    empty(
-        "rect",
-        "x",
-        x,
-        "y",
-        y,
-        "width",
-        width,
-        "height",
-        height,
-        "fill",
-        fill,
-        "stroke",
-        "#444",
-        "stroke-width",
-        0.5);
+    rect(x, y, width, height, "fill", fill, "stroke", "#444", "stroke-width", 0.5);
   }
 
   /** An entry of a legend, on the base line y; returns where the next one may begin. */
   double key(double x, double y, double font, String fill, String meaning) {
     box(x, y - 0.85 * font, font, font, fill);
-    text("text", meaning, "x", x + 1.4 * font, "y", y, "font-size", font);
+    textAt(x + 1.4 * font, y, meaning, "font-size", font);
     return x + font * (2 + 0.9 * width(meaning));
   }
 
