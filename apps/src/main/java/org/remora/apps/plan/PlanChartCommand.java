@@ -13,7 +13,6 @@ import org.remora.apps.common.ChartText;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
-import org.remora.apps.common.Version;
 import org.remora.topology.LossReport;
 import org.remora.topology.Plan;
 import org.remora.topology.PlanRequest;
@@ -34,10 +33,6 @@ import picocli.CommandLine.Spec;
     description =
         "Makes a plan for each of several degrees (links per node). Draws how many crashes"
             + " consensus is proved to survive with each plan, and how many are known to stop it.",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
-    sortOptions = false,
-    usageHelpWidth = 100,
     footer = {"", "Examples:", "  remora plan chart --nodes 1000 --chart tolerance.svg"})
 final class PlanChartCommand extends PlanTask {
   @Spec private CommandSpec spec;

@@ -1,13 +1,10 @@
 package org.remora.apps.plan;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.ExitCode;
-import org.remora.apps.common.Version;
 import org.remora.topology.BadGraphException;
 import org.remora.topology.GraphFiles;
 import org.remora.topology.Network;
@@ -31,10 +28,6 @@ import picocli.CommandLine.Option;
           + " these links. Such a proof is called a certificate.",
       "With --graph, audits an existing graph. With --network, plans for the hosts of a network."
     },
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
-    sortOptions = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Exit code: 0 if a plan is made; 1 if the plan is not proved to survive as many crashes as",
@@ -244,9 +237,8 @@ public final class PlanCommand extends PlanTask {
         request = evenSpread ? request.withEvenSpread() : request;
       }
       List<Integer> budgets = file.budgets(request.degree());
-      Set<Integer> distinct = new HashSet<>(budgets);
-      if (distinct.size() > 1 || !distinct.contains(request.degree())) {
-        request = request.withBudgets(new ArrayList<>(budgets));
+      if (!Set.copyOf(budgets).equals(Set.of(request.degree()))) {
+        request = request.withBudgets(budgets);
       }
     }
     output.check(labels.size(), request.zones());

@@ -7,7 +7,6 @@ import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
-import org.remora.apps.common.Version;
 import org.remora.group.GroupException;
 import org.remora.group.sparse.Deployment;
 import org.remora.group.sparse.SparseCluster;
@@ -25,10 +24,6 @@ import picocli.CommandLine.Spec;
       "For plan.json the files are plan.addresses.csv and plan.key. Copy all three to every node."
           + " The addresses may be edited. An existing key is kept."
     },
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
-    sortOptions = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Examples:",

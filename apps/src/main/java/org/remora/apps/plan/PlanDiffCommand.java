@@ -1,14 +1,11 @@
 package org.remora.apps.plan;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.ExitCode;
-import org.remora.apps.common.Version;
 import org.remora.topology.GraphFiles;
 import org.remora.topology.PlanDiff;
 import picocli.CommandLine.Command;
@@ -24,10 +21,6 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "diff",
     description = "Lists what to add and what to remove to get from one graph file to another.",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
-    sortOptions = false,
-    usageHelpWidth = 100,
     footer = {"", "Examples:", "  remora plan diff plan.json larger.json"})
 final class PlanDiffCommand extends PlanTask {
   @Spec private CommandSpec spec;
@@ -61,11 +54,11 @@ final class PlanDiffCommand extends PlanTask {
       out.println(
           JsonText.object(
               generator -> {
-                texts(generator, "nodesAdded", diff.nodesAdded());
-                texts(generator, "nodesRemoved", diff.nodesRemoved());
-                links(generator, "linksAdded", diff.linksAdded());
-                links(generator, "linksRemoved", diff.linksRemoved());
-                texts(generator, "notes", notes);
+                PlanText.writeTexts(generator, "nodesAdded", diff.nodesAdded());
+                PlanText.writeTexts(generator, "nodesRemoved", diff.nodesRemoved());
+                PlanText.writeLinks(generator, "linksAdded", diff.linksAdded());
+                PlanText.writeLinks(generator, "linksRemoved", diff.linksRemoved());
+                PlanText.writeTexts(generator, "notes", notes);
               }));
     } else {
       diff.nodesRemoved().forEach(node -> out.println("- node " + node));
@@ -75,26 +68,5 @@ final class PlanDiffCommand extends PlanTask {
     }
     out.flush();
     return ExitCode.HOLDS;
-  }
-
-  private static void texts(JsonGenerator generator, String name, List<String> texts)
-      throws IOException {
-    generator.writeArrayFieldStart(name);
-    for (String text : texts) {
-      generator.writeString(text);
-    }
-    generator.writeEndArray();
-  }
-
-  private static void links(JsonGenerator generator, String name, List<PlanDiff.Link> links)
-      throws IOException {
-    generator.writeArrayFieldStart(name);
-    for (PlanDiff.Link link : links) {
-      generator.writeStartArray();
-      generator.writeString(link.a());
-      generator.writeString(link.b());
-      generator.writeEndArray();
-    }
-    generator.writeEndArray();
   }
 }

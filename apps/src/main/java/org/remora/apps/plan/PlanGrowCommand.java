@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.ExitCode;
-import org.remora.apps.common.Version;
 import org.remora.topology.BadGraphException;
 import org.remora.topology.GraphFiles;
 import org.remora.topology.Plan;
@@ -27,10 +26,6 @@ import picocli.CommandLine.Parameters;
     description =
         "Adds nodes to a JSON plan. Changes only a few links. If the proof of the plan's crash"
             + " tolerance relies on the links being random, that proof stays valid.",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
-    sortOptions = false,
-    usageHelpWidth = 100,
     footer = {"", "Examples:", "  remora plan grow plan.json --add n1001 --output larger.json"})
 final class PlanGrowCommand extends PlanTask {
   @Mixin private PlanOutput output;

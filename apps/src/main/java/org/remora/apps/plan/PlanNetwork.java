@@ -6,7 +6,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.OutputFile;
@@ -194,16 +193,12 @@ final class PlanNetwork implements PlanText.Extra {
     StringBuilder text = new StringBuilder();
     text.append("key-file: group.key # openssl rand -hex 32 > group.key\nmemories:\n");
     for (String host : members.hosts()) {
-      text.append(String.format(Locale.ROOT, "  - listen: %s\n", at(host, MEMORY_PORT)));
+      text.append("  - listen: ").append(at(host, MEMORY_PORT)).append('\n');
     }
     text.append("replicas:\n");
     for (String host : members.hosts()) {
-      text.append(
-          String.format(
-              Locale.ROOT,
-              "  - listen: %s\n    clients: %s\n",
-              at(host, REPLICA_PORT),
-              at(host, CLIENT_PORT)));
+      text.append("  - listen: ").append(at(host, REPLICA_PORT)).append('\n');
+      text.append("    clients: ").append(at(host, CLIENT_PORT)).append('\n');
     }
     return text.toString();
   }

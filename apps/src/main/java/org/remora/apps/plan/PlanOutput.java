@@ -232,11 +232,7 @@ final class PlanOutput {
                   extra.write(generator);
                 }
                 generator.writeNumberField("seconds", seconds);
-                generator.writeArrayFieldStart("notes");
-                for (String note : notes) {
-                  generator.writeString(note);
-                }
-                generator.writeEndArray();
+                PlanText.writeTexts(generator, "notes", notes);
               }));
     } else {
       if (extra != null) {

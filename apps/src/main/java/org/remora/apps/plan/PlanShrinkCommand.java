@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.remora.apps.common.ExitCode;
-import org.remora.apps.common.Version;
 import org.remora.topology.BadGraphException;
 import org.remora.topology.GraphFiles;
 import org.remora.topology.Plan;
@@ -28,10 +27,6 @@ import picocli.CommandLine.Parameters;
     description =
         "Takes nodes out of a JSON plan. Changes only a few links. Random links stay random, so a"
             + " proof of crash tolerance that assumes random links stays valid.",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
-    sortOptions = false,
-    usageHelpWidth = 100,
     footer = {"", "Examples:", "  remora plan shrink plan.json --remove 7 --output smaller.json"})
 final class PlanShrinkCommand extends PlanTask {
   @Mixin private PlanOutput output;

@@ -6,7 +6,9 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.text.JsonText;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.topology.Certificate;
 import org.remora.topology.LossReport;
@@ -303,15 +305,17 @@ final class PlanText {
     json.writeNumberField("tolerance", reinforcement.tolerance());
     json.writeStringField("certifiedBy", reinforcement.certifiedBy().text());
     json.writeBooleanField("fewest", reinforcement.fewest());
-    json.writeArrayFieldStart("links");
-    for (PlanDiff.Link link : reinforcement.links()) {
-      json.writeStartArray();
-      json.writeString(link.a());
-      json.writeString(link.b());
-      json.writeEndArray();
+    writeLinks(json, "links", reinforcement.links());
+    json.writeEndObject();
+  }
+
+  static void writeLinks(JsonGenerator json, String name, List<PlanDiff.Link> links)
+      throws IOException {
+    json.writeArrayFieldStart(name);
+    for (PlanDiff.Link link : links) {
+      json.writeArray(new String[] {link.a(), link.b()}, 0, 2);
     }
     json.writeEndArray();
-    json.writeEndObject();
   }
 
   static void writeOutages(JsonGenerator json, String name, OutageReport outages)
@@ -326,11 +330,7 @@ final class PlanText {
   }
 
   static void writeTexts(JsonGenerator json, String name, List<String> texts) throws IOException {
-    json.writeArrayFieldStart(name);
-    for (String text : texts) {
-      json.writeString(text);
-    }
-    json.writeEndArray();
+    JsonText.write(Map.of(name, texts), json);
   }
 
   private static String chance(Plan plan, Certificate.Kind kind) {

@@ -3,12 +3,10 @@ package org.remora.apps.plan;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.Terminal;
-import org.remora.apps.common.Version;
 import org.remora.topology.BadGraphException;
 import org.remora.topology.Effort;
 import org.remora.topology.ExactTolerance;
@@ -35,10 +33,6 @@ import picocli.CommandLine.Spec;
       "Recomputes every claim of a JSON plan from its edges alone.",
       "Exits with 1 if any claim cannot be confirmed."
     },
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
-    sortOptions = false,
-    usageHelpWidth = 100,
     footer = {"", "Examples:", "  remora plan verify plan.json"})
 final class PlanVerifyCommand extends PlanTask {
   @Spec private CommandSpec spec;
@@ -90,25 +84,20 @@ final class PlanVerifyCommand extends PlanTask {
       out.println(object(plan, checks, confirmed, more, seconds));
     } else {
       for (PlanVerifier.Check check : checks) {
-        out.println(
-            (check.confirmed() ? "confirmed  " : "REFUTED    ")
-                + check.claim()
-                + " ("
-                + check.finding()
-                + ")");
+        String verdict = check.confirmed() ? "confirmed" : "REFUTED";
+        PlanText.line(out, "%-10s %s (%s)", verdict, check.claim(), check.finding());
       }
       if (more != null) {
         PlanText.printLosses(out, plan, more);
       }
       PlanText.printNotes(out, plan);
-      out.println(
-          String.format(
-              Locale.ROOT,
-              confirmed
-                  ? "all %d claims confirmed, %.2f seconds"
-                  : "at least one of %d claims could not be confirmed (took %.2f seconds)",
-              checks.size(),
-              seconds));
+      PlanText.line(
+          out,
+          confirmed
+              ? "all %d claims confirmed, %.2f seconds"
+              : "at least one of %d claims could not be confirmed (took %.2f seconds)",
+          checks.size(),
+          seconds);
     }
     out.flush();
     return confirmed ? ExitCode.HOLDS : ExitCode.FAILS;
