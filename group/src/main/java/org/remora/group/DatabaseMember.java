@@ -1,18 +1,13 @@
 package org.remora.group;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
-import org.remora.group.config.Ownership;
 import org.remora.group.database.DatabaseMachine;
-import org.remora.memory.Archive;
-import org.remora.memory.disk.FileArchive;
 
 /**
  * A running member of a {@link DatabaseService}. It takes commands and queries as {@link
@@ -62,29 +57,6 @@ public final class DatabaseMember<D extends Database> extends Member implements 
 
   private DatabaseMachine machine() {
     return machine(parts());
-  }
-
-  /** Opens the machine's database, if it has one. The store's lock keeps a second start away. */
-  static void open(StateMachine machine, Group group, Supplier<String> log, Archive store)
-      throws IOException {
-    DatabaseMachine stored = machine.feature(DatabaseMachine.class).orElse(null);
-    if (stored == null) {
-      return;
-    }
-    Runnable request = () -> {};
-    Path directory = null;
-    if (store instanceof FileArchive files) {
-      directory = files.directory();
-      if (group.toleratesLies()) {
-        // A replay that passes a checkpoint needs its state, which the database no longer has.
-        files.storeEachCheckpoint();
-      } else {
-        request = files::requestSnapshot;
-      }
-    }
-    stored.open(
-        new DatabaseMachine.Place(
-            Ownership.firstNameOf(group), log, group.toleratesLies(), store, directory, request));
   }
 
   /** For a test group, after the member has ended. */

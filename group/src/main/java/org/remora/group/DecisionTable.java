@@ -170,7 +170,7 @@ public final class DecisionTable implements Electorate {
       }
       if (sender.kind() == Origin.Kind.REPLICA) {
         entry.votes |= 1 << sender.number();
-        if (!new Voters(ProcessSet.all(replicas)).includeCorrect(Integer.bitCount(entry.votes))) {
+        if (!Voters.of(ProcessSet.all(replicas)).includeCorrect(Integer.bitCount(entry.votes))) {
           return false;
         }
       }

@@ -9,11 +9,8 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogSettings;
-import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
-import org.remora.group.config.MachineList;
 import org.remora.group.config.Starts;
-import org.remora.group.config.Successions;
 import org.remora.group.config.Transport;
 import org.remora.group.config.Trust;
 import org.remora.memory.Host;
@@ -65,12 +62,7 @@ public interface Group {
    * @throws GroupException if the text is damaged, or of another group
    */
   default Group withMachines(String text) {
-    try {
-      GroupFile file = GroupFile.of(this);
-      return toleratesLies() ? Successions.with(file, text) : file.with(MachineList.parse(text));
-    } catch (IllegalArgumentException e) {
-      throw new GroupException(String.valueOf(e.getMessage()));
-    }
+    return GroupFile.of(this).withMachines(text);
   }
 
   /** The numbers of the replicas that were removed. The lists keep their last addresses. */
@@ -247,7 +239,7 @@ public interface Group {
 
   /** How many memories may lie: the setting {@code lying-memories}. With 0, all are trusted. */
   default int lyingMemories() {
-    return toleratesLies() ? ByzantineGroup.of(this).log().lyingMemories() : 0;
+    return GroupFile.of(this).lyingMemories();
   }
 
   /**

@@ -8,44 +8,25 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.log.LogEndedException;
 import org.remora.crash.log.ClosedReplicaException;
-import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.StateMachine;
-import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.Replacement;
-import org.remora.group.service.RequestGates;
 import org.remora.group.spi.HostProvider;
 import org.remora.log.internal.LogEnd;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.platform.Platform;
 
-/**
- * A member that a host runs, with its admin port. Each change of a Byzantine group's machines ends
- * the log, and the host starts new parts in the successor. Requests wait for those.
- */
-final class HostedLifetime implements Lifetime, HostProvider.Listener {
-  /** As many as the logs hold commands that wait for room. */
-  private static final int WAITING_MAX = 65_536;
-
-  /** The terms of each log begin at 1. This keeps a leader's task from seeing them fall. */
-  private static final int TERM_BITS = 40;
+/** A member that a host runs, with its admin port. */
+sealed class HostedLifetime implements Lifetime, HostProvider.Listener permits SuccessiveLifetime {
 
   private final Supplier<StateMachine> machines;
-  private final boolean hasSuccessors;
-  private final Platform platform = Platform.current();
-  private final AtomicInteger waiting = new AtomicInteger();
+  final Platform platform = Platform.current();
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
   /** Guarded by this object, so that each task runs once in each log. */
@@ -60,7 +41,7 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
   private volatile @Nullable Thread hostThread;
 
   /** The member in one log. */
-  private static final class Run {
+  static final class Run {
     final MemberParts parts;
 
     /** Fails if the host ends first. */
@@ -86,35 +67,28 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
     }
   }
 
-  private HostedLifetime(Supplier<StateMachine> machines, boolean hasSuccessors) {
+  /** {@code machines} gives the state machine for each log. */
+  HostedLifetime(Supplier<StateMachine> machines) {
     this.machines = machines;
-    this.hasSuccessors = hasSuccessors;
   }
 
   /**
    * Starts the member, and waits until it has a log.
    *
-   * @param machines gives the state machine for each log
    * @param shared outlives the logs, and is closed after the last one
    */
-  static Lifetime start(
-      HostProvider provider,
-      MemberStarter starter,
-      Supplier<StateMachine> machines,
-      AutoCloseable shared)
+  void start(HostProvider provider, MemberStarter starter, AutoCloseable shared)
       throws IOException {
-    HostedLifetime member = new HostedLifetime(machines, starter.group().toleratesLies());
-    HostProvider.Host host = provider.start(starter, member);
-    member.host = host;
-    var unused = host.ended().whenComplete((none, why) -> member.end(host, shared));
+    HostProvider.Host started = provider.start(starter, this);
+    host = started;
+    var unused = started.ended().whenComplete((none, why) -> end(started, shared));
     try {
-      member.platform.get(member.first);
-      return member;
+      platform.get(first);
     } catch (ExecutionException e) {
-      throw new IOException(member.failure().orElse("the member has stopped before it began"), e);
+      throw new IOException(failure().orElse("the member has stopped before it began"), e);
     } catch (InterruptedException e) {
-      host.stop(false);
-      member.awaitEnd();
+      started.stop(false);
+      awaitEnd();
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while the member waited for its group");
     }
@@ -176,60 +150,13 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
 
   // ---- The application's calls.
 
-  private Run newest() {
+  Run newest() {
     return Objects.requireNonNull(newest);
   }
 
   @Override
   public MemberParts parts() {
     return newest().parts;
-  }
-
-  @Override
-  public <T> CompletableFuture<T> command(Function<MemberParts, CompletableFuture<T>> send) {
-    // Any other command may be in the final state, and would take effect twice.
-    return send(
-        newest(),
-        send,
-        cause ->
-            cause instanceof RequestGates.NotSentException || cause instanceof LogEndedException);
-  }
-
-  @Override
-  public <T extends @Nullable Object> CompletableFuture<T> query(
-      Function<MemberParts, CompletableFuture<T>> send) {
-    return send(newest(), send, cause -> true);
-  }
-
-  private <T extends @Nullable Object> CompletableFuture<T> send(
-      Run run,
-      Function<MemberParts, CompletableFuture<T>> send,
-      Predicate<@Nullable Throwable> mayRepeatAfter) {
-    if (!hasSuccessors) {
-      return send.apply(run.parts);
-    }
-    if (run.isStopping) {
-      return successor(run).thenCompose(next -> send(next, send, mayRepeatAfter));
-    }
-    return send.apply(run.parts)
-        .exceptionallyCompose(
-            thrown -> {
-              Throwable why = thrown instanceof CompletionException ? thrown.getCause() : thrown;
-              return why instanceof ClosedReplicaException
-                      && mayRepeatAfter.test(why.getCause())
-                      && run.isOver()
-                  ? successor(run).thenCompose(next -> send(next, send, mayRepeatAfter))
-                  : CompletableFuture.failedFuture(thrown);
-            });
-  }
-
-  private CompletableFuture<Run> successor(Run run) {
-    if (waiting.incrementAndGet() > WAITING_MAX) {
-      waiting.decrementAndGet();
-      return CompletableFuture.failedFuture(
-          new OverloadedException(WAITING_MAX + " requests wait for the group's new machines"));
-    }
-    return run.next.whenComplete((next, thrown) -> waiting.decrementAndGet());
   }
 
   @Override
@@ -249,39 +176,14 @@ final class HostedLifetime implements Lifetime, HostProvider.Listener {
     lead(parts(), alone);
   }
 
-  private void lead(MemberParts parts, LeaderTask task) {
-    long earlierLogs = hasSuccessors ? ByzantineGroup.of(parts.group).log().number() : 0;
-    parts.whileLeading(term -> task.run((earlierLogs << TERM_BITS) + term));
+  /** Runs a task whenever the member leads in one log. */
+  void lead(MemberParts parts, LeaderTask task) {
+    parts.whileLeading(task);
   }
 
   @Override
   public void awaitReady(Duration timeout) throws InterruptedException, TimeoutException {
-    long start = platform.nanoTime();
-    Run run = newest();
-    for (Duration left = timeout; ; left = left(timeout, start)) {
-      try {
-        run.parts.awaitReady(left);
-        return;
-      } catch (ClosedReplicaException closed) {
-        if (!hasSuccessors) {
-          throw closed;
-        }
-      }
-      try {
-        run =
-            run.next.get(TimeUnit.NANOSECONDS.convert(left(timeout, start)), TimeUnit.NANOSECONDS);
-      } catch (ExecutionException e) {
-        throw new ClosedReplicaException(failure().orElse("the member is closed"));
-      } catch (TimeoutException e) {
-        throw new TimeoutException(
-            "replica %d is not ready after %d ms: it waits for the group's new machines"
-                .formatted(run.parts.log.process(), timeout.toMillis()));
-      }
-    }
-  }
-
-  private Duration left(Duration timeout, long start) {
-    return timeout.minusNanos(platform.nanoTime() - start);
+    parts().awaitReady(timeout);
   }
 
   @Override

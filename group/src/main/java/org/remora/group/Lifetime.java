@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a {@link Member} runs on, from its start to its end: the {@link MemberParts} of one log, or
- * those of a log and its successors ({@link HostedLifetime}). Thread-safe.
+ * those of a log and its successors ({@link SuccessiveLifetime}). Thread-safe.
  */
 interface Lifetime {
   /** The parts of the newest log that has started. */

@@ -49,6 +49,7 @@ final class LimitVoter {
   private final StateLimit limit;
   private final long heap;
   private final VoteSender sender;
+  private final Duties duties;
 
   /** The largest state that this heap holds safely. */
   private final long room;
@@ -63,6 +64,7 @@ final class LimitVoter {
     this.limit = limit;
     this.heap = heap;
     sender = new VoteSender(member.node, member.log, thrown -> {});
+    duties = member.log instanceof Replica replica ? new CrashDuties(replica) : this::voteIfReplica;
     DatabaseMachine database = member.machine.feature(DatabaseMachine.class).orElse(null);
     int shares = member.keeper == null ? SHARES : TYPED_SHARES;
     room =
@@ -74,11 +76,8 @@ final class LimitVoter {
     } else if (setting.isOn() && database == null) {
       // Among liars a small heap looks like a lie, so the floor is the whole room.
       wanted = new Vote(room, room, heap);
-    } else if (member.keeper != null && member.log instanceof Replica) {
-      // The heap bounds the results that the crash log keeps, also without a limit.
-      wanted = new Vote(StateLimit.NONE, StateLimit.NONE, heap);
     } else {
-      wanted = Vote.ABSENT;
+      wanted = duties.withoutLimit();
     }
     if (setting.bytes() > 0 && database != null && !database.hasSize()) {
       warnOfSetting(member, "its database reports no size. Implement Database.bytes");
@@ -99,10 +98,7 @@ final class LimitVoter {
       member.node.execute(keeper::check);
       return;
     }
-    if (member.log instanceof Replica replica) {
-      // A typed service needs the rest of its heap for its state and for snapshots.
-      replica.limitRingBytes(Math.max(1, heap / (2 * RING_DIVISOR)));
-    }
+    keeper.duties.beginTypedService();
     var unused = member.keeper.limited().thenRun(() -> member.node.execute(keeper::check));
   }
 
@@ -114,38 +110,14 @@ final class LimitVoter {
     if (member.resources.isClosing()) {
       return;
     }
-    if (member.log instanceof Replica replica) {
-      if (member.keeper == null) {
-        limitRing(replica);
-      }
-      if (!wanted.equals(Vote.ABSENT) || !limit.votes().isEmpty()) {
-        // The future fails only if the replica has stopped.
-        var unused = replica.members().thenAccept(now -> voteAmong(now.replicas()));
-      }
-    } else if (member.log.origin().kind() == Origin.Kind.REPLICA) {
-      vote(member.log.process(), wanted);
-    }
+    duties.update();
     report();
     member.node.clock().after(PERIOD_NANOS, this::check);
   }
 
-  /** Refused commands pass through the ring too, so the limit alone would not protect the heaps. */
-  private void limitRing(Replica replica) {
-    long smallest = wanted.equals(Vote.ABSENT) ? Long.MAX_VALUE : heap;
-    for (Vote vote : limit.votes().values()) {
-      smallest = Math.min(smallest, vote.heap());
-    }
-    replica.limitRingBytes(Math.max(1, smallest / RING_DIVISOR));
-  }
-
-  /** Also withdraws the votes of removed replicas. One that is added again votes again. */
-  private void voteAmong(ProcessSet members) {
-    if (members.contains(member.log.process())) {
+  private void voteIfReplica() {
+    if (member.log.origin().kind() == Origin.Kind.REPLICA) {
       vote(member.log.process(), wanted);
-      limit.votes().keySet().stream()
-          .filter(voter -> !members.contains(voter))
-          .findFirst()
-          .ifPresent(removed -> vote(removed, Vote.ABSENT));
     }
   }
 
@@ -199,5 +171,72 @@ final class LimitVoter {
 
   private static String mib(long bytes) {
     return String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
+  }
+
+  /** The work that depends on the log. On the Byzantine log a replica only casts its own vote. */
+  private interface Duties {
+    /** The vote of a replica that wants no limit. */
+    default Vote withoutLimit() {
+      return Vote.ABSENT;
+    }
+
+    default void beginTypedService() {}
+
+    /** Runs once in each period. */
+    void update();
+  }
+
+  /** The crash log also bounds its ring and its results by the heaps, and its members change. */
+  private final class CrashDuties implements Duties {
+    private final Replica replica;
+
+    CrashDuties(Replica replica) {
+      this.replica = replica;
+    }
+
+    /** The heap bounds the results that the crash log keeps, also without a limit. */
+    @Override
+    public Vote withoutLimit() {
+      return member.keeper == null ? Vote.ABSENT : new Vote(StateLimit.NONE, StateLimit.NONE, heap);
+    }
+
+    /** A typed service needs the rest of its heap for its state and for snapshots. */
+    @Override
+    public void beginTypedService() {
+      replica.limitRingBytes(Math.max(1, heap / (2 * RING_DIVISOR)));
+    }
+
+    @Override
+    public void update() {
+      if (member.keeper == null) {
+        limitRing();
+      }
+      if (!wanted.equals(Vote.ABSENT) || !limit.votes().isEmpty()) {
+        // The future fails only if the replica has stopped.
+        var unused = replica.members().thenAccept(now -> voteAmong(now.replicas()));
+      }
+    }
+
+    /**
+     * Refused commands pass through the ring too, so the limit alone would not protect the heaps.
+     */
+    private void limitRing() {
+      long smallest = wanted.equals(Vote.ABSENT) ? Long.MAX_VALUE : heap;
+      for (Vote vote : limit.votes().values()) {
+        smallest = Math.min(smallest, vote.heap());
+      }
+      replica.limitRingBytes(Math.max(1, smallest / RING_DIVISOR));
+    }
+
+    /** Also withdraws the votes of removed replicas. One that is added again votes again. */
+    private void voteAmong(ProcessSet members) {
+      if (members.contains(member.log.process())) {
+        vote(member.log.process(), wanted);
+        limit.votes().keySet().stream()
+            .filter(voter -> !members.contains(voter))
+            .findFirst()
+            .ifPresent(removed -> vote(removed, Vote.ABSENT));
+      }
+    }
   }
 }

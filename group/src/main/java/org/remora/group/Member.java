@@ -70,9 +70,7 @@ public class Member implements AutoCloseable {
    *     has {@code open-admin: true}, or a {@code ServiceHost} runs this member
    */
   public final Machines machines() {
-    MemberParts parts = parts();
-    Machines machines =
-        parts.resources.machines == null ? parts.administered : parts.resources.machines;
+    Machines machines = parts().machines;
     if (machines == null) {
       throw new UnsupportedOperationException(
           "a Byzantine group changes its machines only if its replicas have admin ports: set 'open-admin: true', or run them in a ServiceHost");

@@ -53,8 +53,8 @@ final class MemberParts implements Lifetime {
   /** Null unless the state machine is that of a {@link Service}. */
   final @Nullable ServiceDriver keeper;
 
-  /** The machines of a Byzantine group; null unless a host runs this member. */
-  volatile @Nullable Machines administered;
+  /** Null in a Byzantine group, unless a host runs this member. */
+  volatile @Nullable Machines machines;
 
   /** Null at a learner. */
   volatile @Nullable RevocationExchange revocations;

@@ -22,12 +22,13 @@ import org.remora.crash.log.ReplicaMetrics;
 import org.remora.crash.log.ReplicaStarter;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.client.CrashReception;
 import org.remora.group.client.GuestRights;
 import org.remora.group.client.Reception;
+import org.remora.group.client.SignedReception;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.FoundingSigns;
 import org.remora.group.config.GroupFile;
-import org.remora.group.config.MachineList;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Ownership;
 import org.remora.group.config.Revocations;
@@ -329,7 +330,10 @@ public final class MemberStarter {
     }
     MemberStarter copy = in(group); // The host marks its starter, and this one may be used again.
     copy.backup = backup;
-    return HostedLifetime.start(provider, copy, next, shared);
+    HostedLifetime member =
+        group.toleratesLies() ? new SuccessiveLifetime(next) : new HostedLifetime(next);
+    member.start(provider, copy, shared);
+    return member;
   }
 
   private MemberParts startParts(StateMachine machine, AutoCloseable shared) throws IOException {
@@ -343,7 +347,7 @@ public final class MemberStarter {
     ByzantineGroup byzantine = group.byzantine();
     group.lossAtRestart(self).ifPresent(loss -> LOG.warn("replica {}: {}", self, loss));
     Revocations.besideStore(group, self).ifPresent(group.credentials().revocations()::load);
-    Resources held = new Resources(self);
+    Resources held = new Resources(self, "replica " + self);
     held.add(shared);
     DatabaseMachine stored = machine.feature(DatabaseMachine.class).orElse(null);
     if (stored != null) {
@@ -390,7 +394,7 @@ public final class MemberStarter {
     // The store comes first. Its lock refuses a second start of this member, before that one's
     // connections make the memories refuse the first.
     Archive archive = openStore(held);
-    DatabaseMember.open(machine, group, identity::name, archive);
+    openDatabase(machine, identity::name, archive);
     startMemory(held, archive);
     Node node = held.add(Starts.process(group, self, null, callerRuns, identity, archive));
     held.watch(() -> node.failure().map(Throwable::toString));
@@ -425,12 +429,18 @@ public final class MemberStarter {
     Replica replica =
         (forTests || held.platform.isSimulated() ? starter : starter.rehearseTakeovers()).start();
     MachineChanges changes = new MachineChanges(machineList, replica);
-    held.machines = changes;
     changes.shareMachineList();
     if (metrics != null) {
       metrics.observe(replica, ReplicaMetrics.PERIOD_NANOS);
     }
-    return serve(new MemberParts(group, node, replica, metrics, held, machine), null);
+    MemberParts member = new MemberParts(group, node, replica, metrics, held, machine);
+    member.machines = changes;
+    if (member.keeper != null) {
+      Reception reception = new CrashReception(node, replica, member.keeper, changes::machineList);
+      serve(member, CrashReception.CALL_BYTES_MAX, new GuestRights(group, self, reception::answer));
+    }
+    member.revocations = RevocationExchange.unsigned(group, node, held::offload);
+    return member;
   }
 
   private void loadMachineList() {
@@ -480,7 +490,7 @@ public final class MemberStarter {
     ByzantineGroup.Joiner joiner = liar == null ? byzantine.joiner() : liar.apply(group);
     var signer = byzantine.ofReplica(self);
     Archive archive = openStore(held); // first, as for the crash log
-    DatabaseMember.open(machine, group, () -> "", archive);
+    openDatabase(machine, () -> "", archive);
     startMemory(held, archive);
     Node node = held.add(Starts.process(group, self, signer, false, null, archive));
     held.watch(() -> node.failure().map(Throwable::toString));
@@ -489,8 +499,17 @@ public final class MemberStarter {
     Log log = joined.log();
     FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
     MemberParts member = new MemberParts(group, node, log, null, held, machine);
-    member.administered = machines == null ? null : machines.apply(group);
-    return serve(member, joined.answers());
+    member.machines = machines == null ? null : machines.apply(group);
+    Function<Value, CompletableFuture<Value>> answers = joined.answers();
+    if (member.keeper != null) {
+      answers = new SignedReception(group, node, log, member.keeper, answers)::answer;
+    }
+    serve(
+        member,
+        SignedReception.callBytesMax(group),
+        new GuestRights.Signed(group, self, machine, answers));
+    member.revocations = RevocationExchange.signed(group, node, held::offload);
+    return member;
   }
 
   /**
@@ -498,31 +517,12 @@ public final class MemberStarter {
    *
    * @param signed null on the crash log
    */
-  private MemberParts serve(
-      MemberParts member, @Nullable Function<Value, CompletableFuture<Value>> signed)
-      throws IOException {
-    MachineChanges changes = member.resources.machines;
-    Supplier<MachineList> machineList = changes == null ? group::machineList : changes::machineList;
-    Function<Value, CompletableFuture<Value>> answers =
-        member.keeper == null
-            ? signed
-            : new Reception(group, member.node, member.log, member.keeper, signed)
-                    .following(machineList)
-                ::answer;
-    SocketGuest.Port port =
-        answers == null
-            ? null
-            : Starts.serveGuests(
-                group,
-                member.node,
-                Reception.callBytesMax(group),
-                new GuestRights(group, self, member.machine, answers));
-    member.revocations = new RevocationExchange(group, member.node, member.resources::offload);
+  private void serve(MemberParts member, int callBytesMax, GuestRights answers) throws IOException {
+    SocketGuest.Port port = Starts.serveGuests(group, member.node, callBytesMax, answers);
     if (port != null) {
       member.resources.add(port);
       member.resources.watch(() -> port.failure().map(why -> "the port for learners: " + why));
     }
-    return member;
   }
 
   private Archive openStore(Resources held) throws IOException {
@@ -532,6 +532,29 @@ public final class MemberStarter {
       files.snapshotAfter(0);
     }
     return archive;
+  }
+
+  /** Opens the machine's database, if it has one. The store's lock keeps a second start away. */
+  private void openDatabase(StateMachine machine, Supplier<String> log, Archive store)
+      throws IOException {
+    DatabaseMachine stored = machine.feature(DatabaseMachine.class).orElse(null);
+    if (stored == null) {
+      return;
+    }
+    Runnable request = () -> {};
+    Path directory = null;
+    if (store instanceof FileArchive files) {
+      directory = files.directory();
+      if (group.toleratesLies()) {
+        // A replay that passes a checkpoint needs its state, which the database no longer has.
+        files.storeEachCheckpoint();
+      } else {
+        request = files::requestSnapshot;
+      }
+    }
+    stored.open(
+        new DatabaseMachine.Place(
+            Ownership.firstNameOf(group), log, group.toleratesLies(), store, directory, request));
   }
 
   private void startMemory(Resources held, Archive archive) throws IOException {

@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.IntStream;
 import org.remora.byzantine.log.SharedHistory;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.MachineList;
 import org.remora.group.member.LongestStore;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessSet;
@@ -51,17 +51,12 @@ public record OfflineBackup(long entry, boolean hasMore, int unread, List<String
    */
   public static OfflineBackup write(
       Group group, StateMachine machine, List<Path> stores, OutputStream out) throws IOException {
-    List<Path> named =
-        stores.isEmpty()
-            ? IntStream.rangeClosed(1, group.replicas().size())
-                .filter(number -> !group.toleratesLies() || !group.removed().contains(number))
-                .mapToObj(group::storeOf)
-                .filter(Objects::nonNull)
-                .toList()
-            : stores;
+    ProcessSet all = ProcessSet.all(group.replicas().size());
     if (!group.toleratesLies()) {
-      return LongestStore.write(group, machine, named, out);
+      List<Path> named = stores.isEmpty() ? storesOf(group, all) : stores;
+      return LongestStore.write(group, machine, named, out, MachineList.Rules.KEPT);
     }
+    List<Path> named = stores.isEmpty() ? storesOf(group, all.without(group.removed())) : stores;
     ByzantineGroup keys = ByzantineGroup.of(group);
     ProcessSet replicas = keys.log().replicas();
     SharedHistory history = new SharedHistory(keys.log(), keys.verifier());
@@ -91,6 +86,10 @@ public record OfflineBackup(long entry, boolean hasMore, int unread, List<String
     }
     StateFile.write(out, keys.log().region().name(), result.entry(), machine.capture());
     return report(result, used, replicas, notes);
+  }
+
+  private static List<Path> storesOf(Group group, ProcessSet replicas) {
+    return replicas.stream().mapToObj(group::storeOf).filter(Objects::nonNull).toList();
   }
 
   private record Read(Path store, boolean isIntact) {}

@@ -118,7 +118,7 @@ public final class StateLimit {
 
   /** As {@link #amongLiars(StateMachine, ProcessSet)}, for this limit alone. */
   public void amongLiars(ProcessSet replicas) {
-    voters = new Voters(replicas);
+    voters = Voters.of(replicas);
   }
 
   /**
@@ -188,12 +188,8 @@ public final class StateLimit {
             .map(Map.Entry::getValue)
             .toList();
     long least = valid.stream().mapToLong(Vote::bytes).min().orElse(NONE);
-    if (voters.mayLie()) {
-      least =
-          Math.max(least, voters.highestOfCorrect(valid.stream().map(Vote::floor)).orElse(NONE));
-    }
     heap = valid.stream().mapToLong(Vote::heap).min().orElse(0);
-    limit = Math.max(least, LimitSetting.BYTES_MIN);
+    limit = Math.max(voters.limit(least, valid.stream().map(Vote::floor)), LimitSetting.BYTES_MIN);
   }
 
   /** Returns the votes, followed by a snapshot or by its first part. */

@@ -18,6 +18,7 @@ import org.remora.crash.log.Configuration;
 import org.remora.crash.log.ReplicaListener;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.group.config.MachineList;
+import org.remora.group.member.MachineChanges;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.files.DurableFiles;
 import org.remora.sim.cluster.SimMachine;
@@ -93,7 +94,7 @@ final class Fleet {
         site.cluster
             .machine(host)
             .run(() -> (snapshots ? starter.forTests() : starter).start(Counter.SERVICE));
-    member.parts().resources.machines.mutate(rules);
+    ((MachineChanges) member.machines()).mutate(rules);
     return member;
   }
 
@@ -135,7 +136,7 @@ final class Fleet {
   /** Checks that a member still calls each memory that it counts. */
   void checkCalled(int number) {
     Member member = members.get(number);
-    ProcessSet removed = member.parts().resources.machines.machineList().removed();
+    ProcessSet removed = ((MachineChanges) member.machines()).machineList().removed();
     assertThat(configurations.get(number).memories().stream().filter(removed::contains))
         .as("removed memories that count")
         .isEmpty();

@@ -11,13 +11,16 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClientSessions;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.SessionEndedException;
+import org.remora.group.config.MachineList;
 import org.remora.group.service.RequestGates;
+import org.remora.group.service.ServiceDriver;
 import org.remora.log.LeadershipListener;
 import org.remora.log.Log;
 import org.remora.log.internal.Thrown;
@@ -30,7 +33,10 @@ import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.PortBudget;
 
 /** Puts the commands and queries of typed clients into the crash log. Thread-safe. */
-final class CrashReception {
+public final class CrashReception extends Reception {
+  /** The most bytes of a call. */
+  public static final int CALL_BYTES_MAX = 2 * Calls.REQUEST_BYTES_MAX;
+
   /** The memory for unanswered calls. Clients repeat theirs while the log makes no progress. */
   private static final long BYTES_MAX = Math.min(32 << 20, PortBudget.heapPart(8));
 
@@ -42,7 +48,7 @@ final class CrashReception {
 
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final Node node;
+  private final Supplier<MachineList> machineList;
   private final Platform platform = Platform.current();
   private final ClientSessions sessions;
   private final RequestGates gates;
@@ -54,9 +60,12 @@ final class CrashReception {
   private final Set<Long> reading = ConcurrentHashMap.newKeySet();
   private volatile boolean leads;
 
-  CrashReception(Node node, Log log, RequestGates gates) {
-    this.node = node;
-    this.gates = gates;
+  /** Prepares the answers of a member. Clients get each newer {@code machineList}. */
+  public CrashReception(
+      Node node, Log log, ServiceDriver keeper, Supplier<MachineList> machineList) {
+    super(node, keeper, 0);
+    this.machineList = machineList;
+    gates = keeper.requests;
     sessions = log.feature(ClientSessions.class).orElseThrow();
     log.watchLeadership(
         new LeadershipListener() {
@@ -72,19 +81,31 @@ final class CrashReception {
         });
   }
 
-  CompletableFuture<Value> serve(int kind, Value body) {
+  @Override
+  @Nullable Value movedSince(int number) {
+    MachineList newest = machineList.get();
+    return number < 0 && ~number < newest.version() ? Value.of(newest.text()) : null;
+  }
+
+  @Override
+  CompletableFuture<Value> answerOther(Value request) {
+    return noAnswer();
+  }
+
+  @Override
+  CompletableFuture<Value> serveInLog(int kind, Value body) {
     if (waitingBytes.get() > BYTES_MAX) {
-      return Reception.noAnswer();
+      return noAnswer();
     }
     try {
       return switch (kind) {
         case Calls.OPEN -> counted(OVERHEAD_BYTES, open(new ValueReader(body).takeLong()));
         case Calls.APPEND -> append(body);
         case Calls.READ -> counted(OVERHEAD_BYTES + body.length(), readOnce(body));
-        default -> Reception.noAnswer();
+        default -> noAnswer();
       };
     } catch (MalformedValueException | IllegalArgumentException garbage) {
-      return Reception.noAnswer();
+      return noAnswer();
     }
   }
 
@@ -110,7 +131,7 @@ final class CrashReception {
   private CompletableFuture<Value> readOnce(Value body) {
     long id = new ValueReader(body).takeLong();
     if (!reading.add(id)) {
-      return Reception.noAnswer();
+      return noAnswer();
     }
     long began = platform.nanoTime();
     return CompletableFuture.completedFuture(body.slice(Long.BYTES, body.length() - Long.BYTES))
@@ -151,7 +172,7 @@ final class CrashReception {
       commands.add(in.takeValue());
     }
     if (first < 1 || first > Long.MAX_VALUE / 2 || commands.isEmpty()) {
-      return Reception.noAnswer();
+      return noAnswer();
     }
     return counted(
         body.length() + (long) OVERHEAD_BYTES * commands.size(),

@@ -1,6 +1,7 @@
 package org.remora.group.client;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -8,6 +9,8 @@ import java.util.concurrent.TimeUnit;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.SessionEndedException;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.MachineList;
+import org.remora.group.config.Seat;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -35,6 +38,7 @@ final class CrashSession implements Session {
   private final Retries appends;
   private final ReadWindow reads;
   private final Queue<Pending> pending = new ArrayDeque<>();
+  private MachineList machineList;
   private int bytes;
   private boolean isCalling;
 
@@ -51,9 +55,25 @@ final class CrashSession implements Session {
 
   CrashSession(Node loop, GroupFile group) throws IOException {
     this.loop = loop;
-    replicas = new Replicas(loop, group, null, 0, 0);
+    machineList = group.machineList();
+    replicas = new Replicas(loop, group, null, ~machineList.version(), 0);
+    replicas.moved = this::follow;
     appends = new Retries(loop.clock(), this::replicas);
     reads = new ReadWindow(new Retries(loop.clock(), this::replicas));
+  }
+
+  private void follow(Value note, Runnable again) {
+    MachineList next = MachineList.parse(new String(note.toBytes(), StandardCharsets.UTF_8));
+    if (next.version() > machineList.version()) {
+      for (Seat seat : next.changed()) {
+        if (!machineList.changed().contains(seat)) {
+          replicas.relocate(seat);
+        }
+      }
+      machineList = next;
+      replicas.log = ~next.version();
+    }
+    again.run();
   }
 
   @Override

@@ -96,19 +96,21 @@ public final class Dispatcher implements AutoCloseable {
     this.schema = schema;
     loop = Starts.clientLoop();
     try {
-      session =
-          group.toleratesLies()
-              ? new SignedSession(loop, group, number, this::stop)
-              : new CrashSession(loop, group);
+      if (group.toleratesLies()) {
+        session = new SignedSession(loop, group, number, this::stop);
+        permits =
+            schema.usesContext()
+                ? new Permits(loop.clock(), session::replicas, this::passSoon)
+                : null;
+      } else {
+        session = new CrashSession(loop, group);
+        permits = null;
+      }
     } catch (IOException | RuntimeException e) {
       loop.close();
       throw e;
     }
     descriptions = new Retries(loop.clock(), session::replicas);
-    permits =
-        session instanceof SignedSession && schema.usesContext()
-            ? new Permits(loop.clock(), session::replicas, this::passSoon)
-            : null;
     newest = new NewestEvent(loop, session::replicas);
     loop.onEnd(why -> stop("the client has failed: " + why));
   }

@@ -3,7 +3,6 @@ package org.remora.group.client;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.Audit;
 import org.remora.group.config.Credentials;
@@ -14,23 +13,19 @@ import org.remora.socket.ClientIdentity;
 import org.remora.socket.ClientIdentity.Role;
 
 /** Lets through the calls of typed clients and learners that their roles permit. Thread-safe. */
-public final class GuestRights
+public sealed class GuestRights
     implements BiFunction<ClientIdentity, Value, CompletableFuture<Value>> {
   private final GroupFile group;
   private final int replica;
-  private final @Nullable SignedRights signed;
   private final Function<Value, CompletableFuture<Value>> answers;
 
   /** That of the token which all clients may share; empty under TLS. */
   private final String sharedId;
 
-  /** Guards the answers of a replica. */
+  /** Guards the answers of a replica of the crash log. */
   public GuestRights(
-      GroupFile group,
-      int replica,
-      StateMachine machine,
-      Function<Value, CompletableFuture<Value>> answers) {
-    signed = group.toleratesLies() ? new SignedRights(group, replica, machine) : null;
+      GroupFile group, int replica, Function<Value, CompletableFuture<Value>> answers) {
+
     this.group = group;
     this.replica = replica;
     this.answers = answers;
@@ -60,12 +55,36 @@ public final class GuestRights
         : client.role().includes(needed) ? "" : client + " lacks the role " + needed;
   }
 
-  private Role needs(ClientIdentity client, Value call) {
-    int kind = Calls.isCall(call) ? call.byteAt(Calls.MARK.length()) : Calls.SIGNED;
-    if (kind != Calls.SIGNED || signed == null) {
-      return kind == Calls.OPEN || kind == Calls.APPEND ? Role.WRITER : Role.READER;
+  Role needs(ClientIdentity client, Value call) {
+    int kind = kindOf(call);
+    return kind == Calls.OPEN || kind == Calls.APPEND ? Role.WRITER : Role.READER;
+  }
+
+  private static int kindOf(Value call) {
+    return Calls.isCall(call) ? call.byteAt(Calls.MARK.length()) : Calls.SIGNED;
+  }
+
+  /** On the Byzantine log, the role for a signed request depends on its contents. */
+  public static final class Signed extends GuestRights {
+    private final SignedRights rights;
+
+    /** Guards the answers of a replica. */
+    public Signed(
+        GroupFile group,
+        int replica,
+        StateMachine machine,
+        Function<Value, CompletableFuture<Value>> answers) {
+      super(group, replica, answers);
+      rights = new SignedRights(group, replica, machine);
     }
-    int from = Calls.isCall(call) ? Calls.HEADER_BYTES : 0;
-    return signed.of(client, call.slice(from, call.length() - from)).role();
+
+    @Override
+    Role needs(ClientIdentity client, Value call) {
+      if (kindOf(call) != Calls.SIGNED) {
+        return super.needs(client, call);
+      }
+      int from = Calls.isCall(call) ? Calls.HEADER_BYTES : 0;
+      return rights.of(client, call.slice(from, call.length() - from)).role();
+    }
   }
 }

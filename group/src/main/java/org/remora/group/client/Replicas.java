@@ -1,16 +1,14 @@
 package org.remora.group.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.config.GroupFile;
-import org.remora.group.config.MachineList;
 import org.remora.group.config.Seat;
 import org.remora.group.config.Starts;
 import org.remora.memory.Node;
@@ -32,17 +30,16 @@ final class Replicas implements AutoCloseable {
 
   private final Node loop;
   private final SocketGuest guest;
-  private final int log;
 
-  /** Null on the Byzantine log. */
-  private @Nullable MachineList machineList;
+  /** The number of the log in each call; see {@link Calls#MOVED}. */
+  int log;
 
   private volatile List<String> troubles = List.of();
   private final Map<Integer, String> denials = new ConcurrentSkipListMap<>();
   private volatile boolean isClosed;
 
-  /** Gets the notes of a successor. They are not checked yet. */
-  Consumer<Value> moved = note -> {};
+  /** Gets the unchecked body of each {@link Calls#MOVED}, and a task that repeats its call. */
+  BiConsumer<Value, Runnable> moved = (note, again) -> {};
 
   Replicas(Node loop, GroupFile group, @Nullable Signer signer, int log, int liars)
       throws IOException {
@@ -51,7 +48,6 @@ final class Replicas implements AutoCloseable {
     count = group.replicas().size();
     needed = liars + 1;
     guest = Starts.guest(group, signer, false);
-    machineList = group.toleratesLies() ? null : group.machineList();
     guest.execute(this::noteTroubles);
     guest.onEnd(why -> loop.execute(() -> ended(why)));
   }
@@ -74,7 +70,7 @@ final class Replicas implements AutoCloseable {
 
   /** Calls a replica. {@code answer} gets the body later, or never. */
   void ask(int replica, int kind, Value body, Consumer<Value> answer) {
-    Value call = Calls.call(kind, machineList == null ? log : ~machineList.version(), body);
+    Value call = Calls.call(kind, log, body);
     Runnable again = () -> ask(replica, kind, body, answer);
     guest.execute(
         () ->
@@ -94,31 +90,23 @@ final class Replicas implements AutoCloseable {
     Value note = Calls.body(Calls.MOVED, bytes);
     if (body != null && !isClosed) {
       answer.accept(body);
-    } else if (note != null && !isClosed && machineList != null) {
-      follow(machineList, MachineList.parse(new String(note.toBytes(), UTF_8)));
-      again.run();
     } else if (note != null && !isClosed) {
-      moved.accept(note);
+      moved.accept(note, again);
     }
   }
 
-  private void follow(MachineList known, MachineList next) {
-    if (next.version() <= known.version()) {
-      return;
-    }
-    machineList = next;
-    for (Seat seat : next.changed()) {
-      // A client's file may lack some members. It can do without those after the gap.
-      if (seat.hasReplica() && !known.changed().contains(seat) && seat.number() <= count + 1) {
-        count = Math.max(count, seat.number());
-        guest.execute(
-            () -> {
-              guest.relocate(seat.number(), seat.at("learners"), null);
-              if (seat.isRemoved()) {
-                guest.disconnect(seat.number());
-              }
-            });
-      }
+  /** Calls the replica of a changed seat at its new address, or no longer. */
+  void relocate(Seat seat) {
+    // A client's file may lack some members. It can do without those after the gap.
+    if (seat.hasReplica() && seat.number() <= count + 1) {
+      count = Math.max(count, seat.number());
+      guest.execute(
+          () -> {
+            guest.relocate(seat.number(), seat.at("learners"), null);
+            if (seat.isRemoved()) {
+              guest.disconnect(seat.number());
+            }
+          });
     }
   }
 

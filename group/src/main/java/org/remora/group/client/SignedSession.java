@@ -53,7 +53,7 @@ final class SignedSession implements Session {
   private Replicas connect(GroupFile to, Signer signer) throws IOException {
     var log = ByzantineGroup.of(to).log();
     Replicas made = new Replicas(loop, to, signer, log.number(), log.faults());
-    made.moved = this::follow;
+    made.moved = (note, again) -> follow(note);
     return made;
   }
 

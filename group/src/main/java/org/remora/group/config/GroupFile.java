@@ -284,6 +284,15 @@ public final class GroupFile implements Group {
     return changed;
   }
 
+  @Override
+  public Group withMachines(String text) {
+    try {
+      return toleratesLies() ? Successions.with(this, text) : with(MachineList.parse(text));
+    } catch (IllegalArgumentException e) {
+      throw new GroupException(String.valueOf(e.getMessage()));
+    }
+  }
+
   boolean hasFile() {
     return top.isFile();
   }
@@ -517,6 +526,11 @@ public final class GroupFile implements Group {
   @Override
   public boolean toleratesLies() {
     return top.has("byzantine");
+  }
+
+  @Override
+  public int lyingMemories() {
+    return toleratesLies() ? ByzantineGroup.of(this).log().lyingMemories() : 0;
   }
 
   @Override

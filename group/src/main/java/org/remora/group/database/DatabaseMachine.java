@@ -66,6 +66,8 @@ public final class DatabaseMachine implements CoreMachine {
   private final MessageDigest digest = Sha256.create();
   private Place place = new Place("", () -> "", false, Archive.NONE, null, () -> {});
 
+  private Reads reads = new CrashReads();
+
   /** The log's position. */
   private volatile Position at = Position.START;
 
@@ -156,6 +158,7 @@ public final class DatabaseMachine implements CoreMachine {
    */
   public void open(Place where) throws IOException {
     place = where;
+    reads = where.amongLiars ? new ByzantineReads() : new CrashReads();
     try {
       notes.open(where.group);
       hasSize = database.bytes() >= 0;
@@ -168,9 +171,7 @@ public final class DatabaseMachine implements CoreMachine {
     kept = where.directory == null ? null : new KeptViews(where.directory);
     isResolving = where.store.resolution().isPresent();
     isValid = !notes.isPartial && !isResolving;
-    if (!where.amongLiars && !database.sortsViews()) {
-      LOG.info("the replicas compare their results, but not their data: see Database.sortsViews");
-    }
+    reads.opened();
   }
 
   /** Whether the database reports its size, so that it can have a limit. */
@@ -274,27 +275,22 @@ public final class DatabaseMachine implements CoreMachine {
       return core.apply(command.origin(), command.index(), command.bytes());
     } catch (RewindNeeded needed) {
       // The rewind also undoes what this command has done to the frame.
-      orStop(
-          () -> {
-            rewind(String.valueOf(needed.getMessage()));
-            return true;
-          });
+      runOrStop(() -> rewind(String.valueOf(needed.getMessage())));
       return run(command);
     } finally {
       if (backlog != null && failure == null) {
-        orStop(() -> follow(command));
+        runOrStop(() -> follow(command));
       }
     }
   }
 
-  private boolean follow(Logged command) throws Exception {
+  private void follow(Logged command) throws Exception {
     if (isLevel()) {
       dropBacklog();
       database.rollback(); // An open read would hold locks or old versions of rows.
     } else {
       backlog().add(command);
     }
-    return true;
   }
 
   /** As {@link ApplicationState#transact}; the frame is null for a step without effects. */
@@ -366,11 +362,7 @@ public final class DatabaseMachine implements CoreMachine {
   }
 
   private void rollBack() {
-    orStop(
-        () -> {
-          database.rollback();
-          return true;
-        });
+    runOrStop(database::rollback);
   }
 
   /** Runs a step and rolls it back. Does nothing unless the database has the log's state. */
@@ -391,11 +383,10 @@ public final class DatabaseMachine implements CoreMachine {
     }
   }
 
-  boolean clearInTransaction() throws Exception {
+  void clearInTransaction() throws Exception {
     notes.clear(at);
     // A replay from an earlier snapshot would miss the receipts, and load the database again.
     bytesSinceRequest = notes.budgetBytes();
-    return true;
   }
 
   /** Whether the log's state has no data. */
@@ -421,54 +412,117 @@ public final class DatabaseMachine implements CoreMachine {
   @Override
   public Value query(Value question) {
     return ServiceCore.needsState(question)
-        ? read(() -> core.query(question))
+        ? reads.query(() -> core.query(question))
         : core.query(question);
   }
 
   @Override
   public Value queryInLog(Value question) {
-    return read(() -> core.queryInLog(question));
+    return reads.query(() -> core.queryInLog(question));
   }
 
-  private Value read(Supplier<Value> query) {
-    // The query would get an emptied database. The Byzantine log refuses such a read itself.
-    if (isResolving && !place.amongLiars) {
-      throw new IllegalStateException(
-          "the database waits for the state that 'remora resolve' has chosen");
-    }
-    if (!orStop(this::prepareQuery)) {
-      throw unconfirmed();
-    }
-    try {
-      return query.get();
-    } catch (Throwable thrown) {
-      // A client's bad argument reaches every replica through the log, so it must not stop one.
-      // The rollback below detects a dead database.
-      if (place.amongLiars && !Thrown.isOfThisJvm(thrown)) {
-        throw new QueryFailure(thrown);
-      }
-      throw thrown;
-    } finally {
-      rollBack();
-    }
-  }
-
-  /** Gives the open transaction the log's state; false if the query is to fail instead. */
-  private boolean prepareQuery() throws Exception {
+  private void prepareQuery() throws Exception {
     checkLog(at);
     repair();
     if (!isAhead()) {
       notes.checkUnchanged();
-    } else if (!place.amongLiars) {
-      return false;
-    } else if (at.count() > 0) {
-      rewind("a client has asked about an earlier state");
-    } else {
-      // Nothing shows yet that the database is of this log, so a rewind must not destroy it. The
-      // log's state is the empty one, and the query's rollback undoes this.
-      database.clear();
     }
-    return true;
+  }
+
+  /** The queries and captures, which are all that differs between the logs. */
+  private interface Reads {
+    /** Called once the database is open. */
+    default void opened() {}
+
+    /** Runs a query on the log's state, and rolls it back. */
+    Value query(Supplier<Value> query);
+
+    /** Called before the backlog stands in for a view. */
+    default void prepareBacklog() throws Exception {}
+  }
+
+  /** A query fails unless the database has the log's state. */
+  private final class CrashReads implements Reads {
+    @Override
+    public void opened() {
+      if (!database.sortsViews()) {
+        LOG.info("the replicas compare their results, but not their data: see Database.sortsViews");
+      }
+    }
+
+    @Override
+    public Value query(Supplier<Value> query) {
+      // The query would get an emptied database. The Byzantine log refuses such a read itself.
+      if (isResolving) {
+        throw new IllegalStateException(
+            "the database waits for the state that 'remora resolve' has chosen");
+      }
+      runOrStop(DatabaseMachine.this::prepareQuery);
+      if (isAhead()) {
+        throw unconfirmed();
+      }
+      try {
+        return query.get();
+      } finally {
+        rollBack();
+      }
+    }
+  }
+
+  /** All replicas must give the same bytes, so a database that is ahead goes back. */
+  private final class ByzantineReads implements Reads {
+    @Override
+    public Value query(Supplier<Value> query) {
+      runOrStop(this::prepare);
+      try {
+        return query.get();
+      } catch (Throwable thrown) {
+        // A client's bad argument reaches every replica through the log, so it must not stop one.
+        // The rollback below detects a dead database.
+        if (!Thrown.isOfThisJvm(thrown)) {
+          throw new QueryFailure(thrown);
+        }
+        throw thrown;
+      } finally {
+        rollBack();
+      }
+    }
+
+    /** Gives the open transaction the log's state. */
+    private void prepare() throws Exception {
+      prepareQuery();
+      if (isAhead() && at.count() > 0) {
+        rewind("a client has asked about an earlier state");
+      } else if (isAhead()) {
+        // Nothing shows yet that the database is of this log, so a rewind must not destroy it.
+        // The log's state is the empty one, and the query's rollback undoes this.
+        database.clear();
+      }
+    }
+
+    /** The crash log takes any bytes that lead to the state, but checkpoints must be equal. */
+    @Override
+    public void prepareBacklog() throws Exception {
+      if (backlog().hasCommands()) {
+        rewind("the store lacks the checkpoint after command " + at.count());
+      }
+    }
+  }
+
+  /** A use of the database without a result. */
+  interface Work extends Callable<Value> {
+    void run() throws Exception;
+
+    @Override
+    default Value call() throws Exception {
+      run();
+      return Value.EMPTY;
+    }
+  }
+
+  /** As {@link #orStop}. */
+  void runOrStop(Work step) {
+    var unused = orStop(step);
   }
 
   /** Runs a step. If it fails, the state of the database is unknown, and no further step runs. */
@@ -535,17 +589,15 @@ public final class DatabaseMachine implements CoreMachine {
 
   @Override
   public Iterator<Value> capture() {
-    orStop(
+    runOrStop(
         () -> {
           checkLog(at);
           repair();
-          // The crash log takes any bytes that lead to the state, but checkpoints must be equal.
-          if (isAhead() && place.amongLiars && backlog().hasCommands()) {
-            rewind("the store lacks the checkpoint after command " + at.count());
+          if (isAhead()) {
+            reads.prepareBacklog();
           }
           notes.checkUnchanged();
           database.rollback();
-          return true;
         });
     if (isAhead()) {
       return captures.of(backlog().read());
@@ -597,7 +649,7 @@ public final class DatabaseMachine implements CoreMachine {
     Value head = parts.next();
     Position base = Part.position(head);
     core.restoreFrame(Part.frame(head)); // first: a program that is too old must change nothing
-    orStop(
+    runOrStop(
         () -> {
           checkLog(base);
           boolean loads = !isValid || position() < base.count();
@@ -608,7 +660,6 @@ public final class DatabaseMachine implements CoreMachine {
           }
           install(base, parts, loads);
           database.rollback();
-          return true;
         });
   }
 

@@ -2,7 +2,6 @@ package org.remora.group.database;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.remora.group.Database;
@@ -99,26 +98,21 @@ final class DatabaseState implements ApplicationState {
 
   @Override
   public void clear() {
-    change(() -> machine.orStop(machine::clearInTransaction));
+    change(() -> machine.runOrStop(machine::clearInTransaction));
   }
 
   @Override
   public void load(Value part) {
-    change(
-        () -> {
-          database.load(part.toBytes());
-          return true;
-        });
+    change(() -> database.load(part.toBytes()));
   }
 
-  private void change(Callable<Boolean> work) {
+  private void change(DatabaseMachine.Work work) {
     var unused = machine.transact(null, () -> unchecked(work));
   }
 
-  private static Value unchecked(Callable<Boolean> work) {
+  private static Value unchecked(DatabaseMachine.Work work) {
     try {
-      work.call();
-      return Value.EMPTY;
+      return work.call();
     } catch (RuntimeException e) {
       throw e;
     } catch (Exception e) {
@@ -128,11 +122,10 @@ final class DatabaseState implements ApplicationState {
 
   @Override
   public void tryLoad(Value part) {
-    Callable<Boolean> work =
+    DatabaseMachine.Work work =
         () -> {
           database.clear();
           database.load(part.toBytes());
-          return true;
         };
     machine.tryOut(() -> unchecked(work));
   }

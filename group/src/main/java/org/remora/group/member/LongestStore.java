@@ -32,12 +32,6 @@ public final class LongestStore {
    * directory above that.
    */
   public static OfflineBackup write(
-      Group group, StateMachine machine, List<Path> stores, OutputStream out) throws IOException {
-    return write(group, machine, stores, out, MachineList.Rules.KEPT);
-  }
-
-  /** As above, under given rules. */
-  public static OfflineBackup write(
       Group group,
       StateMachine machine,
       List<Path> stores,

@@ -26,9 +26,6 @@ public final class Resources {
   /** The measurements of the memory's journal; null without one. */
   public volatile @Nullable DiskMetrics journal;
 
-  /** Null on the Byzantine log. */
-  public volatile @Nullable MachineChanges machines;
-
   private final int member;
   private final String name;
   private final Deque<AutoCloseable> parts = new ConcurrentLinkedDeque<>();
@@ -36,11 +33,6 @@ public final class Resources {
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
   private volatile @Nullable Thread closer;
-
-  /** No parts yet, for the replica with this number. */
-  public Resources(int member) {
-    this(member, "replica " + member);
-  }
 
   /** No parts yet, for the member with this number, and this name in messages. */
   public Resources(int member, String name) {

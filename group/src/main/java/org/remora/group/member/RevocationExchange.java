@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.GroupException;
@@ -47,6 +48,10 @@ public final class RevocationExchange {
   private final Executor background;
   private final Revocations list;
   private final Links links;
+  private final Predicate<Revocations.Entry> authorised;
+
+  /** The most entries that are taken from one list. */
+  private final int takenMax;
 
   // These belong to the event loop. The sets have the replicas of the present period.
   private final Set<Integer> told = new HashSet<>();
@@ -58,11 +63,28 @@ public final class RevocationExchange {
   /** The number of entries in that hash. */
   private int hashed = -1;
 
-  /** Starts the exchange. {@code background} writes the files. */
-  public RevocationExchange(GroupFile group, Node node, Executor background) {
+  /** Starts the exchange of a crash group. {@code background} writes the files. */
+  public static RevocationExchange unsigned(GroupFile group, Node node, Executor background) {
+    return new RevocationExchange(group, node, background, entry -> true, Revocations.ENTRIES_MAX);
+  }
+
+  /** The same for a Byzantine group. */
+  public static RevocationExchange signed(GroupFile group, Node node, Executor background) {
+    Predicate<Revocations.Entry> check = entry -> NoteSignatures.acceptsRevocation(group, entry);
+    return new RevocationExchange(group, node, background, check, CHECKS_MAX);
+  }
+
+  private RevocationExchange(
+      GroupFile group,
+      Node node,
+      Executor background,
+      Predicate<Revocations.Entry> authorised,
+      int takenMax) {
     this.group = group;
     this.node = node;
     this.background = background;
+    this.authorised = authorised;
+    this.takenMax = takenMax;
     list = group.credentials().revocations();
     links = node.links(CHANNEL, Value::toString);
     node.execute(
@@ -86,16 +108,12 @@ public final class RevocationExchange {
       throw new GroupException(
           "the group has %s revocations already; change its authority or key instead"
               .formatted(Revocations.ENTRIES_MAX));
-    } else if (!isAuthorised(entry)) {
+    } else if (!authorised.test(entry)) {
       throw new GroupException("only the administrator may revoke a credential");
     }
     add(entry);
     node.execute(this::tickLater);
     return CompletableFuture.runAsync(this::save, background);
-  }
-
-  private boolean isAuthorised(Revocations.Entry entry) {
-    return !group.toleratesLies() || NoteSignatures.acceptsRevocation(group, entry);
   }
 
   private void add(Revocations.Entry entry) {
@@ -165,11 +183,7 @@ public final class RevocationExchange {
     }
     // Entries that cannot be checked here must not keep the others waiting.
     Collections.rotate(unknown, CHECKS_MAX * turn++);
-    List<Revocations.Entry> taken =
-        unknown.stream()
-            .limit(group.toleratesLies() ? CHECKS_MAX : Revocations.ENTRIES_MAX)
-            .filter(this::isAuthorised)
-            .toList();
+    List<Revocations.Entry> taken = unknown.stream().limit(takenMax).filter(authorised).toList();
     taken.forEach(this::add);
     if (!taken.isEmpty()) {
       saveLater();

@@ -19,7 +19,6 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
 
   /** Throws a {@link LinkageError} if the program cannot run the frame's version. */
   static Agreed of(Program program, Frame frame, Voters voters) {
-    boolean amongLiars = voters.mayLie();
     Schema schema = program.schema();
     if (frame.version > program.version()) {
       throw new LinkageError(
@@ -40,9 +39,7 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
       return new Agreed(frame.version, schema.shape(), writing, writing, !isEarlier);
     }
     Shape shape = new Shape(frame.shape);
-    // Stop at the start. Otherwise one command of a liar would stop all upgraded replicas at once.
-    Optional<String> lacking =
-        schema.lacks(shape, isEarlier || amongLiars, isEarlier && amongLiars);
+    Optional<String> lacking = voters.lackedBy(schema, shape, isEarlier);
     if (lacking.isPresent()) {
       throw new LinkageError(
           "this program lacks the group's "

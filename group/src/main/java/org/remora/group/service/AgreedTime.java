@@ -64,8 +64,7 @@ final class AgreedTime {
     if (report.resets != resets) {
       return; // It was sent before a reset, and would undo that.
     }
-    // Of a liar's report only the clock counts, as one of n.
-    ProcessSet members = voters.mayLie() ? voters.replicas() : report.members;
+    ProcessSet members = voters.members(report.members);
     clocks.put(from, report.clock);
     clocks.keySet().removeIf(replica -> !members.contains(replica));
     long reached =
@@ -74,7 +73,7 @@ final class AgreedTime {
             .skip(members.size() / 2)
             .findFirst()
             .orElse(0L);
-    now = Math.max(now, Math.max(reached, voters.mayLie() ? 0 : report.estimate));
+    now = Math.max(now, Math.max(reached, voters.timeFrom(report)));
     seed = Control.hash(new ValueWriter().putValue(seed).putLong(report.random).toValue());
 
     // Last, because the timers have used up the time that has passed in a quiet group.

@@ -76,7 +76,7 @@ final class ClockReporter {
 
   ClockReporter(ServiceCore core, int self, Platform platform) {
     this.self = self;
-    mayBeQuiet = !core.voters.mayLie() && core.program.clockPeriod() == null;
+    mayBeQuiet = core.voters.mayBeQuiet(core.program);
     this.core = core;
     this.platform = platform;
     random = platform.random();

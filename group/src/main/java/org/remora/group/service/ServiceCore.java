@@ -125,7 +125,7 @@ public final class ServiceCore {
   }
 
   void amongLiars(ProcessSet replicas) {
-    voters = new Voters(replicas);
+    voters = Voters.of(replicas);
     limit.amongLiars(replicas);
     join();
   }
@@ -249,9 +249,7 @@ public final class ServiceCore {
       }
       switch (kind) {
         case Control.BEGIN -> {
-          // A liar could say that the log has had commands, and so keep a backup out. So among
-          // liars each voter checks that itself.
-          frame.blank |= (in.takeByte() == 1 || voters.mayLie()) && !frame.begun;
+          frame.blank |= voters.mayBeBlank(in.takeByte() == 1) && !frame.begun;
           frame.begun = true;
         }
         case Control.VOTE -> vote(from, in.isAtEnd() ? null : ProposalVotes.Vote.take(in));
@@ -278,7 +276,7 @@ public final class ServiceCore {
   }
 
   private void compare(int from, long index) {
-    if ((voters.mayLie() || frame.hasLimits) && frame.position != frame.compared) {
+    if (voters.mayCompare(frame) && frame.position != frame.compared) {
       frame.comparing = frame.comparing.union(ProcessSet.of(from));
       // Liars alone must not cause a snapshot after each command.
       if (voters.includeCorrect(frame.comparing.size())) {

@@ -117,7 +117,7 @@ public final class ServiceDriver implements AutoCloseable {
         log.origin().kind() == Origin.Kind.CLIENT
             ? null
             : new Voter(core, node, log, holdsUpgrades);
-    members = core.voters.mayLie() ? core.voters.replicas() : ProcessSet.all(node.processes());
+    members = core.voters.members(ProcessSet.all(node.processes()));
     // The report that a held command waits for need not await a tick.
     requests = new RequestGates(core, node, log, () -> node.execute(this::checkSoon));
     upgraded = new LoopFuture<>(node);
@@ -423,20 +423,17 @@ public final class ServiceDriver implements AutoCloseable {
         }
         compareLater();
       }
-    } else if (voter != null && !core.voters.mayLie() && requests.timely.holdsAny()) {
+    } else if (voter != null && core.voters.count(log.process()) && requests.timely.holdsAny()) {
       // This replica is no member, but the members of a quiet group answer it.
       time.report(members);
     }
   }
 
-  /**
-   * Asks for a comparison some time after a command. The crash log compares states by itself, so
-   * there this only has a full state measured again.
-   */
+  /** Asks for a comparison some time after a command. */
   private void compareLater() {
     Frame frame = core.frame;
     long bytes = core.state.snapshotBytes();
-    if (!(core.voters.mayLie() || core.needsMeasuring())
+    if (!core.voters.needComparison(core)
         || bytes < 0
         || !frame.founded
         || frame.position == frame.compared
