@@ -24,7 +24,6 @@ import org.remora.memory.platform.Platform;
 
 /** A member that a host runs, with its admin port. */
 sealed class HostedLifetime implements Lifetime, HostProvider.Listener permits SuccessiveLifetime {
-
   private final Supplier<StateMachine> machines;
   final Platform platform = Platform.current();
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();

@@ -512,11 +512,7 @@ public final class MemberStarter {
     return member;
   }
 
-  /**
-   * Lets a member answer learners, and the clients of a typed service.
-   *
-   * @param signed null on the crash log
-   */
+  /** Lets a member answer learners, and the clients of a typed service. */
   private void serve(MemberParts member, int callBytesMax, GuestRights answers) throws IOException {
     SocketGuest.Port port = Starts.serveGuests(group, member.node, callBytesMax, answers);
     if (port != null) {

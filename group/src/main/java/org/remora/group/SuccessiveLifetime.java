@@ -2,7 +2,6 @@ package org.remora.group;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -16,6 +15,7 @@ import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
+import org.remora.group.service.Futures;
 import org.remora.group.service.RequestGates;
 import org.remora.memory.Run;
 
@@ -62,7 +62,7 @@ final class SuccessiveLifetime extends HostedLifetime {
     return send.apply(run.parts)
         .exceptionallyCompose(
             thrown -> {
-              Throwable why = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+              Throwable why = Futures.cause(thrown);
               return why instanceof ClosedReplicaException
                       && mayRepeatAfter.test(why.getCause())
                       && run.isOver()

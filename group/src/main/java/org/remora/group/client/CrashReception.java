@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -19,6 +18,7 @@ import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.SessionEndedException;
 import org.remora.group.config.MachineList;
+import org.remora.group.service.Futures;
 import org.remora.group.service.RequestGates;
 import org.remora.group.service.ServiceDriver;
 import org.remora.log.LeadershipListener;
@@ -155,7 +155,7 @@ public final class CrashReception extends Reception {
         .readAsItIs(query)
         .handle(
             (result, thrown) -> {
-              Throwable cause = thrown == null ? null : cause(thrown);
+              Throwable cause = thrown == null ? null : Futures.cause(thrown);
               if (cause instanceof ClosedReplicaException || cause instanceof OverloadedException) {
                 throw new CompletionException(cause); // Another member may answer.
               }
@@ -225,12 +225,13 @@ public final class CrashReception extends Reception {
     try {
       return outcome(done.join());
     } catch (CompletionException e) {
-      if (cause(e) instanceof CommandFailedException failed) {
+      Throwable cause = Futures.cause(e);
+      if (cause instanceof CommandFailedException failed) {
         return invalid == null
             ? outcome(Calls.FAILED, String.valueOf(failed.getMessage()))
             : outcome(Calls.INVALID, invalid);
       }
-      return cause(e) instanceof SessionEndedException ? outcome(Calls.SESSION_ENDED, "") : null;
+      return cause instanceof SessionEndedException ? outcome(Calls.SESSION_ENDED, "") : null;
     }
   }
 
@@ -242,11 +243,5 @@ public final class CrashReception extends Reception {
 
   private static Value outcome(int kind, String text) {
     return new ValueWriter().putByte(kind).putValue(Value.of(text)).toValue();
-  }
-
-  static Throwable cause(Throwable thrown) {
-    return thrown instanceof CompletionException
-        ? Objects.requireNonNullElse(thrown.getCause(), thrown)
-        : thrown;
   }
 }

@@ -15,6 +15,7 @@ import org.remora.group.UpgradePendingException;
 import org.remora.group.codec.Schema;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
+import org.remora.group.service.Futures;
 import org.remora.group.service.GroupProgram;
 import org.remora.memory.Clock;
 import org.remora.memory.LoopFuture;
@@ -213,7 +214,7 @@ public final class Dispatcher implements AutoCloseable {
       var unused =
           answer.whenComplete(
               (result, thrown) -> {
-                finish(request, result, thrown == null ? null : CrashReception.cause(thrown));
+                finish(request, result, thrown == null ? null : Futures.cause(thrown));
                 passSoon();
               });
     }
@@ -243,11 +244,7 @@ public final class Dispatcher implements AutoCloseable {
       }
       openBytes -= request.bytes.length();
     }
-    if (thrown == null) {
-      request.result.complete(result);
-    } else {
-      request.result.completeExceptionally(thrown);
-    }
+    Futures.complete(request.result, result, thrown);
   }
 
   /** The events of the group, for subscriptions. */
@@ -258,13 +255,7 @@ public final class Dispatcher implements AutoCloseable {
 
   private void mark(long subscriber, long position) {
     Value body = new ValueWriter().putLong(subscriber).putLong(position).toValue();
-    loop.execute(
-        () -> {
-          Replicas all = session.replicas();
-          for (int replica = 1; replica <= all.count; replica++) {
-            all.ask(replica, Calls.MARK_POSITION, body, none -> {});
-          }
-        });
+    loop.execute(() -> session.replicas().sendToAll(Calls.MARK_POSITION, body));
   }
 
   private synchronized boolean isRunning() {

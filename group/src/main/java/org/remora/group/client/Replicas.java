@@ -80,6 +80,13 @@ final class Replicas implements AutoCloseable {
                 bytes -> loop.execute(() -> received(replica, bytes, answer, again))));
   }
 
+  /** Calls every replica, and drops the answers. */
+  void sendToAll(int kind, Value body) {
+    for (int replica = 1; replica <= count; replica++) {
+      ask(replica, kind, body, any -> {});
+    }
+  }
+
   private void received(int replica, Value bytes, Consumer<Value> answer, Runnable again) {
     Value denial = Calls.body(Calls.DENIED, bytes);
     if (denial != null) {

@@ -79,9 +79,7 @@ final class SignedSession implements Session {
   /** A replica that has moved on answers any call with the signed note. */
   private void seekSuccessor(Replicas ended) {
     if (ended.equals(replicas)) {
-      for (int replica = 1; replica <= ended.count; replica++) {
-        ended.ask(replica, Calls.DESCRIBE, Value.EMPTY, any -> {});
-      }
+      ended.sendToAll(Calls.DESCRIBE, Value.EMPTY);
       loop.clock().after(Reception.AWAIT_NANOS / 4, () -> seekSuccessor(ended));
     }
   }

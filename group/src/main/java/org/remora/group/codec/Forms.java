@@ -86,7 +86,7 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
       return new ContainerForm(type, state, comparators);
     }
     if (type.hasRawClass(char[].class)) {
-      return new Scalars.Letters();
+      return new Scalars.FreeText(String::toCharArray);
     }
     if (type.hasRawClass(Optional.class)) {
       return new OptionalForm(new Slot(type.containedTypeOrUnknown(0)));

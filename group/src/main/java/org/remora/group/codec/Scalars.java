@@ -107,7 +107,7 @@ final class Scalars {
       return new Bits();
     }
     if (type == char.class || type == Character.class) {
-      return new Letter();
+      return new FreeText(Scalars::letter);
     }
     return type == String.class ? new Text() : type == Value.class ? new Bytes() : null;
   }
@@ -173,34 +173,12 @@ final class Scalars {
     }
   }
 
-  /** A character as a string. It may be half of a surrogate pair. */
-  private record Letter() implements Form {
-    @Override
-    public void write(Object value, Output out, SerializerProvider provider) throws IOException {
-      new Text().write(value.toString(), out, provider);
+  /** A character is written as a string. It may be half of a surrogate pair. */
+  private static Character letter(String text) {
+    if (text.length() != 1) {
+      throw new IllegalArgumentException("expected one character, but found " + text.length());
     }
-
-    @Override
-    public Object read(JsonParser in, DeserializationContext context) throws IOException {
-      String text = (String) new Text().read(in, context);
-      if (text.length() != 1) {
-        throw new IllegalArgumentException("expected one character, but found " + text.length());
-      }
-      return text.charAt(0);
-    }
-  }
-
-  /** An array of characters as a string. */
-  record Letters() implements Form {
-    @Override
-    public void write(Object value, Output out, SerializerProvider provider) throws IOException {
-      new Text().write(new String((char[]) value), out, provider);
-    }
-
-    @Override
-    public Object read(JsonParser in, DeserializationContext context) throws IOException {
-      return ((String) new Text().read(in, context)).toCharArray();
-    }
+    return text.charAt(0);
   }
 
   /** A {@link Value} as its bytes, and ⊥ as {@code false}. */
@@ -225,7 +203,7 @@ final class Scalars {
   }
 
   /** A value as a text of any length and any characters. */
-  private record FreeText(Function<String, Object> parser) implements Form {
+  record FreeText(Function<String, Object> parser) implements Form {
     @Override
     public void write(Object value, Output out, SerializerProvider provider) throws IOException {
       new Text().write(Texts.of(value), out, provider);

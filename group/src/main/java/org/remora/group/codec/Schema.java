@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.ByteArrayInputStream;
@@ -252,11 +253,7 @@ public final class Schema {
   /** Refuses a state that holds a {@link Removed} constant or subtype. */
   public void checkRemovals(Object value) {
     if (hasRemovals) {
-      SimpleModule refusing = new SimpleModule().setSerializerModifier(new RemovedValues());
-      var unused =
-          new Codec.Factory(program.comparators, program.conversions, List.of(refusing))
-              .state(stateType)
-              .weigh(value, 0);
+      var unused = codecsWith(new RemovedValues()).state(stateType).weigh(value, 0);
     }
   }
 
@@ -376,16 +373,17 @@ public final class Schema {
         .findFirst();
   }
 
+  private Codec.Factory codecsWith(BeanSerializerModifier modifier) {
+    SimpleModule module = new SimpleModule().setSerializerModifier(modifier);
+    return new Codec.Factory(program.comparators, program.conversions, List.of(module));
+  }
+
   private boolean losesAlias(Class<?> type, Set<String> added) {
     if (added.isEmpty()) {
       return false;
     }
-    SimpleModule without =
-        new SimpleModule()
-            .setSerializerModifier(new AddedFields(Map.of(type, added), true, codecs));
-    Codec earlier =
-        new Codec.Factory(program.comparators, program.conversions, List.of(without))
-            .state(Types.of(type));
+    AddedFields without = new AddedFields(Map.of(type, added), true, codecs);
+    Codec earlier = codecsWith(without).state(Types.of(type));
     Codec whole = codecs.state(Types.of(type));
     try {
       Object fresh = ClassUtil.createInstance(type, true);

@@ -202,8 +202,7 @@ public final class Shape {
 
   /** Whether the program declares events. */
   public boolean hasEvents() {
-    return nodes.get(ROOTS).parts.keySet().stream()
-        .anyMatch(root -> root.startsWith(EventCodec.ROOT));
+    return roots().stream().anyMatch(root -> root.startsWith(EventCodec.ROOT));
   }
 
   Set<String> roots() {
@@ -219,25 +218,7 @@ public final class Shape {
    * has another type.
    */
   Optional<String> lacks(Shape other, Predicate<String> roots) {
-    List<String> paths = new ArrayList<>();
-    other
-        .nodes
-        .get(ROOTS)
-        .parts
-        .forEach(
-            (root, theirs) -> {
-              if (roots.test(root)) {
-                match(
-                    root,
-                    nodes.get(ROOTS).parts.get(root),
-                    other,
-                    theirs,
-                    new HashSet<>(),
-                    (mine, match) -> {},
-                    paths);
-              }
-            });
-    return paths.stream().findFirst();
+    return matchRoots(other, roots, (mine, match) -> {}).stream().findFirst();
   }
 
   /**
@@ -259,44 +240,36 @@ public final class Shape {
             }
           }
         };
-    other
-        .nodes
-        .get(ROOTS)
-        .parts
-        .forEach(
-            (root, theirs) -> {
-              if (roots.test(root)) {
-                match(
-                    root,
-                    nodes.get(ROOTS).parts.get(root),
-                    other,
-                    theirs,
-                    new HashSet<>(),
-                    visitor,
-                    new ArrayList<>());
-              }
-            });
+    var unused = matchRoots(other, roots, visitor);
     return added.stream().findFirst();
   }
 
   /** By class, the fields that an earlier shape lacks at every place where it has that class. */
   Map<Class<?>, Set<String>> fieldsAddedTo(Shape earlier) {
     Map<Class<?>, Set<String>> added = new HashMap<>();
-    match(
-        "",
-        ROOTS,
-        earlier,
-        ROOTS,
-        new HashSet<>(),
+    BiConsumer<Node, Node> visitor =
         (mine, match) -> {
           if (mine.kind == Kind.FIELDS && mine.type != null) {
             added
                 .computeIfAbsent(mine.type, type -> new HashSet<>(mine.parts.keySet()))
                 .removeAll(match.parts.keySet());
           }
-        },
-        new ArrayList<>());
+        };
+    match("", ROOTS, earlier, ROOTS, new HashSet<>(), visitor, new ArrayList<>());
     return added;
+  }
+
+  /** Matches each root that is asked for, and returns the paths that only the other shape has. */
+  private List<String> matchRoots(
+      Shape other, Predicate<String> roots, BiConsumer<Node, Node> visitor) {
+    List<String> missing = new ArrayList<>();
+    for (Map.Entry<String, Integer> root : other.nodes.get(ROOTS).parts.entrySet()) {
+      if (roots.test(root.getKey())) {
+        Integer own = nodes.get(ROOTS).parts.get(root.getKey());
+        match(root.getKey(), own, other, root.getValue(), new HashSet<>(), visitor, missing);
+      }
+    }
+    return missing;
   }
 
   /**

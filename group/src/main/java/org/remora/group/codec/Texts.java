@@ -32,6 +32,8 @@ final class Texts {
   static String of(Object value) {
     if (value instanceof ZonedDateTime time) {
       return time.toOffsetDateTime() + " " + time.getZone();
+    } else if (value instanceof char[] letters) {
+      return new String(letters);
     }
     return value instanceof Locale locale ? ofLocale(locale) : value.toString();
   }

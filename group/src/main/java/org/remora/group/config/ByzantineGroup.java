@@ -31,6 +31,7 @@ import org.remora.byzantine.log.FinalState;
 import org.remora.byzantine.log.Liar;
 import org.remora.byzantine.log.ReplicaBuilder;
 import org.remora.byzantine.log.SessionSeed;
+import org.remora.byzantine.log.SignedNote;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
@@ -100,9 +101,9 @@ public final class ByzantineGroup {
           step == null || predecessor == null
               ? Membership.load(settings.path("members"))
               : predecessor.with(step.replacement());
-      String run = settings.has("run") ? settings.value("run", text -> text) : "";
+      String run = settings.valueOr("run", "", text -> text);
       // Servers that differ in this setting would diverge, so it is part of the identity.
-      run += GroupFile.is("limit-servers", settings) ? "\nlimit-servers" : "";
+      run += settings.is("limit-servers") ? "\nlimit-servers" : "";
       // So would orderers with different backups. A backup's name has the hash of its bytes.
       run += settings.has("backup") ? "\nbackup " + settings.path("backup").getFileName() : "";
       // A successor has another region, so that a memory may keep its store.
@@ -140,13 +141,8 @@ public final class ByzantineGroup {
       made = made.withAdministrator(client);
     }
     needsSignedNotes =
-        settings.has("signed-notes")
-            ? GroupFile.is("signed-notes", settings)
-            : made.lyingMemories() > 0;
-    administratorKey =
-        settings.has("administrator-key")
-            ? settings.value("administrator-key", NoteSignatures::parseKey)
-            : "";
+        settings.has("signed-notes") ? settings.is("signed-notes") : made.lyingMemories() > 0;
+    administratorKey = settings.valueOr("administrator-key", "", NoteSignatures::parseKey);
     log =
         predecessor == null
             ? made
@@ -217,7 +213,7 @@ public final class ByzantineGroup {
 
   /** Whether each server of the coordination service gets only a share of the state's limit. */
   public boolean limitsServers() {
-    return log.lyingMemories() > 0 || GroupFile.is("limit-servers", settings);
+    return log.lyingMemories() > 0 || settings.is("limit-servers");
   }
 
   /** Whether the memories have signing keys, as over RDMA. */
@@ -459,6 +455,11 @@ public final class ByzantineGroup {
   /** The log. */
   public ByzantineLog log() {
     return log;
+  }
+
+  /** The name of the log in files, requests and signatures. */
+  String label() {
+    return SignedNote.label(log, verifier().group());
   }
 
   /** The region that every memory holds. */

@@ -33,8 +33,7 @@ final class ByzantineSettings {
    * @throws org.remora.group.GroupException that names the line of a setting that is out of range
    */
   static ByzantineLog apply(YamlMap part, ByzantineLog log, int memories) {
-    int lying =
-        part.has("lying-memories") ? part.value("lying-memories", ByzantineSettings::lying) : 0;
+    int lying = part.valueOr("lying-memories", 0, ByzantineSettings::lying);
     if (memories <= 3 * lying) {
       throw part.mistake(
           "lying-memories",
@@ -56,9 +55,8 @@ final class ByzantineSettings {
   }
 
   private static ByzantineLog withFeatures(YamlMap part, ByzantineLog log) {
-    return part.has("features")
-        ? part.value("features", names -> log.withFeatures(List.of(names.strip().split("[\\s,]+"))))
-        : log;
+    return part.valueOr(
+        "features", log, names -> log.withFeatures(List.of(names.strip().split("[\\s,]+"))));
   }
 
   /**
@@ -67,7 +65,7 @@ final class ByzantineSettings {
    */
   static ByzantineLog fitted(YamlMap part, ByzantineLog log, int memories) {
     int spare = memories - log.removedMemories().size() - log.quorum(memories);
-    return GroupFile.is("fit-faults", part) && log.lyingMemories() > 0
+    return part.is("fit-faults") && log.lyingMemories() > 0
         ? log.withFaults(Math.min(log.faults(), spare))
         : log;
   }

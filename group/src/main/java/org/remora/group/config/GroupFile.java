@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -70,18 +71,15 @@ public final class GroupFile implements Group {
     this.credentials = credentials;
     this.directory = directory;
     file = top.file();
-    transport =
-        option != null
-            ? option
-            : top.has("transport") ? top.value("transport", Transport::parse) : Transport.SOCKETS;
+    transport = option != null ? option : transportIn(top);
     service = top.has("service") ? top.value("service", GroupFile::service) : null;
-    id = top.has("id") ? top.value("id", Ownership::parseId) : 0;
+    id = top.valueOr("id", 0, Ownership::parseId);
     machineList = new MachineList(id, 0, null, List.of());
     List<Integer> firstMemories = new ArrayList<>();
     memoryEntries = top.list("memories", FileSection.MEMORIES);
     for (YamlMap memory : memoryEntries) {
       memories.add(memory.endpoint("listen"));
-      if (!is("spare", memory)) {
+      if (!memory.is("spare")) {
         firstMemories.add(memories.size());
       }
     }
@@ -96,7 +94,7 @@ public final class GroupFile implements Group {
       if (replica.has("admin")) {
         admins.put(replicas.size(), replica.value("admin", ListenAddress::forClients));
       }
-      if (!is("added", replica)) {
+      if (!replica.is("added")) {
         if (begun < replicas.size() - 1) {
           throw replicaEntries
               .get(begun)
@@ -104,7 +102,7 @@ public final class GroupFile implements Group {
                   "added", "in the list 'replicas', the entries marked 'added' must come last");
         }
         begun++;
-        if (!is("spare", replica)) {
+        if (!replica.is("spare")) {
           firstReplicas.add(replicas.size());
         }
       }
@@ -117,11 +115,10 @@ public final class GroupFile implements Group {
     members = new Configuration(0, set(firstReplicas), set(firstMemories));
     log = LogSection.of(top, transport, memories.size(), begun < replicas.size() ? begun : 0);
     rdma = RdmaSection.of(top);
-    stateLimit =
-        top.has("state-limit") ? top.value("state-limit", LimitSetting::parse) : LimitSetting.OFF;
-    opensAdmin = is("open-admin", top);
-    holdsUpgrades = is("hold-upgrades", top);
-    hidesSessions = is("hide-sessions", top);
+    stateLimit = top.valueOr("state-limit", LimitSetting.OFF, LimitSetting::parse);
+    opensAdmin = top.is("open-admin");
+    holdsUpgrades = top.is("hold-upgrades");
+    hidesSessions = top.is("hide-sessions");
     stores =
         new Stores(
             top,
@@ -131,12 +128,14 @@ public final class GroupFile implements Group {
             replicaEntries);
   }
 
+  private static Transport transportIn(YamlMap top) {
+    return top.valueOr("transport", Transport.SOCKETS, Transport::parse);
+  }
+
   /** Rejects the settings that only a group over RDMA needs, in other groups. */
   private void checkSocketsBesideCards() {
     // A file for RDMA stays valid when an option selects TCP.
-    boolean hasCards =
-        isOverRdma()
-            || (top.has("transport") && top.value("transport", Transport::parse) == Transport.RDMA);
+    boolean hasCards = isOverRdma() || transportIn(top) == Transport.RDMA;
     if (credentials.usesTls() && credentials.hasKey() && (!hasCards || toleratesLies())) {
       throw top.mistake(
           "tls", "replaces the shared key; only the crash log with transport rdma has both");
@@ -154,12 +153,7 @@ public final class GroupFile implements Group {
   private void checkTransport() {
     for (List<YamlMap> members : List.of(memoryEntries, replicaEntries)) {
       for (YamlMap member : members) {
-        member.value(
-            "listen",
-            text -> {
-              transport.check(Endpoint.parse(text));
-              return text;
-            });
+        member.value("listen", text -> transport.checked(Endpoint.parse(text)));
       }
     }
     checkSocketsBesideCards();
@@ -202,7 +196,7 @@ public final class GroupFile implements Group {
   public static GroupFile read(Path file, @Nullable Transport option) {
     YamlMap top = YamlMap.read(file, FileSection.TOP.keys());
     GroupFile written =
-        new GroupFile(top, option, new Credentials(top, null, false), Stores.directory(top));
+        new GroupFile(top, option, new Credentials(top, null, false), Stores.directoryIn(top));
     return Successions.follow(MachineListFiles.follow(written, MachineListFiles.beside(written)));
   }
 
@@ -216,7 +210,7 @@ public final class GroupFile implements Group {
   public static GroupFile parse(
       String text, byte @Nullable [] key, boolean isTrial, FileSystem files) {
     YamlMap top = YamlMap.parse(text, files);
-    return new GroupFile(top, null, new Credentials(top, key, isTrial), Stores.directory(top));
+    return new GroupFile(top, null, new Credentials(top, key, isTrial), Stores.directoryIn(top));
   }
 
   /** This group, with another directory for the stores that the file does not name. */
@@ -302,13 +296,10 @@ public final class GroupFile implements Group {
     return directory == null && memoryEntries.stream().anyMatch(memory -> memory.has("store"));
   }
 
-  GroupFile after(Successions.Step next, Successions.Edit edit) {
+  GroupFile after(Successions.Step next) {
     YamlMap text =
-        edit.apply(
-            edit.apply(top, "memories", memoryEntries, next.replacement()),
-            "replicas",
-            replicaEntries,
-            next.replacement());
+        top.with("memories", next.memories(memoryEntries))
+            .with("replicas", next.replicas(replicaEntries));
     return copy(text, directory, next);
   }
 
@@ -358,19 +349,6 @@ public final class GroupFile implements Group {
         key,
         "this setting needs the dependency org.remora:remora-%s; on the module path, also require %s"
             .formatted(artifact, type.replaceAll("^(org\\.remora\\.\\w+).*", "$1")));
-  }
-
-  static boolean is(String key, YamlMap member) {
-    return member.has(key)
-        && member.value(
-            key,
-            text ->
-                switch (text) {
-                  case "true" -> true;
-                  case "false" -> false;
-                  default ->
-                      throw new IllegalArgumentException("must be true or false, not " + text);
-                });
   }
 
   private static ProcessSet set(List<Integer> numbers) {
@@ -451,12 +429,7 @@ public final class GroupFile implements Group {
 
   @Override
   public List<InetSocketAddress> clients() {
-    List<InetSocketAddress> all = new ArrayList<>();
-    for (int replica = 1; replica <= replicas.size(); replica++) {
-      YamlMap entry = replicaEntries.get(replica - 1);
-      all.add(clients(replica).orElseThrow(() -> entry.mistake("clients is missing")));
-    }
-    return all;
+    return ofEachReplica(this::clients, "clients is missing");
   }
 
   @Override
@@ -468,10 +441,15 @@ public final class GroupFile implements Group {
                 + " 'service: "
                 + service
                 + "' if that is mistyped";
+    return ofEachReplica(this::admin, missing);
+  }
+
+  private List<InetSocketAddress> ofEachReplica(
+      IntFunction<Optional<InetSocketAddress>> address, String missing) {
     List<InetSocketAddress> all = new ArrayList<>();
     for (int replica = 1; replica <= replicas.size(); replica++) {
       YamlMap entry = replicaEntries.get(replica - 1);
-      all.add(admin(replica).orElseThrow(() -> entry.mistake(missing)));
+      all.add(address.apply(replica).orElseThrow(() -> entry.mistake(missing)));
     }
     return all;
   }

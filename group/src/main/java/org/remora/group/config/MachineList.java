@@ -7,7 +7,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -276,11 +275,7 @@ public record MachineList(int group, int version, @Nullable Restored restored, L
     for (Seat seat : changed) {
       int at = seat.number() - 1;
       if (at == memories.size() && seat.hasMemory()) {
-        memories.add(
-            memories
-                .get(0)
-                .only(key -> !Set.of("store", "bind", "metrics").contains(key))
-                .with("spare", "true"));
+        memories.add(MemorySettings.ofFurther(memories).with("spare", "true"));
       }
       if (at == replicas.size() && seat.hasReplica()) {
         replicas.add(replicas.get(0).only(key -> false).with("added", "true"));

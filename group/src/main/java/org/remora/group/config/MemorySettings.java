@@ -41,6 +41,11 @@ public final class MemorySettings {
     this.sources = List.copyOf(sources);
   }
 
+  /** A further memory of a group has the settings of memory 1, except for those of one host. */
+  static YamlMap ofFurther(List<YamlMap> memories) {
+    return memories.get(0).only(key -> !Set.of("store", "bind", "metrics").contains(key));
+  }
+
   /** Whether any source has a setting. */
   public boolean has(String key) {
     return sources.stream().anyMatch(source -> source.has(key));
@@ -58,7 +63,7 @@ public final class MemorySettings {
   /** The address at which the memory serves its metrics, if it has one. */
   public Optional<InetSocketAddress> metrics() {
     return has("metrics")
-        ? Optional.of(source("metrics").value("metrics", ListenAddress::forClients))
+        ? Optional.of(value("metrics", ListenAddress::forClients))
         : Optional.empty();
   }
 
@@ -97,12 +102,7 @@ public final class MemorySettings {
   /** The address to listen at. */
   public Endpoint listen() {
     Endpoint listen = source("listen").endpoint("listen");
-    return value(
-        "listen",
-        text -> {
-          transport().check(listen);
-          return listen;
-        });
+    return value("listen", text -> transport().checked(listen));
   }
 
   /** The credentials of the host, which must be among these settings. */

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.remora.byzantine.keys.PublicKey;
-import org.remora.byzantine.log.SignedNote;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.memory.Signer;
@@ -192,17 +191,17 @@ public final class NoteSignatures {
 
   /** Names the log, or the note of one replacement could bring a stolen key back in a later log. */
   private static Value ofNote(ByzantineGroup keys, Replacement replacement) {
-    String log = SignedNote.label(keys.log(), keys.verifier().group());
+    String log = keys.label();
     return Value.of("Remora: the administrator ends log " + log + " with " + replacement.note());
   }
 
   private static Value ofRestore(ByzantineGroup keys, String backup) {
-    String log = SignedNote.label(keys.log(), keys.verifier().group());
+    String log = keys.label();
     return Value.of("Remora: the administrator fills log " + log + " from the backup " + backup);
   }
 
   private static Value ofOrder(ByzantineGroup keys, String order) {
-    String log = SignedNote.label(keys.log(), keys.verifier().group());
+    String log = keys.label();
     return Value.of("Remora: the administrator orders log " + log + " to " + order);
   }
 

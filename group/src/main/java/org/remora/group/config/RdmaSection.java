@@ -30,9 +30,7 @@ record RdmaSection(
     return new RdmaSection(
         true,
         isFast,
-        rdma.has("answer-from")
-            ? rdma.value("answer-from", RdmaSection::place)
-            : isFast ? "ram" : "",
+        rdma.valueOr("answer-from", isFast ? "ram" : "", RdmaSection::place),
         isFast && spinMicros < 0 ? FAST_SPIN_MICROS : spinMicros,
         number(rdma, "resend-micros", 10, 10_000_000),
         number(rdma, "traffic-class", 0, 255),
@@ -55,9 +53,7 @@ record RdmaSection(
   }
 
   private static int number(YamlMap rdma, String key, int min, int max) {
-    return rdma.has(key)
-        ? rdma.value(key, text -> (int) MemorySettings.number(text, min, max))
-        : -1;
+    return rdma.valueOr(key, -1, text -> (int) MemorySettings.number(text, min, max));
   }
 
   boolean answersFromRam() {

@@ -17,7 +17,7 @@ public final class Secrets {
 
   /** The certificate of a member, and those that it trusts. */
   static Security tls(Path store, Path passwordFile) {
-    char[] password = text(passwordFile).strip().toCharArray();
+    char[] password = password(passwordFile).toCharArray();
     try {
       return TlsSecurity.ofKeyStore(store, password);
     } catch (IOException | GeneralSecurityException e) {

@@ -8,32 +8,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The places where the members of a group file keep their data. */
-final class Stores {
-  private final YamlMap top;
-  private final boolean answersFromRam;
-
-  /** The directory of the stores that the file does not name; null for none. */
-  private final @Nullable Path directory;
-
-  private final List<YamlMap> memoryEntries;
-  private final List<YamlMap> replicaEntries;
-
-  Stores(
-      YamlMap top,
-      boolean answersFromRam,
-      @Nullable Path directory,
-      List<YamlMap> memoryEntries,
-      List<YamlMap> replicaEntries) {
-    this.top = top;
-    this.answersFromRam = answersFromRam;
-    this.directory = directory;
-    this.memoryEntries = memoryEntries;
-    this.replicaEntries = replicaEntries;
-  }
+/**
+ * The places where the members of a group file keep their data.
+ *
+ * @param directory that of the stores that the file does not name; null for none
+ */
+record Stores(
+    YamlMap top,
+    boolean answersFromRam,
+    @Nullable Path directory,
+    List<YamlMap> memoryEntries,
+    List<YamlMap> replicaEntries) {
 
   /** The setting {@code directory}; null if it is missing or {@code none}. */
-  static @Nullable Path directory(YamlMap top) {
+  static @Nullable Path directoryIn(YamlMap top) {
     return !top.has("directory") || isNone(top, "directory") ? null : top.path("directory");
   }
 
@@ -146,10 +134,9 @@ final class Stores {
           "with 'answer-from: ram', memories reach the disk only at an orderly stop. If "
               + (top.has("byzantine")
                   ? "so many crash at once that no quorum is left, "
-                  : "a majority of them crashes at once, ")
-              + (top.has("byzantine")
-                  ? "the log cannot continue, and all commands since the last backup are lost"
-                  : "the log can lose the last acknowledged commands, and may wait for 'remora client accept-loss'"));
+                      + "the log cannot continue, and all commands since the last backup are lost"
+                  : "a majority of them crashes at once, "
+                      + "the log can lose the last acknowledged commands, and may wait for 'remora client accept-loss'"));
     } else if (saysNothingOfStores()) {
       return Optional.of(
           "nothing is kept on disk, so a stop of all members loses all data" + advice);

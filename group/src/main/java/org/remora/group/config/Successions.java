@@ -52,7 +52,44 @@ public final class Successions {
    * @param note the signed note; empty while the replacement is only planned
    */
   record Step(
-      GroupFile before, Replacement replacement, int generation, String signer, Value note) {}
+      GroupFile before, Replacement replacement, int generation, String signer, Value note) {
+    /** The entries of the list {@code memories} after this step. */
+    List<YamlMap> memories(List<YamlMap> former) {
+      List<YamlMap> entries = new ArrayList<>(former);
+      entries.replaceAll(this::withOwnStore);
+      Replacement.Memory memory = replacement.memory();
+      if (memory != null && memory.number() > former.size()) {
+        entries.add(MemorySettings.ofFurther(former));
+      }
+      if (memory != null && memory.listen() != null) {
+        int at = memory.number() - 1;
+        entries.set(at, entries.get(at).with("listen", memory.listen()));
+      }
+      return entries;
+    }
+
+    private YamlMap withOwnStore(YamlMap memory) {
+      if (!memory.has("store")) {
+        return memory;
+      }
+      String store = memory.value("store", text -> text);
+      String first = store.substring(0, store.length() - suffix(generation - 1).length());
+      return memory.with("store", first + suffix(generation));
+    }
+
+    /** The entries of the list {@code replicas} after this step. */
+    List<YamlMap> replicas(List<YamlMap> former) {
+      List<YamlMap> all = new ArrayList<>(former);
+      int at = replacement.replica() - 1;
+      if (at == former.size()) {
+        all.add(former.get(0).only(key -> false));
+      }
+      if (at >= 0) {
+        replacement.addresses().forEach((key, text) -> all.set(at, all.get(at).with(key, text)));
+      }
+      return all;
+    }
+  }
 
   /** The group after all replacements whose notes are on this machine. */
   static GroupFile follow(GroupFile first) {
@@ -80,8 +117,7 @@ public final class Successions {
 
   /** The name of a group's log in files and requests. */
   public static String label(GroupFile group) {
-    ByzantineGroup keys = keys(group);
-    return SignedNote.label(keys.log(), keys.verifier().group());
+    return keys(group).label();
   }
 
   /** The folders for members, and then for clients. */
@@ -179,54 +215,9 @@ public final class Successions {
               + (replacement.adds() ? " exists already" : " was removed"));
     }
     Step step = new Step(group, replacement, generation(group) + 1, signer, note);
-    GroupFile next =
-        group.after(
-            step,
-            (list, number, entry) -> {
-              YamlMap changed = entry;
-              if (list.equals("memories") && entry.has("store")) {
-                String store = entry.value("store", text -> text);
-                String first =
-                    store.substring(0, store.length() - suffix(step.generation - 1).length());
-                changed = changed.with("store", first + suffix(step.generation));
-              }
-              if (list.equals("memories")
-                  && memory != null
-                  && number == memory.number()
-                  && memory.listen() != null) {
-                changed = changed.with("listen", memory.listen());
-              }
-              if (list.equals("replicas") && number == replacement.replica()) {
-                for (Map.Entry<String, String> address : replacement.addresses().entrySet()) {
-                  changed = changed.with(address.getKey(), address.getValue());
-                }
-              }
-              return changed;
-            });
+    GroupFile next = group.after(step);
     keys(next); // checks the key
     return next;
-  }
-
-  /** Changes the entry of a member in the list {@code replicas} or {@code memories}. */
-  interface Edit {
-    YamlMap apply(String list, int number, YamlMap entry);
-
-    /** A further machine has the settings of memory 1, except for those of one host. */
-    default YamlMap apply(YamlMap top, String list, List<YamlMap> entries, Replacement change) {
-      List<YamlMap> changed = new ArrayList<>();
-      entries.forEach(entry -> changed.add(apply(list, changed.size() + 1, entry)));
-      if (change.number(list.equals("memories")) > entries.size()) {
-        YamlMap shared =
-            entries
-                .get(0)
-                .only(
-                    key ->
-                        list.equals("memories")
-                            && !Set.of("store", "bind", "metrics").contains(key));
-        changed.add(apply(list, entries.size() + 1, shared));
-      }
-      return top.with(list, changed);
-    }
   }
 
   /** The numbers of the memories, or else replicas, that are removed after a step. */

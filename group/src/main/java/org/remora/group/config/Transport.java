@@ -26,11 +26,11 @@ public enum Transport {
   }
 
   /**
-   * Checks the form of an address.
+   * Returns an address, if it has the form of this transport.
    *
    * @throws IllegalArgumentException if this transport does not use it
    */
-  void check(Endpoint endpoint) {
+  Endpoint checked(Endpoint endpoint) {
     if (this != SOCKETS && (this == UNIX) == (endpoint.path() == null)) {
       throw new IllegalArgumentException(
           "transport "
@@ -40,5 +40,6 @@ public enum Transport {
               + ", not "
               + endpoint);
     }
+    return endpoint;
   }
 }

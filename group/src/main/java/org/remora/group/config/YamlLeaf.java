@@ -114,7 +114,7 @@ public record YamlLeaf(String name, List<String> texts, String place) {
     }
 
     private String place(Node node) {
-      return file + node.getStartMark().map(mark -> ":" + (mark.getLine() + 1)).orElse("");
+      return YamlMap.place(file, node.getStartMark());
     }
 
     GroupException mistake(Node at, String what) {

@@ -11,7 +11,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.remora.group.GroupException;
@@ -118,11 +117,7 @@ public final class YamlMap implements SettingSource {
           new Compose(LoadSettings.builder().setLabel(file.toString()).build()).composeString(text);
       return root.orElseThrow(() -> new GroupException(file + " is empty"));
     } catch (MarkedYamlEngineException e) {
-      throw new GroupException(
-          file
-              + e.getProblemMark().map(mark -> ":" + (mark.getLine() + 1)).orElse("")
-              + ": "
-              + e.getProblem());
+      throw new GroupException(place(file, e.getProblemMark()) + ": " + e.getProblem());
     } catch (StackOverflowError e) {
       throw new GroupException(file + ": the YAML is nested too deep");
     } catch (YamlEngineException e) {
@@ -213,6 +208,24 @@ public final class YamlMap implements SettingSource {
     }
   }
 
+  /** As above; {@code standard} if the key is missing. */
+  <T> T valueOr(String key, T standard, Function<String, T> parser) {
+    return has(key) ? value(key, parser) : standard;
+  }
+
+  /** The flag at a key; false if the key is missing. */
+  boolean is(String key) {
+    return valueOr(key, false, YamlMap::flag);
+  }
+
+  private static boolean flag(String text) {
+    return switch (text) {
+      case "true" -> true;
+      case "false" -> false;
+      default -> throw new IllegalArgumentException("must be true or false, not " + text);
+    };
+  }
+
   /** The file that is named at a key, relative to the directory of this file. */
   @Override
   public Path path(String key) {
@@ -233,26 +246,19 @@ public final class YamlMap implements SettingSource {
 
   /** The number at a key, at least 1; {@code standard} if the key is missing. */
   int number(String key, int standard) {
-    return (int) number(key, standard, Integer::parseInt);
+    return valueOr(key, standard, text -> (int) positive(Integer.parseInt(text)));
   }
 
   /** As above, for numbers that may be larger. */
   long longNumber(String key, long standard) {
-    return number(key, standard, Long::parseLong);
+    return valueOr(key, standard, text -> positive(Long.parseLong(text)));
   }
 
-  private long number(String key, long standard, ToLongFunction<String> parser) {
-    return has(key)
-        ? value(
-            key,
-            text -> {
-              long number = parser.applyAsLong(text);
-              if (number < 1) {
-                throw new IllegalArgumentException("must be at least 1, not " + number);
-              }
-              return number;
-            })
-        : standard;
+  private static long positive(long number) {
+    if (number < 1) {
+      throw new IllegalArgumentException("must be at least 1, not " + number);
+    }
+    return number;
   }
 
   private Node value(String key) {
@@ -275,13 +281,11 @@ public final class YamlMap implements SettingSource {
 
   private GroupException mistake(Node at, String what) {
     return new GroupException(
-        file
-            + at.getStartMark()
-                .filter(mark -> isFile())
-                .map(Mark::getLine)
-                .map(line -> ":" + (line + 1))
-                .orElse("")
-            + ": "
-            + what);
+        place(file, at.getStartMark().filter(mark -> isFile())) + ": " + what);
+  }
+
+  /** A file, with the line of a mark if there is one. */
+  static String place(Path file, Optional<Mark> mark) {
+    return file + mark.map(at -> ":" + (at.getLine() + 1)).orElse("");
   }
 }

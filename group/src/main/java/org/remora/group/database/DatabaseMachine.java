@@ -19,6 +19,7 @@ import org.remora.group.database.Notes.RefusedException;
 import org.remora.group.service.ApplicationState;
 import org.remora.group.service.CoreMachine;
 import org.remora.group.service.Frame;
+import org.remora.group.service.Futures;
 import org.remora.group.service.Program;
 import org.remora.group.service.ServiceCore;
 import org.remora.log.Origin;
@@ -223,13 +224,9 @@ public final class DatabaseMachine implements CoreMachine {
   /** An answer that fails with the {@link #original} exception. */
   public static <R extends @Nullable Object> CompletableFuture<R> withOriginalFailure(
       CompletableFuture<R> answer) {
-    return answer.handle(
-        (result, thrown) -> {
-          if (thrown == null) {
-            return result;
-          }
-          Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
-          throw new CompletionException(cause == null ? thrown : original(cause));
+    return answer.exceptionally(
+        thrown -> {
+          throw new CompletionException(original(Futures.cause(thrown)));
         });
   }
 

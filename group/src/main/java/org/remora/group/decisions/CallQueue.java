@@ -7,6 +7,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.service.Futures;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.ProcessContext;
 
@@ -56,11 +57,7 @@ public final class CallQueue {
           sent.whenComplete(
               (result, thrown) -> {
                 ended(this);
-                if (thrown == null) {
-                  answer.complete(result);
-                } else {
-                  answer.completeExceptionally(thrown);
-                }
+                Futures.complete(answer, result, thrown);
                 startReady();
               });
     }

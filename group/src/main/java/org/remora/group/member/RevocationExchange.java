@@ -149,7 +149,7 @@ public final class RevocationExchange {
     if (hashed != list.size()) {
       List<Revocations.Entry> all = list.entries();
       String ids = all.stream().map(Revocations.Entry::id).collect(Collectors.joining());
-      hash = Value.of(Sha256.create().digest(Value.of(ids).toBytes())).slice(0, Long.BYTES);
+      hash = Sha256.of(Value.of(ids)).slice(0, Long.BYTES);
       hashed = all.size();
     }
     return hash;

@@ -59,21 +59,10 @@ final class Gate {
 
   void open() {
     for (Held next = poll(); next != null; next = poll()) {
-      CompletableFuture<Value> answer = next.answer;
       try {
-        var unused =
-            next.send
-                .get()
-                .whenComplete(
-                    (result, thrown) -> {
-                      if (thrown == null) {
-                        answer.complete(result);
-                      } else {
-                        answer.completeExceptionally(thrown);
-                      }
-                    });
+        Futures.forward(next.send.get(), next.answer);
       } catch (IllegalArgumentException refused) {
-        answer.completeExceptionally(refused);
+        next.answer.completeExceptionally(refused);
       }
     }
   }

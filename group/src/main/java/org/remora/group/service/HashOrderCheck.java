@@ -65,9 +65,7 @@ final class HashOrderCheck {
   /** The results, and then the snapshot; empty if this loader's classes cannot give them. */
   private List<Value> outcomes(ClassLoader loader) {
     try {
-      ServiceMachine copy = new ServiceMachine(programIn(loader));
-      copy.amongLiars(recording.machine.core.voters.replicas());
-      copy.restore(recording.first);
+      ServiceMachine copy = recording.copy(programIn(loader));
       List<Value> all = new ArrayList<>();
       recording.steps.stream().limit(STEPS_MAX).forEach(step -> all.add(step.resultOn(copy)));
       all.add(copy.snapshot());

@@ -179,8 +179,7 @@ final class HeapState implements ApplicationState {
     }
     if (migration.isTrial()) {
       program.schema().checkRemovals(changed);
-    }
-    if (!migration.isTrial()) {
+    } else {
       holder.set(changed);
       snapshots.bytes = Math.max(snapshots.bytes, first == null ? 0 : first.length());
     }

@@ -79,7 +79,7 @@ final class Recording {
     String cure =
         ". A command must not use a clock, a random number or a static field; Command.InContext has"
             + " the time, random numbers and ids";
-    ServiceMachine replayed = copy();
+    ServiceMachine replayed = copy(machine.core.program);
     CommandRunner commands = replayed.core.commands;
     long comparedBytes = 0;
     for (Step step : steps) {
@@ -101,7 +101,7 @@ final class Recording {
     cure =
         ". Rebuild transient fields with Service.afterRestore, and do not depend on the order of a"
             + " hash table or on == between records";
-    ServiceMachine restored = copy();
+    ServiceMachine restored = copy(machine.core.program);
     long spent = 0;
     for (int i = 0; i < steps.size(); i++) {
       if (spent < RESTORED_BYTES_MAX || Integer.bitCount(i) == 1) {
@@ -118,8 +118,9 @@ final class Recording {
         : difference(restored.snapshot()) + " differs in a restored copy" + cure;
   }
 
-  private ServiceMachine copy() {
-    ServiceMachine copy = new ServiceMachine(machine.core.program);
+  /** A machine of a program, in the state before the first step. */
+  ServiceMachine copy(Program program) {
+    ServiceMachine copy = new ServiceMachine(program);
     copy.amongLiars(machine.core.voters.replicas());
     copy.restore(first);
     return copy;

@@ -177,11 +177,9 @@ public final class RequestGates {
       }
       permit = fresh;
     }
-    var unused =
-        whenReady(() -> CompletableFuture.completedFuture(GroupProgram.describe(core.agreed)))
-            .handle(
-                (text, why) ->
-                    why == null ? fresh.complete(text) : fresh.completeExceptionally(why));
+    Futures.forward(
+        whenReady(() -> CompletableFuture.completedFuture(GroupProgram.describe(core.agreed))),
+        fresh);
     return fresh;
   }
 

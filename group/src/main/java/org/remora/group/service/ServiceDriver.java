@@ -255,14 +255,7 @@ public final class ServiceDriver implements AutoCloseable {
   public CompletableFuture<Boolean> resetTime() {
     CompletableFuture<Boolean> done = new LoopFuture<>(node);
     var unused = stopped.thenAccept(done::completeExceptionally);
-    node.execute(
-        () -> {
-          var unusedToo =
-              time.reset()
-                  .handle(
-                      (changed, why) ->
-                          why == null ? done.complete(changed) : done.completeExceptionally(why));
-        });
+    node.execute(() -> Futures.forward(time.reset(), done));
     return done;
   }
 

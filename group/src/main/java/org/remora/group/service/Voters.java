@@ -11,8 +11,8 @@ import org.remora.memory.ProcessSet;
 /**
  * The rules of all votes that replicas cast through their log: on the program, the time, the state
  * limit, comparisons, and forgetting a decision. {@link VoteSender} sends them. This class has the
- * rules of the crash log, where every vote is believed. {@link AmongLiars} has all that differs on
- * the Byzantine log.
+ * rules of the crash log, where every vote is believed. Its subclass has all that differs on the
+ * Byzantine log.
  */
 public sealed class Voters {
   /** The voters of a crash log. */
@@ -24,7 +24,7 @@ public sealed class Voters {
     this.replicas = replicas;
   }
 
-  /** The voters with these {@link #replicas}. */
+  /** The voters of a Byzantine log with these replicas; without any, those of a crash log. */
   public static Voters of(ProcessSet replicas) {
     return replicas.isEmpty() ? TRUSTED : new AmongLiars(replicas);
   }

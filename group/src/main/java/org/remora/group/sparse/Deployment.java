@@ -9,7 +9,6 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,6 +28,7 @@ import org.remora.group.GroupException;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.files.DurableFiles;
 import org.remora.socket.Endpoint;
 import org.remora.topology.BadGraphException;
 import org.remora.topology.CompactGraph;
@@ -234,11 +234,7 @@ public record Deployment(Path plan) {
     new SecureRandom().nextBytes(secret);
     SparseCluster cluster = cluster(graph, nodes, Files.exists(key()) ? readKey() : secret);
     if (!Files.exists(key())) {
-      if (key().getFileSystem().supportedFileAttributeViews().contains("posix")) {
-        Files.createFile(
-            key(),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-      }
+      Files.createFile(key(), DurableFiles.ownerOnly(key()));
       Files.writeString(key(), HexFormat.of().formatHex(secret) + "\n");
     }
     if (!Files.exists(addresses())) {

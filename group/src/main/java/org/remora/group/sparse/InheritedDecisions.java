@@ -31,7 +31,7 @@ record InheritedDecisions(List<Entry> entries, Value hash) {
   static void write(Path file, List<Entry> entries) throws IOException {
     ValueWriter out = new ValueWriter().putBytes(FORMAT);
     entries.forEach(entry -> entry.put(out));
-    byte[] bytes = out.putBytes(hashOf(out.toValue())).toValue().toBytes();
+    byte[] bytes = out.putBytes(Sha256.of(out.toValue())).toValue().toBytes();
     DurableFiles.replace(file.toAbsolutePath(), stream -> stream.write(bytes));
   }
 
@@ -47,7 +47,7 @@ record InheritedDecisions(List<Entry> entries, Value hash) {
     int end = all.length() - HASH_BYTES;
     if (end < FORMAT.length()
         || !all.slice(0, FORMAT.length()).equals(FORMAT)
-        || !all.slice(end, HASH_BYTES).equals(hashOf(all.slice(0, end)))) {
+        || !all.slice(end, HASH_BYTES).equals(Sha256.of(all.slice(0, end)))) {
       throw new GroupException(
           file
               + " is damaged, or has the format of a later release; replace it by the copy of another machine");
@@ -58,10 +58,6 @@ record InheritedDecisions(List<Entry> entries, Value hash) {
       entries.add(Entry.take(in));
     }
     return new InheritedDecisions(entries, all.slice(end, HASH_BYTES));
-  }
-
-  private static Value hashOf(Value bytes) {
-    return Value.of(Sha256.create().digest(bytes.toBytes()));
   }
 
   /** Adds those that a store lacks, as decisions of the new cluster's first plan. */

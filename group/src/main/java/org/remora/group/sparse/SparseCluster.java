@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -18,8 +17,6 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.HybridCoin;
 import org.remora.crash.HybridInstance;
@@ -32,6 +29,7 @@ import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.remote.Authentication;
 import org.remora.socket.Endpoint;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.Security;
@@ -90,8 +88,6 @@ public final class SparseCluster {
 
   static final String NO_INSTANCES =
       "numbered instances end with the first change of plan: propose to the sequence of decisions instead";
-
-  private static final String HMAC = "HmacSHA256";
 
   private final Neighbourhoods graph;
   private final List<Endpoint> processes;
@@ -154,9 +150,7 @@ public final class SparseCluster {
     checkAddresses();
     encoded = history.generation == 0 ? Value.EMPTY : write();
     planId =
-        history.generation == 0
-            ? firstPlanId()
-            : ByteBuffer.wrap(mac(origin.secret.toBytes()).doFinal(encoded.toBytes())).getLong();
+        history.generation == 0 ? firstPlanId() : ByteBuffer.wrap(mac(encoded.toBytes())).getLong();
   }
 
   private static SparseCluster first(
@@ -174,20 +168,21 @@ public final class SparseCluster {
               + " bytes, but needs at least "
               + PreSharedKeys.KEY_BYTES_MIN);
     }
-    Mac mac = mac(key);
-    mac.update("remora sparse cluster 1".getBytes(UTF_8));
+    byte[][] rows = new byte[1 + nodes][];
+    rows[0] = "remora sparse cluster 1".getBytes(UTF_8);
     for (int node = 1; node <= graph.processes(); node++) {
       ByteBuffer row = ByteBuffer.allocate(Integer.BYTES * (1 + graph.size(node)));
       row.putInt(graph.size(node));
       members(graph, node).forEach(row::putInt);
-      mac.update(row.flip());
+      rows[node] = row.array();
     }
+    Value secret = Value.of(Authentication.hmac(key, rows));
     return new SparseCluster(
         graph,
         processes,
         memories,
         rdma,
-        new Origin(Value.of(mac.doFinal()), nodes, null, InheritedDecisions.NONE, null),
+        new Origin(secret, nodes, null, InheritedDecisions.NONE, null),
         new History(0, 0, Collections.nCopies(nodes, 0)),
         Collections.nCopies(nodes, ""));
   }
@@ -588,16 +583,10 @@ public final class SparseCluster {
 
   /** 32 bytes that only the nodes of this cluster can compute. */
   byte[] derived(String purpose) {
-    return mac(origin.secret.toBytes()).doFinal(purpose.getBytes(UTF_8));
+    return mac(purpose.getBytes(UTF_8));
   }
 
-  private static Mac mac(byte[] key) {
-    try {
-      Mac mac = Mac.getInstance(HMAC);
-      mac.init(new SecretKeySpec(key, HMAC));
-      return mac;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform has " + HMAC, e);
-    }
+  private byte[] mac(byte[] message) {
+    return Authentication.hmac(origin.secret.toBytes(), message);
   }
 }
