@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
@@ -74,7 +75,7 @@ public final class Adversary {
     region.checkRegisters(register, 1);
     region.checkValue(value);
     Adversary with = this;
-    if (moves.stream().noneMatch(m -> m.region().id() == region.id() && m.writes(register))) {
+    if (writes(region.id(), register).length == 0) {
       with =
           with(
               process,
@@ -110,14 +111,9 @@ public final class Adversary {
 
   /** The moves that write to a register, with that of ⊥ first; empty if there are none. */
   int[] writes(int region, int register) {
-    int[] found = new int[moves.size()];
-    int count = 0;
-    for (int i = 0; i < found.length; i++) {
-      if (moves.get(i).region().id() == region && moves.get(i).writes(register)) {
-        found[count++] = i;
-      }
-    }
-    return Arrays.copyOf(found, count);
+    return IntStream.range(0, moves.size())
+        .filter(i -> moves.get(i).region().id() == region && moves.get(i).writes(register))
+        .toArray();
   }
 
   /** The registers of a region that the adversary may write. */

@@ -1,7 +1,8 @@
 package org.remora.sim.explore;
 
-import static org.remora.sim.explore.LazyOrders.append;
-import static org.remora.sim.explore.LazyOrders.concat;
+import static org.remora.sim.explore.IntArrays.append;
+import static org.remora.sim.explore.IntArrays.concat;
+import static org.remora.sim.explore.IntArrays.contains;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -66,14 +67,11 @@ final class Arrivals {
     for (int i = 0; i < offers.length; i += 2) {
       int number = offers[i];
       InFlight moving = world.inFlight.get(number);
-      there.add(
+      MemoryAutomaton.Effect[] effects =
           moving instanceof InFlight.Request request
-              ? new Offer(
-                  number,
-                  offers[i + 1],
-                  moving,
-                  world.memory.effects(world.content(state, request.memory()), number))
-              : new Offer(number, offers[i + 1], moving, NO_EFFECTS));
+              ? world.memory.effects(world.content(state, request.memory()), number)
+              : NO_EFFECTS;
+      there.add(new Offer(number, offers[i + 1], moving, effects));
     }
     majorities = world.bounds.readsMajorities() ? new MajorityReads(world, automaton, there) : null;
   }
@@ -138,15 +136,6 @@ final class Arrivals {
       ProcessAutomaton.Node end) {
     boolean has(int offer) {
       return contains(taken, offer) || contains(spent, offer);
-    }
-
-    private static boolean contains(int[] numbers, int number) {
-      for (int each : numbers) {
-        if (each == number) {
-          return true;
-        }
-      }
-      return false;
     }
 
     /** The last offer that arrived; −1 if there is none. */

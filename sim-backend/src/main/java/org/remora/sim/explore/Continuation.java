@@ -71,9 +71,13 @@ final class Continuation {
       }
       state = round(state);
     }
-    throw new IllegalStateException(
+    throw inconclusive(ROUNDS_MAX);
+  }
+
+  private static IllegalStateException inconclusive(int rounds) {
+    return new IllegalStateException(
         "the liveness check is inconclusive: after "
-            + ROUNDS_MAX
+            + rounds
             + " rounds of fair scheduling, the execution had neither satisfied the property"
             + " nor entered a cycle");
   }
@@ -94,11 +98,7 @@ final class Continuation {
       return true;
     }
     if (path.size() == ROUNDS_MAX_WHATEVER) {
-      throw new IllegalStateException(
-          "the liveness check is inconclusive: after "
-              + ROUNDS_MAX_WHATEVER
-              + " rounds of fair scheduling, the execution had neither satisfied the property"
-              + " nor entered a cycle");
+      throw inconclusive(ROUNDS_MAX_WHATEVER);
     }
     path.add(fingerprint);
     for (int[] next : rounds(state)) {

@@ -332,31 +332,7 @@ public final class Explorer {
       symmetry.check(workers > 1);
       world.check();
     }
-    Optional<Counterexample> violation =
-        found == null ? Optional.empty() : Optional.of(shrunk(world, found));
-    long processStates = 0;
-    long processSteps = 0;
-    for (ProcessAutomaton automaton : world.automata) {
-      processStates += automaton.size();
-      processSteps += automaton.steps();
-    }
-    return new Report(
-        search.states(),
-        search.transitions(),
-        search.revisits(),
-        search.schedules(),
-        search.depth(),
-        search.exhausted(),
-        violation,
-        world.properties.neverSeen(),
-        processStates,
-        processSteps,
-        world.memory.size(),
-        search.nanos(),
-        search.peakBytes(),
-        search.tableBytes(),
-        search.countedBytes(),
-        workers);
+    return search.report(found == null ? Optional.empty() : Optional.of(shrunk(world, found)));
   }
 
   /**

@@ -46,18 +46,15 @@ final class IgnoredReads {
 
   /** Whether a process ignores the result of one of its reads. */
   boolean is(int process, ProcessAutomaton.Node node, int read) {
-    return node.ignoredReads().get(read, r -> test(process, node, r)).holds;
+    return node.ignoredReads().get(read, r -> test(process, node, r));
   }
 
-  /** The result of a test. */
-  record Verdict(boolean holds) {}
-
-  private synchronized Verdict test(int process, ProcessAutomaton.Node node, int read) {
+  private synchronized boolean test(int process, ProcessAutomaton.Node node, int read) {
     boolean holds = holds(process, node, read);
     if (holds) {
       assumed.add(new Assumption(process, node.id(), read));
     }
-    return new Verdict(holds);
+    return holds;
   }
 
   private boolean holds(int process, ProcessAutomaton.Node node, int read) {
@@ -127,9 +124,6 @@ final class IgnoredReads {
       return false;
     }
     InFlight.Request request = (InFlight.Request) world.inFlight.get(read);
-    return answer.process() == request.process()
-        && answer.memory() == request.memory()
-        && answer.slot() == request.slot()
-        && answer.operation().equals(request.operation());
+    return answer.request().equals(request.submitted());
   }
 }

@@ -1,5 +1,9 @@
 package org.remora.sim.explore;
 
+import static org.remora.sim.explore.IntArrays.append;
+import static org.remora.sim.explore.IntArrays.concat;
+import static org.remora.sim.explore.IntArrays.contains;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -164,17 +168,14 @@ final class LazyOrders {
     for (int i = world.head; i < state.length; i++) {
       int other = state[i];
       long traits = world.traits.of(other);
-      if (Traits.isRequest(traits)
-          && Traits.memory(traits) == at
-          && other != number
-          && isFencedBy(number, other)) {
+      if (!Traits.isRequest(traits) || Traits.memory(traits) != at || other == number) {
+        continue;
+      }
+      if (isFencedBy(number, other)) {
         // The request can take effect only before that one, whatever registers the two access.
         conflicts = true;
       }
-      if (Traits.isRequest(traits)
-          && Traits.memory(traits) == at
-          && other != number
-          && !world.traits.areIndependent(number, other)) {
+      if (!world.traits.areIndependent(number, other)) {
         boolean reads = Traits.isReadRequest(traits);
         if (!reads || !isIgnored(state, other, Traits.process(traits))) {
           conflicts = true;
@@ -211,8 +212,7 @@ final class LazyOrders {
 
   private void early(
       int[] state, int number, int at, int[] reads, int from, int[] before, World.Sink sink) {
-    if (world.indexOf(state, number) < 0
-        && Arrays.stream(changes[at - 1]).noneMatch(change -> change == number)) {
+    if (world.indexOf(state, number) < 0 && !contains(changes[at - 1], number)) {
       return; // A read of a later run has fenced the request, so it takes no effect.
     }
     MemoryAutomaton.Content content = world.content(state, at);
@@ -232,12 +232,10 @@ final class LazyOrders {
         sink.broken(violated, events);
         return;
       }
-      int[] after;
-      if (index < 0) {
-        after = world.change(state, at, effect.next());
-      } else {
-        after = world.takeEffect(state, index, effect);
-      }
+      int[] after =
+          index < 0
+              ? world.change(state, at, effect.next())
+              : world.takeEffect(state, index, effect);
       sink.next(after, events);
     }
     for (int i = from; i < reads.length; i++) {
@@ -394,17 +392,5 @@ final class LazyOrders {
     } else {
       world.tell(state, after, delivery.events, sink);
     }
-  }
-
-  static int[] concat(int[] first, int[] second) {
-    int[] both = Arrays.copyOf(first, first.length + second.length);
-    System.arraycopy(second, 0, both, first.length, second.length);
-    return both;
-  }
-
-  static int[] append(int[] numbers, int number) {
-    int[] longer = Arrays.copyOf(numbers, numbers.length + 1);
-    longer[numbers.length] = number;
-    return longer;
   }
 }

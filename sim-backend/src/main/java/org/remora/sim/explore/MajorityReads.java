@@ -81,17 +81,7 @@ final class MajorityReads {
   record Outcome(
       int[] taken, int[] choices, int[] spent, Set<String> needs, ProcessAutomaton.Step step) {
     private boolean has(int part) {
-      for (int each : taken) {
-        if (each == part) {
-          return true;
-        }
-      }
-      for (int each : spent) {
-        if (each == part) {
-          return true;
-        }
-      }
-      return false;
+      return IntArrays.contains(taken, part) || IntArrays.contains(spent, part);
     }
   }
 
@@ -206,18 +196,18 @@ final class MajorityReads {
     private void take(Outcome so, int part, int choice) {
       Arrivals.Offer offer = there.get(parts.get(part));
       ProcessAutomaton.Step step = automaton.step(so.step.next(), offer.arriving(choice));
-      int[] taken = LazyOrders.append(so.taken, part);
+      int[] taken = IntArrays.append(so.taken, part);
       int[] spent = so.spent;
       for (int i = 0; step.isSilent() && i < parts.size(); i++) {
         if (i != part
             && !so.has(i)
             && world.isSpent(there.get(parts.get(i)).number(), step.spent())) {
-          spent = LazyOrders.append(spent, i);
+          spent = IntArrays.append(spent, i);
         }
       }
       Set<String> needs = new TreeSet<>(so.needs);
       needs.addAll(offer.needs(choice));
-      Outcome next = new Outcome(taken, LazyOrders.append(so.choices, choice), spent, needs, step);
+      Outcome next = new Outcome(taken, IntArrays.append(so.choices, choice), spent, needs, step);
       if (isNew(next)) {
         if (!step.isSilent() || taken.length + spent.length == parts.size()) {
           found.add(next);

@@ -76,7 +76,7 @@ final class ProcessAutomaton {
     this.program = program;
     this.inFlight = inFlight;
     // The initial node.
-    node("start", new Node(0, new Link(null, 0, NOTHING, 0), 0, 0, null, 0, List.of(), false, 0));
+    node("start", idleNode(null, false));
   }
 
   /** Whether the process can restart. */
@@ -148,7 +148,7 @@ final class ProcessAutomaton {
       Memo<Step> steps,
       DeliveryCache<LazyOrders.Delivery[]> deliveries,
       DeliveryCache<List<MajorityReads.Outcome>> reads,
-      Memo<IgnoredReads.Verdict> ignoredReads) {
+      Memo<Boolean> ignoredReads) {
     Node(
         int id,
         Link link,
@@ -238,20 +238,13 @@ final class ProcessAutomaton {
   synchronized Node crashed(@Nullable Value decision) {
     Object key = decision == null ? "crashed" : decision;
     Node known = nodes.get(key);
-    return known != null
-        ? known
-        : node(
-            key,
-            new Node(
-                nodes.size(),
-                new Link(null, 0, NOTHING, 0),
-                0,
-                0,
-                decision,
-                0,
-                List.of(),
-                true,
-                0));
+    return known != null ? known : node(key, idleNode(decision, true));
+  }
+
+  /** The next node, for a process that has not started or has crashed. No path leads to it. */
+  private Node idleNode(@Nullable Value decision, boolean crashed) {
+    Link none = new Link(null, 0, NOTHING, 0);
+    return new Node(nodes.size(), none, 0, 0, decision, 0, List.of(), crashed, 0);
   }
 
   /**
@@ -333,9 +326,7 @@ final class ProcessAutomaton {
     if (numbers.length == 0 || others.length == 0) {
       return numbers;
     }
-    return Arrays.stream(numbers)
-        .filter(number -> Arrays.stream(others).noneMatch(other -> other == number))
-        .toArray();
+    return Arrays.stream(numbers).filter(number -> !IntArrays.contains(others, number)).toArray();
   }
 
   /** Creates a process and replays these inputs. */

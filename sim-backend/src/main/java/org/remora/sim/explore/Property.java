@@ -41,14 +41,6 @@ public final class Property {
       String name,
       boolean always,
       @Nullable Predicate<SortedMap<Integer, Value>> ofDecisions,
-      @Nullable Predicate<RegionTable> ofMemory) {
-    this(name, always, ofDecisions, ofMemory, null);
-  }
-
-  private Property(
-      String name,
-      boolean always,
-      @Nullable Predicate<SortedMap<Integer, Value>> ofDecisions,
       @Nullable Predicate<RegionTable> ofMemory,
       @Nullable LeadsTo leadsTo) {
     this.leadsTo = leadsTo;
@@ -60,22 +52,22 @@ public final class Property {
 
   /** Must hold for the decisions so far in every state. It is evaluated after each decision. */
   public static Property always(String name, Predicate<SortedMap<Integer, Value>> ofDecisions) {
-    return new Property(name, true, ofDecisions, null);
+    return new Property(name, true, ofDecisions, null, null);
   }
 
   /** Must hold for the decisions so far in at least one state. */
   public static Property sometimes(String name, Predicate<SortedMap<Integer, Value>> ofDecisions) {
-    return new Property(name, false, ofDecisions, null);
+    return new Property(name, false, ofDecisions, null, null);
   }
 
   /** Must hold in every state at every memory. */
   public static Property alwaysAtMemory(String name, Predicate<RegionTable> ofMemory) {
-    return new Property(name, true, null, ofMemory);
+    return new Property(name, true, null, ofMemory, null);
   }
 
   /** Must hold in at least one state at one memory. */
   public static Property sometimesAtMemory(String name, Predicate<RegionTable> ofMemory) {
-    return new Property(name, false, null, ofMemory);
+    return new Property(name, false, null, ofMemory, null);
   }
 
   /**

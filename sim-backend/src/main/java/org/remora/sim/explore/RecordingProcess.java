@@ -2,6 +2,7 @@ package org.remora.sim.explore;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -122,9 +123,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     reads.clear();
     channels.clear();
     tasks.clear();
-    for (int slot = 0; slot < alarms.size(); slot++) {
-      alarms.set(slot, null);
-    }
+    Collections.fill(alarms, null);
     Objects.requireNonNull(program).start(this, this::decide);
   }
 

@@ -168,19 +168,16 @@ final class ScheduleText {
   }
 
   private static List<Integer> endpoints(InFlight moving) {
-    if (moving instanceof InFlight.Request request) {
-      return List.of(request.process(), request.memory());
-    }
-    InFlight.Answer answer = (InFlight.Answer) moving;
-    return List.of(answer.process(), answer.memory());
+    return List.of(request(moving).process(), request(moving).memory());
   }
 
   private static String name(InFlight moving) {
-    if (moving instanceof InFlight.Request request) {
-      return request.operation().key() + " " + request.slot();
-    }
-    InFlight.Answer answer = (InFlight.Answer) moving;
-    return answer.operation().key() + " " + answer.slot();
+    return request(moving).operation().key() + " " + request(moving).slot();
+  }
+
+  /** A request itself, or the request of an answer. */
+  private static InFlight.Request request(InFlight moving) {
+    return moving instanceof InFlight.Answer answer ? answer.request() : (InFlight.Request) moving;
   }
 
   private static List<InFlight.Message> messages(World world, int[] state, int from, int to) {

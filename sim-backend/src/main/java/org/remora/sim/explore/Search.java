@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -131,45 +132,29 @@ final class Search {
     }
   }
 
-  long states() {
-    return states.sum();
-  }
-
-  long transitions() {
-    return transitions.sum();
-  }
-
-  long revisits() {
-    return revisits.sum();
-  }
-
-  long schedules() {
-    return schedules.sum();
-  }
-
-  /** The largest total counted against the budget. */
-  long countedBytes() {
-    return budget.most();
-  }
-
-  synchronized long peakBytes() {
-    return peakBytes;
-  }
-
-  long tableBytes() {
-    return seen.bytes();
-  }
-
-  synchronized int depth() {
-    return depth;
-  }
-
-  long nanos() {
-    return System.nanoTime() - begin;
+  /** The figures of the search that has ended, with the violation in its shrunk form. */
+  synchronized Report report(Optional<Counterexample> violation) {
+    return new Report(
+        states.sum(),
+        transitions.sum(),
+        revisits.sum(),
+        schedules.sum(),
+        depth,
+        exhausted(),
+        violation,
+        world.properties.neverSeen(),
+        Arrays.stream(world.automata).mapToLong(ProcessAutomaton::size).sum(),
+        Arrays.stream(world.automata).mapToLong(ProcessAutomaton::steps).sum(),
+        world.memory.size(),
+        System.nanoTime() - begin,
+        peakBytes,
+        seen.bytes(),
+        budget.most(),
+        limits.workers());
   }
 
   /** Whether every state was visited. */
-  boolean exhausted() {
+  private boolean exhausted() {
     return !cut && !over && !world.cut;
   }
 
@@ -224,6 +209,11 @@ final class Search {
     notifyAll();
   }
 
+  private void endAtLimit() {
+    cut = true;
+    end();
+  }
+
   private synchronized void violated(Found violation) {
     if (found == null) {
       found = violation;
@@ -238,7 +228,7 @@ final class Search {
     long now = System.nanoTime();
     if (now - reported > 1_000_000_000L) {
       reported = now;
-      progress.accept(new Progress(states(), now - begin, Math.min(1, explored)));
+      progress.accept(new Progress(states.sum(), now - begin, Math.min(1, explored)));
     }
   }
 
@@ -309,8 +299,7 @@ final class Search {
 
     private void count() {
       if (!budget.count(grown)) {
-        cut = true;
-        end();
+        endAtLimit();
       }
       grown = 0;
     }
@@ -355,7 +344,8 @@ final class Search {
 
     private boolean isNew(int[] state, int[] events, long fingerprint) {
       int reached = at.depth + events.length;
-      switch (seen.add(fingerprint, reached)) {
+      Fingerprints.Added added = seen.add(fingerprint, reached);
+      switch (added) {
         case NEW -> {
           newStates++;
           deepest = Math.max(deepest, reached);
@@ -363,23 +353,11 @@ final class Search {
           if (never != null) {
             violated(new Found(never, at.path(events)));
           }
-          return true;
         }
-        case NEARER -> {
-          newRevisits++;
-          return true;
-        }
-        case SEEN -> {
-          newRevisits++;
-          return false;
-        }
-        case FULL -> {
-          cut = true;
-          end();
-          return false;
-        }
+        case NEARER, SEEN -> newRevisits++;
+        case FULL -> endAtLimit();
       }
-      return false;
+      return added == Fingerprints.Added.NEW || added == Fingerprints.Added.NEARER;
     }
 
     @Override
@@ -418,13 +396,11 @@ final class Search {
         automataBytes += more;
       }
       if (!budget.count(more)) {
-        cut = true;
-        end();
+        endAtLimit();
       }
       done = 0;
-      if (states() >= limits.statesMax()) {
-        cut = true;
-        end();
+      if (states.sum() >= limits.statesMax()) {
+        endAtLimit();
       }
     }
   }

@@ -29,10 +29,7 @@ final class Shrinker {
     int[] kept = events;
     for (int end = kept.length; end > 0; end = Math.min(end - length, kept.length)) {
       int begin = Math.max(0, end - length);
-      int[] candidate = new int[kept.length - (end - begin)];
-      System.arraycopy(kept, 0, candidate, 0, begin);
-      System.arraycopy(kept, end, candidate, begin, kept.length - end);
-      Execution execution = Execution.of(world, candidate);
+      Execution execution = Execution.of(world, IntArrays.without(kept, begin, end));
       if (Objects.equals(execution.broken(), property)) {
         // This also drops events that have become impossible.
         kept = execution.events();

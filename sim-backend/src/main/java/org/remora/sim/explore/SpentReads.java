@@ -82,12 +82,7 @@ final class SpentReads {
     private boolean seen;
 
     InFlight.Answer to(InFlight.Request read) {
-      return new InFlight.Answer(
-          read.process(),
-          read.memory(),
-          read.slot(),
-          read.operation(),
-          new MemoryOperation.Result(Outcome.ACK, this, 0));
+      return read.answer(new MemoryOperation.Result(Outcome.ACK, this, 0));
     }
 
     @Override

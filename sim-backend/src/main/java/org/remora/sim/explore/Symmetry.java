@@ -172,22 +172,11 @@ final class Symmetry {
     InFlight moving = world.inFlight.get(number);
     int[] renumbering = renumberings.get(r);
     if (moving instanceof InFlight.Request request) {
-      return world.inFlight.number(
-          new InFlight.Request(
-              request.process(),
-              renumbering[request.memory() - 1],
-              request.slot(),
-              request.operation(),
-              request.past()));
+      return world.inFlight.number(request.at(renumbering[request.memory() - 1]));
     }
     if (moving instanceof InFlight.Answer answer) {
-      return world.inFlight.number(
-          new InFlight.Answer(
-              answer.process(),
-              renumbering[answer.memory() - 1],
-              answer.slot(),
-              answer.operation(),
-              answer.result()));
+      InFlight.Request image = answer.request().at(renumbering[answer.memory() - 1]);
+      return world.inFlight.number(image.answer(answer.result()));
     }
     return number;
   }

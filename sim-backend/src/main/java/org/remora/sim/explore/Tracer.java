@@ -28,7 +28,7 @@ final class Tracer {
   private final List<TraceEvent> trace = new ArrayList<>();
 
   /** Everything in flight; equal messages are in the order of sending. */
-  private final Map<Object, Deque<Flight>> flights = new HashMap<>();
+  private final Map<InFlight, Deque<Flight>> flights = new HashMap<>();
 
   private final Runs runs;
   private long nanos;
@@ -48,10 +48,7 @@ final class Tracer {
     }
   }
 
-  private record Flight(long id, String text, MemoryOperation operation) {}
-
-  /** Identifies an operation in flight. */
-  private record Slot(int process, int memory, MemoryOperation operation, int slot) {}
+  private record Flight(long id, String text) {}
 
   List<TraceEvent> trace() {
     return List.copyOf(trace);
@@ -83,15 +80,9 @@ final class Tracer {
   }
 
   void moved(int memory, Adversary.Move move) {
-    boolean tears =
-        move.operation() instanceof MemoryOperation.Write write && write.value().isBottom();
     String text =
-        tears
-            ? "tears "
-                + name(move.operation())
-                + "["
-                + ((MemoryOperation.Write) move.operation()).register()
-                + "]"
+        move.operation() instanceof MemoryOperation.Write write && write.value().isBottom()
+            ? "tears " + place(write, write.register())
             : text(move.operation());
     add(TraceEvent.Kind.MARK, move.process(), 0, 0, text + " at m" + memory, "");
   }
@@ -104,53 +95,46 @@ final class Tracer {
     long id = ++lastId;
     if (moving instanceof InFlight.Request request) {
       String text = text(request.operation());
-      Slot slot =
-          new Slot(request.process(), request.memory(), request.operation(), request.slot());
-      flights(slot).add(new Flight(id, text, request.operation()));
+      flights(request.submitted()).add(new Flight(id, text));
       add(TraceEvent.Kind.REQUEST, request.process(), request.memory(), id, text, "");
     } else if (moving instanceof InFlight.Message message) {
       Function<Value, String> notation =
           notations.get(message.from() - 1).getOrDefault(message.channel(), Value::toString);
       String text = notation.apply(message.value());
-      flights(message).add(new Flight(id, text, NO_OPERATION));
+      flights(message).add(new Flight(id, text));
       add(TraceEvent.Kind.SEND, message.from(), message.to(), id, text, "");
     }
   }
 
-  private static final MemoryOperation NO_OPERATION = new MemoryOperation.Read(0, 0, 1, false, 0);
-
   void effected(InFlight.Request request, MemoryOperation.Result result) {
-    Slot slot = new Slot(request.process(), request.memory(), request.operation(), request.slot());
-    Flight flight = flights(slot).element();
+    Flight flight = flights(request.submitted()).element();
     add(
         TraceEvent.Kind.EFFECT,
         request.process(),
         request.memory(),
         flight.id,
         flight.text,
-        text(flight.operation, result));
+        text(request.operation(), result));
   }
 
   void arrived(InFlight moving) {
     if (moving instanceof InFlight.Answer answer) {
-      Flight flight =
-          flights(new Slot(answer.process(), answer.memory(), answer.operation(), answer.slot()))
-              .remove();
+      Flight flight = flights(answer.request()).remove();
       add(
           TraceEvent.Kind.ANSWER,
           answer.process(),
           answer.memory(),
           flight.id,
           flight.text,
-          text(flight.operation, answer.result()));
+          text(answer.operation(), answer.result()));
     } else if (moving instanceof InFlight.Message message) {
       Flight flight = flights(message).remove();
       add(TraceEvent.Kind.RECEIVE, message.from(), message.to(), flight.id, flight.text, "");
     }
   }
 
-  private Deque<Flight> flights(Object endpoints) {
-    return flights.computeIfAbsent(endpoints, w -> new ArrayDeque<>());
+  private Deque<Flight> flights(InFlight sent) {
+    return flights.computeIfAbsent(sent, w -> new ArrayDeque<>());
   }
 
   private void add(
@@ -165,21 +149,13 @@ final class Tracer {
     String name = name(operation);
     if (operation instanceof MemoryOperation.Read read) {
       int last = read.first() + read.count() - 1;
-      return "read "
-          + name
-          + "["
-          + read.first()
-          + (read.range() ? ".." + last : "")
-          + "]"
-          + MemoryOperation.tag(read.epoch());
+      String registers = read.first() + (read.range() ? ".." + last : "");
+      return "read " + name + "[" + registers + "]" + MemoryOperation.tag(read.epoch());
     }
     if (operation instanceof MemoryOperation.Write write) {
       String value = notation(operation).apply(write.value());
       return "write "
-          + name
-          + "["
-          + write.register()
-          + "]"
+          + place(write, write.register())
           + MemoryOperation.tag(write.epoch())
           + " = "
           + value;
@@ -189,10 +165,8 @@ final class Tracer {
     }
     if (operation instanceof MemoryOperation.Swap swap) {
       return "swap "
-          + name
-          + "["
-          + swap.register()
-          + "] "
+          + place(swap, swap.register())
+          + " "
           + swap.expected()
           + " → "
           + swap.desired();
@@ -213,6 +187,10 @@ final class Tracer {
       return outcome + " " + (read.range() ? values.toString() : values.get(0));
     }
     return outcome;
+  }
+
+  private String place(MemoryOperation operation, int register) {
+    return name(operation) + "[" + register + "]";
   }
 
   private String name(MemoryOperation operation) {

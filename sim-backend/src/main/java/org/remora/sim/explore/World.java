@@ -1,5 +1,7 @@
 package org.remora.sim.explore;
 
+import static org.remora.sim.explore.IntArrays.append;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -400,13 +402,9 @@ final class World {
   int[] crashMemory(int[] state, int memoryNumber) {
     int[] after = state.clone();
     after[processes + memoryNumber - 1] = MemoryAutomaton.CRASHED;
-    int length = head;
-    for (int i = head; i < state.length; i++) {
-      if (!isRequestAt(state[i], memoryNumber)) {
-        after[length++] = state[i];
-      }
-    }
-    return Arrays.copyOf(after, length);
+    return without(
+        after,
+        moving -> moving instanceof InFlight.Request request && request.memory() == memoryNumber);
   }
 
   /** The state after a change of a memory that was not caused by a request in flight. */
@@ -428,9 +426,7 @@ final class World {
       after = state.clone();
       after[index] = effect.answer();
     } else {
-      after = new int[state.length - 1];
-      System.arraycopy(state, 0, after, 0, index);
-      System.arraycopy(state, index + 1, after, index, after.length - index);
+      after = IntArrays.without(state, index, index + 1);
     }
     after[processes + request.memory() - 1] = effect.next().id();
     pastAnswers.keep(state, after, request.memory(), NOTHING);
@@ -653,11 +649,5 @@ final class World {
     }
     int to = Traits.process(its);
     return to != crashing && !node(state, to).crashed();
-  }
-
-  private static int[] append(int[] events, int event) {
-    int[] longer = Arrays.copyOf(events, events.length + 1);
-    longer[events.length] = event;
-    return longer;
   }
 }

@@ -42,6 +42,11 @@ public sealed interface InFlight {
       return slot / SLOTS_PER_RUN;
     }
 
+    /** The same request to another memory. */
+    public Request at(int other) {
+      return new Request(process, other, slot, operation, past);
+    }
+
     /** The answer that carries this result back to the process. */
     public Answer answer(MemoryOperation.Result result) {
       return new Answer(process, memory, slot, operation, result);

@@ -1,6 +1,5 @@
 package org.remora.sim.explore.event;
 
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.OptionalLong;
@@ -42,10 +41,14 @@ public sealed interface MemoryOperation {
       return new Result(outcome, List.of(), 0);
     }
 
+    private static Result ofWord(OptionalLong word) {
+      return word.isPresent()
+          ? new Result(Outcome.ACK, List.of(), word.getAsLong())
+          : of(Outcome.NAK);
+    }
+
     private static Result read(@Nullable List<Value> values) {
-      return values == null
-          ? of(Outcome.NAK)
-          : new Result(Outcome.ACK, List.copyOf(new ArrayList<>(values)), 0);
+      return values == null ? of(Outcome.NAK) : new Result(Outcome.ACK, List.copyOf(values), 0);
     }
   }
 
@@ -77,10 +80,7 @@ public sealed interface MemoryOperation {
 
     @Override
     public Result apply(RegionTable table, int process) {
-      OptionalLong reached = table.wish(process, region, epoch);
-      return reached.isPresent()
-          ? new Result(Outcome.ACK, List.of(), reached.getAsLong())
-          : Result.of(Outcome.NAK);
+      return Result.ofWord(table.wish(process, region, epoch));
     }
   }
 
@@ -117,10 +117,7 @@ public sealed interface MemoryOperation {
 
     @Override
     public Result apply(RegionTable table, int process) {
-      OptionalLong before = table.compareAndSwap(process, region, register, expected, desired);
-      return before.isPresent()
-          ? new Result(Outcome.ACK, List.of(), before.getAsLong())
-          : Result.of(Outcome.NAK);
+      return Result.ofWord(table.compareAndSwap(process, region, register, expected, desired));
     }
   }
 

@@ -1,5 +1,6 @@
 package org.remora.sim.explore.table;
 
+import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -27,22 +28,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. Look-ups take no lock.
  */
-public final class DeliveryCache<T> {
-  private volatile AtomicReferenceArray<@Nullable Entry<T>> table = new AtomicReferenceArray<>(4);
-  private int size;
-
+public final class DeliveryCache<T> extends ProbingTable<DeliveryCache.Entry<T>> {
   @SuppressWarnings("ArrayRecordComponent") // compared element by element
-  private record Entry<T>(int hash, int[] pairs, T all) {
+  record Entry<T>(int hash, int[] pairs, T all) {
     boolean is(int otherHash, int[] row, int length) {
-      if (hash != otherHash || pairs.length != length) {
-        return false;
-      }
-      for (int i = 0; i < length; i++) {
-        if (pairs[i] != row[i]) {
-          return false;
-        }
-      }
-      return true;
+      return hash == otherHash && Arrays.equals(pairs, 0, pairs.length, row, 0, length);
     }
   }
 
@@ -67,30 +57,12 @@ public final class DeliveryCache<T> {
     if (find(pairs, pairs.length) != null) {
       return; // two workers computed it at the same time
     }
-    AtomicReferenceArray<@Nullable Entry<T>> entries = table;
-    if (2 * (size + 1) >= entries.length()) {
-      AtomicReferenceArray<@Nullable Entry<T>> more =
-          new AtomicReferenceArray<>(2 * entries.length());
-      for (int i = 0; i < entries.length(); i++) {
-        Entry<T> entry = entries.get(i);
-        if (entry != null) {
-          put(more, entry);
-        }
-      }
-      entries = more;
-      table = more;
-    }
-    put(entries, new Entry<>(hash(pairs, pairs.length), pairs, all));
-    size++;
+    insert(new Entry<>(hash(pairs, pairs.length), pairs, all));
   }
 
-  private static <T> void put(AtomicReferenceArray<@Nullable Entry<T>> entries, Entry<T> entry) {
-    int last = entries.length() - 1;
-    int slot = entry.hash & last;
-    while (entries.get(slot) != null) {
-      slot = (slot + 1) & last;
-    }
-    entries.set(slot, entry);
+  @Override
+  int hashOf(Entry<T> entry) {
+    return entry.hash;
   }
 
   private static int hash(int[] row, int length) {

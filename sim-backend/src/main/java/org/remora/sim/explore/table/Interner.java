@@ -35,9 +35,4 @@ public final class Interner<T> {
   public T get(int number) {
     return (T) objects[number];
   }
-
-  /** The number of distinct objects so far. */
-  public synchronized int size() {
-    return numbers.size();
-  }
 }

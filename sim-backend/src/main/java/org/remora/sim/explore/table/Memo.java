@@ -10,11 +10,8 @@ import org.jspecify.annotations.Nullable;
  * again, and computes the result if it is still absent. A thread that finds an entry also sees
  * everything that was done before the entry was added.
  */
-public final class Memo<T> {
-  private volatile AtomicReferenceArray<@Nullable Entry<T>> table = new AtomicReferenceArray<>(4);
-  private int size;
-
-  private record Entry<T>(int key, T value) {}
+public final class Memo<T> extends ProbingTable<Memo.Entry<T>> {
+  record Entry<T>(int key, T value) {}
 
   /** The value for {@code key}, computed if it is absent. */
   public T get(int key, IntFunction<T> compute) {
@@ -55,37 +52,14 @@ public final class Memo<T> {
     if (known == null) {
       known = compute.apply(key);
       // The computation may have added other entries.
-      grow();
-      put(table, new Entry<>(key, known));
-      size++;
+      insert(new Entry<>(key, known));
     }
     return known;
   }
 
-  /** Keeps the table at most half full; it uses open addressing. */
-  private void grow() {
-    AtomicReferenceArray<@Nullable Entry<T>> entries = table;
-    if (2 * (size + 1) < entries.length()) {
-      return;
-    }
-    AtomicReferenceArray<@Nullable Entry<T>> more =
-        new AtomicReferenceArray<>(2 * entries.length());
-    for (int i = 0; i < entries.length(); i++) {
-      Entry<T> entry = entries.get(i);
-      if (entry != null) {
-        put(more, entry);
-      }
-    }
-    table = more;
-  }
-
-  private static <T> void put(AtomicReferenceArray<@Nullable Entry<T>> entries, Entry<T> entry) {
-    int last = entries.length() - 1;
-    int slot = start(entry.key) & last;
-    while (entries.get(slot) != null) {
-      slot = (slot + 1) & last;
-    }
-    entries.set(slot, entry);
+  @Override
+  int hashOf(Entry<T> entry) {
+    return start(entry.key);
   }
 
   private static int start(int key) {
