@@ -154,18 +154,14 @@ final class SimLinks implements Links {
       early.add(message);
     } else {
       world.audience.received(message.from, process.self());
-      try {
-        world.active = process.self();
-        long before = world.actions();
-        known.received(message.from, message.value);
-        world.audience.handled(
-            message.from, process.self(), message.value, world.actions() > before);
-      } catch (RuntimeException | Error e) {
-        if (!process.crashesInstead(e)) {
-          throw e;
-        }
-      }
+      process.step(() -> deliver(known, message));
     }
+  }
+
+  private void deliver(Receiver known, Message message) {
+    long before = world.actions();
+    known.received(message.from, message.value);
+    world.audience.handled(message.from, process.self(), message.value, world.actions() > before);
   }
 
   /**

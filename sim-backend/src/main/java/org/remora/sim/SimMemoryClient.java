@@ -217,14 +217,7 @@ final class SimMemoryClient implements Memory {
     private void arriveBack() {
       if (!process.crashed()) {
         trace(TraceEvent.Kind.ANSWER, ended());
-        try {
-          world.active = process.self();
-          complete();
-        } catch (RuntimeException | Error e) {
-          if (!process.crashesInstead(e)) {
-            throw e;
-          }
-        }
+        process.step(this::complete);
       }
     }
 

@@ -137,14 +137,7 @@ public final class SimProcess implements ProcessContext {
           @Override
           void happen() {
             if (!crashed()) {
-              try {
-                world.active = self;
-                task.run();
-              } catch (RuntimeException | Error e) {
-                if (!crashesInstead(e)) {
-                  throw e;
-                }
-              }
+              step(task);
             }
           }
         },
@@ -196,15 +189,20 @@ public final class SimProcess implements ProcessContext {
   }
 
   /**
-   * Crashes the process if the settings say so for processes that throw. Returns whether it did.
+   * Runs code of this process. If that throws and the settings allow it, the process crashes
+   * instead.
    */
-  boolean crashesInstead(Throwable thrown) {
-    if (world.settings().crashOnThrow.contains(self)) {
-      world.audience.threw(self, thrown);
+  void step(Runnable code) {
+    world.active = self;
+    try {
+      code.run();
+    } catch (RuntimeException | Error e) {
+      if (!world.settings().crashOnThrow.contains(self)) {
+        throw e;
+      }
+      world.audience.threw(self, e);
       crash();
-      return true;
     }
-    return false;
   }
 
   void crash() {
@@ -268,14 +266,7 @@ public final class SimProcess implements ProcessContext {
       ended = true;
       if (!crashed()) {
         world.trace(TraceEvent.Kind.TIMER, self, 0, 0, "timer", "");
-        try {
-          world.active = self;
-          expiry.run();
-        } catch (RuntimeException | Error e) {
-          if (!crashesInstead(e)) {
-            throw e;
-          }
-        }
+        step(expiry);
       }
     }
 

@@ -459,19 +459,17 @@ public final class SimWorld implements Machine {
   private void arm(Fault fault) {
     if (fault instanceof Fault.ProcessCrash crash) {
       process(crash.process());
-      schedule(new FaultEvent(() -> process(crash.process()).crash()), crash.nanos());
+      after(crash.nanos(), () -> process(crash.process()).crash());
     } else if (fault instanceof Fault.ProcessRestart restart) {
       process(restart.process());
       restartsDue++;
-      schedule(new FaultEvent(() -> restart(restart)), restart.nanos());
+      after(restart.nanos(), () -> restart(restart));
     } else if (fault instanceof Fault.MemoryCrash crash) {
       SimMemory memory = memory(crash.memory());
-      schedule(new FaultEvent(memory::crash), crash.nanos());
+      after(crash.nanos(), memory::crash);
     } else if (fault instanceof Fault.MemoryRebirth rebirth) {
       memory(rebirth.memory());
-      schedule(
-          new FaultEvent(() -> memory(rebirth.memory()).comeBack(rebirth.unaware())),
-          rebirth.nanos());
+      after(rebirth.nanos(), () -> memory(rebirth.memory()).comeBack(rebirth.unaware()));
     } else if (fault instanceof Fault.ProcessCrashAfter crash) {
       process(crash.process()).crashAfter(crash.submissions());
     } else if (fault instanceof Fault.MemoryCrashAfter crash) {
@@ -496,7 +494,7 @@ public final class SimWorld implements Machine {
     if (restart.awakeNanos() == 0) {
       before.crash();
     } else {
-      schedule(new FaultEvent(before::crash), later(now, restart.awakeNanos()));
+      after(restart.awakeNanos(), before::crash);
     }
     SimProcess next = new SimProcess(this, number, random.split(), before);
     processes.set(number - 1, next);

@@ -179,7 +179,7 @@ public final class SpaceTimeDiagram {
     svg.chars(DiagramLayout.shorten(title, (int) (width / TITLE_CHARACTER)));
     svg.end();
     if (!notice.isEmpty()) {
-      svg.text("text", notice, "class", "notice", "x", 16.0, "y", 39.0);
+      svg.label("notice", 16.0, 39.0, notice);
     }
     for (int row = 0; row < rows; row++) {
       svg.begin("g", "transform", "translate(0 " + number(row * rowHeight) + ")");
@@ -208,23 +208,9 @@ public final class SpaceTimeDiagram {
     svg.begin("defs");
     for (int colour = 0; colour <= COLOURS; colour++) {
       String name = colour == COLOURS ? "bad" : "c" + colour;
-      svg.begin(
-          "marker",
-          "id",
-          "head-" + name,
-          "viewBox",
-          "0 0 8 8",
-          "refX",
-          8.0,
-          "refY",
-          4.0,
-          "markerWidth",
-          7.0,
-          "markerHeight",
-          7.0,
-          "orient",
-          "auto");
-      svg.empty("path", "class", "head " + name, "d", "M0 1 8 4 0 7z");
+      svg.begin("marker", "id", "head-" + name, "viewBox", "0 0 8 8", "refX", 8.0, "refY", 4.0);
+      svg.attributes("markerWidth", 7.0, "markerHeight", 7.0, "orient", "auto");
+      svg.path("head " + name, "M0 1 8 4 0 7z");
       svg.end();
     }
     svg.end();
@@ -234,17 +220,11 @@ public final class SpaceTimeDiagram {
   private void drawTime() throws XMLStreamException {
     for (DiagramLayout.Slot slot : layout.slots) {
       if (slot.end() > slot.begin()) {
-        svg.empty(
-            "rect",
-            "class",
+        svg.rect(
             "slot",
-            "x",
             LEFT + slot.begin() - 5,
-            "y",
             TOP - 54,
-            "width",
             slot.end() - slot.begin() + 10,
-            "height",
             bottom - TOP + 54);
       }
     }
@@ -259,8 +239,8 @@ public final class SpaceTimeDiagram {
         double at = LEFT + tick(delay * Clock.DELAY_NANOS, before, slot);
         if (at - lastTick >= TICK_MIN) {
           lastTick = at;
-          svg.empty("path", "class", "tick", "d", "M" + point(at, TOP - 54) + "V" + number(bottom));
-          svg.text("text", Long.toString(delay), "class", "axis number", "x", at, "y", TOP - 60);
+          svg.path("tick", "M" + point(at, TOP - 54) + "V" + number(bottom));
+          svg.label("axis number", at, TOP - 60, Long.toString(delay));
         } else {
           // Skip ticks that do not fit, up to the last one before the slot.
           delay = Math.max(delay, last - 1);
@@ -283,40 +263,25 @@ public final class SpaceTimeDiagram {
       boolean process = line < processes;
       double stop = crashes.getOrDefault(line, end);
       if (process && byzantine.contains(line + 1)) {
-        svg.empty("path", "class", "lying", "d", "M" + point(0, y(line)) + "H" + number(stop));
+        svg.path("lying", "M" + point(0, y(line)) + "H" + number(stop));
       }
-      svg.empty(
-          "path",
-          "class",
-          process ? "life" : "life memory",
-          "d",
-          "M" + point(LEFT - 22, y(line)) + "H" + number(stop));
+      svg.path(
+          process ? "life" : "life memory", "M" + point(LEFT - 22, y(line)) + "H" + number(stop));
     }
   }
 
   private void drawNames() throws XMLStreamException {
-    svg.text("text", "delays", "class", "axis", "x", 8.0, "y", TOP - 60);
+    svg.label("axis", 8.0, TOP - 60, "delays");
     for (int line = 0; line < processes + memories; line++) {
       boolean process = line < processes;
       String name = process ? "p" + (line + 1) : "m" + (line - processes + 1);
       if (process && byzantine.contains(line + 1)) {
-        svg.text("text", "Byzantine", "class", "nak", "x", 4.0, "y", y(line) + 25);
+        svg.label("nak", 4.0, y(line) + 25, "Byzantine");
       }
-      svg.empty(
-          "rect",
-          "class",
-          process ? "name " + colour(line + 1) : "name memory",
-          "x",
-          16.0,
-          "y",
-          y(line) - 11,
-          "width",
-          30.0,
-          "height",
-          22.0,
-          "rx",
-          process ? 11.0 : 3.0);
-      svg.text("text", name, "class", "name", "x", 31.0, "y", y(line) + 4);
+      svg.rect(
+          process ? "name " + colour(line + 1) : "name memory", 16.0, y(line) - 11, 30.0, 22.0);
+      svg.attributes("rx", process ? 11.0 : 3.0);
+      svg.label("name", 31.0, y(line) + 4, name);
     }
   }
 
@@ -344,18 +309,9 @@ public final class SpaceTimeDiagram {
 
   private void drawBand(Band band, double until) throws XMLStreamException {
     String holder = band.holders.sole() == 0 ? "" : " " + colour(band.holders.sole());
-    svg.begin(
-        "rect",
-        "class",
-        "band" + holder,
-        "x",
-        band.from,
-        "y",
-        y(band.line) - 4 - 5 * band.row,
-        "width",
-        Math.max(0, until - band.from),
-        "height",
-        band.row == 0 ? 8.0 : 4.0);
+    double y = y(band.line) - 4 - 5 * band.row;
+    svg.begin("rect", "class", "band" + holder, "x", band.from, "y", y);
+    svg.attributes("width", Math.max(0, until - band.from), "height", band.row == 0 ? 8.0 : 4.0);
     tooltip(band.holders.region() + ": " + band.holders);
     svg.end();
   }
@@ -465,12 +421,8 @@ public final class SpaceTimeDiagram {
     double part = line == target ? 0.2 : length / Math.abs(height);
     double x2 = x(from) + DiagramLayout.DELAY * part;
     double y2 = y(line) + (line == target ? SHORT_OF : height * part);
-    svg.begin(
-        "path",
-        "class",
-        (answer ? "back" : "go") + " open " + colour(event.process()),
-        "d",
-        "M" + point(x(from), y(line)) + "L" + point(x2, y2));
+    String style = (answer ? "back" : "go") + " open " + colour(event.process());
+    svg.begin("path", "class", style, "d", segment(x(from), y(line), x2, y2));
     tooltip(describe(event) + (lost ? ", lost" : ", still in flight when the diagram ends"));
     svg.end();
     if (lost) {
@@ -491,39 +443,10 @@ public final class SpaceTimeDiagram {
       switch (event.kind()) {
         case EFFECT -> effect(event, x(i), y);
         case PROCESS_CRASH, MEMORY_CRASH -> cross(x(i), y, 8, "crash");
-        case TIMER ->
-            svg.empty(
-                "circle",
-                "class",
-                "timer " + colour(event.process()),
-                "cx",
-                x(i),
-                "cy",
-                y,
-                "r",
-                4.5);
-        case MARK ->
-            svg.empty(
-                "circle",
-                "class",
-                "mark " + colour(event.process()),
-                "cx",
-                x(i),
-                "cy",
-                y,
-                "r",
-                5.5);
+        case TIMER -> svg.circle("timer " + colour(event.process()), x(i), y, 4.5);
+        case MARK -> svg.circle("mark " + colour(event.process()), x(i), y, 5.5);
         case REQUEST, SEND, ANSWER, RECEIVE ->
-            svg.empty(
-                "circle",
-                "class",
-                "point " + colour(layout.line(event) + 1),
-                "cx",
-                x(i),
-                "cy",
-                y,
-                "r",
-                2.5);
+            svg.circle("point " + colour(layout.line(event) + 1), x(i), y, 2.5);
       }
       svg.end();
     }
@@ -532,44 +455,20 @@ public final class SpaceTimeDiagram {
   private void effect(TraceEvent event, double x, double y) throws XMLStreamException {
     String colour = colour(event.process());
     if (granted(event) != null) {
-      svg.empty(
-          "path",
-          "class",
-          "key " + colour,
-          "d",
-          "M"
-              + point(x, y - 8)
-              + "L"
-              + point(x + 7, y)
-              + " "
-              + point(x, y + 8)
-              + " "
-              + point(x - 7, y)
-              + "z");
+      String corners = point(x + 7, y) + " " + point(x, y + 8) + " " + point(x - 7, y);
+      svg.path("key " + colour, "M" + point(x, y - 8) + "L" + corners + "z");
     } else if (isAck(event)) {
-      svg.empty("circle", "class", "effect " + colour, "cx", x, "cy", y, "r", 4.0);
+      svg.circle("effect " + colour, x, y, 4.0);
     } else if (event.outcome().equals("nak")) {
-      svg.empty("circle", "class", "refused", "cx", x, "cy", y, "r", 8.0);
+      svg.circle("refused", x, y, 8.0);
       cross(x, y, 5, "cross");
     } else {
-      svg.empty("circle", "class", "unsure " + colour, "cx", x, "cy", y, "r", 4.0);
+      svg.circle("unsure " + colour, x, y, 4.0);
     }
   }
 
   private void cross(double x, double y, double r, String style) throws XMLStreamException {
-    svg.empty(
-        "path",
-        "class",
-        style,
-        "d",
-        "M"
-            + point(x - r, y - r)
-            + "L"
-            + point(x + r, y + r)
-            + "M"
-            + point(x - r, y + r)
-            + "L"
-            + point(x + r, y - r));
+    svg.path(style, segment(x - r, y - r, x + r, y + r) + segment(x - r, y + r, x + r, y - r));
   }
 
   private void drawLabels() throws XMLStreamException {
@@ -590,12 +489,7 @@ public final class SpaceTimeDiagram {
             default -> "what";
           };
       if (event.kind() == TraceEvent.Kind.MARK) {
-        svg.empty(
-            "path",
-            "class",
-            "pole " + colour(event.process()),
-            "d",
-            "M" + point(x, y(line)) + "V" + number(y - 9));
+        svg.path("pole " + colour(event.process()), "M" + point(x, y(line)) + "V" + number(y - 9));
       }
       svg.begin("text", "class", style, "x", x + (above ? 4 : -3), "y", y);
       tooltip(describe(event));
@@ -606,32 +500,32 @@ public final class SpaceTimeDiagram {
 
   private void drawLegend(double y) throws XMLStreamException {
     double x = 20;
-    svg.empty("path", "class", "go c0", "d", "M" + point(x, y) + "h26");
-    svg.empty("circle", "class", "effect c0", "cx", x + 31, "cy", y, "r", 4.0);
+    svg.path("go c0", "M" + point(x, y) + "h26");
+    svg.circle("effect c0", x + 31, y, 4.0);
     x = legend(x + 42, y, "request, effect");
-    svg.empty("path", "class", "back c0", "d", "M" + point(x, y) + "h28");
+    svg.path("back c0", "M" + point(x, y) + "h28");
     x = legend(x + 36, y, "answer");
-    svg.empty("path", "class", "message c0", "d", "M" + point(x, y) + "h28");
+    svg.path("message c0", "M" + point(x, y) + "h28");
     x = legend(x + 36, y, "message");
-    svg.empty("circle", "class", "refused", "cx", x + 8, "cy", y, "r", 8.0);
+    svg.circle("refused", x + 8, y, 8.0);
     cross(x + 8, y, 5, "cross");
     x = legend(x + 24, y, "refused");
-    svg.empty("rect", "class", "band c0", "x", x + 7, "y", y - 4, "width", 24.0, "height", 8.0);
-    svg.empty("path", "class", "key c0", "d", "M" + point(x + 7, y - 8) + "l7 8 -7 8 -7 -8z");
+    svg.rect("band c0", x + 7, y - 4, 24.0, 8.0);
+    svg.path("key c0", "M" + point(x + 7, y - 8) + "l7 8 -7 8 -7 -8z");
     x = legend(x + 38, y, "new write permission");
-    svg.empty("path", "class", "go open c0", "d", "M" + point(x, y) + "h24");
+    svg.path("go open c0", "M" + point(x, y) + "h24");
     cross(x + 26, y, 4, "cross");
     x = legend(x + 38, y, "lost");
     cross(x + 8, y, 8, "crash");
     x = legend(x + 24, y, "crash");
-    svg.empty("circle", "class", "timer c0", "cx", x + 6, "cy", y, "r", 4.5);
+    svg.circle("timer c0", x + 6, y, 4.5);
     x = legend(x + 18, y, "timer");
-    svg.empty("rect", "class", "slot", "x", x, "y", y - 9, "width", 24.0, "height", 18.0);
+    svg.rect("slot", x, y - 9, 24.0, 18.0);
     legend(x + 32, y, "one moment, stretched");
   }
 
   private double legend(double x, double y, String text) throws XMLStreamException {
-    svg.text("text", text, "class", "legend", "x", x, "y", y + 4);
+    svg.label("legend", x, y + 4, text);
     return x + 6.2 * text.length() + 22;
   }
 
@@ -674,6 +568,10 @@ public final class SpaceTimeDiagram {
 
   private static String point(double x, double y) {
     return number(x) + " " + number(y);
+  }
+
+  private static String segment(double x1, double y1, double x2, double y2) {
+    return "M" + point(x1, y1) + "L" + point(x2, y2);
   }
 
   /** The write permission of a region at a memory, from a horizontal position on. */

@@ -17,16 +17,8 @@ final class SvgWriter {
 
   /** Begins the picture. */
   void begin(long width, long height) throws XMLStreamException {
-    begin(
-        "svg",
-        "xmlns",
-        "http://www.w3.org/2000/svg",
-        "width",
-        width,
-        "height",
-        height,
-        "viewBox",
-        "0 0 " + width + " " + height);
+    begin("svg", "xmlns", "http://www.w3.org/2000/svg");
+    attributes("width", width, "height", height, "viewBox", "0 0 " + width + " " + height);
   }
 
   /** Begins an element. Attributes are given as names, each followed by its value. */
@@ -39,6 +31,24 @@ final class SvgWriter {
   void empty(String name, Object... attributes) throws XMLStreamException {
     xml.writeEmptyElement(name);
     attributes(attributes);
+  }
+
+  /** Writes a path. Here and below, {@code style} lists the CSS classes. */
+  void path(String style, String data) throws XMLStreamException {
+    empty("path", "class", style, "d", data);
+  }
+
+  void circle(String style, double x, double y, double radius) throws XMLStreamException {
+    empty("circle", "class", style, "cx", x, "cy", y, "r", radius);
+  }
+
+  void rect(String style, double x, double y, double width, double height)
+      throws XMLStreamException {
+    empty("rect", "class", style, "x", x, "y", y, "width", width, "height", height);
+  }
+
+  void label(String style, double x, double y, String text) throws XMLStreamException {
+    text("text", text, "class", style, "x", x, "y", y);
   }
 
   /** Writes an element with text for content. */
@@ -65,7 +75,8 @@ final class SvgWriter {
     xml.close();
   }
 
-  private void attributes(Object... attributes) throws XMLStreamException {
+  /** Adds attributes to the element that has just been begun or written without content. */
+  void attributes(Object... attributes) throws XMLStreamException {
     for (int i = 0; i < attributes.length; i += 2) {
       xml.writeAttribute(attributes[i].toString(), written(attributes[i + 1]));
     }

@@ -68,7 +68,7 @@ public final class TraceWriter implements Consumer<TraceEvent>, AutoCloseable {
       json.writeStartObject();
       json.writeFieldName("delays");
       json.writeNumber(delays(event.nanos()));
-      json.writeStringField("event", name(event.kind()));
+      json.writeStringField("event", Names.of(event.kind()));
       number("process", event.process());
       number(peer(event.kind()), event.peer());
       number("id", event.id());
@@ -97,10 +97,6 @@ public final class TraceWriter implements Consumer<TraceEvent>, AutoCloseable {
    */
   static String delays(long nanos) {
     return BigDecimal.valueOf(nanos).divide(DELAY_NANOS).stripTrailingZeros().toPlainString();
-  }
-
-  private static String name(TraceEvent.Kind kind) {
-    return Names.of(kind);
   }
 
   private static String peer(TraceEvent.Kind kind) {
