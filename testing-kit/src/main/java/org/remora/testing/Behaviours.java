@@ -25,22 +25,7 @@ public final class Behaviours {
           "stops",
           assault -> {
             long[] left = {assault.process().coin().below(40)};
-            assault.run(
-                new LyingProcess(
-                    assault.process(),
-                    new LyingProcess.Lie() {
-                      @Override
-                      public @Nullable Value write(
-                          int memory, Region region, int register, Value value) {
-                        return left[0]-- > 0 ? value : null;
-                      }
-
-                      @Override
-                      public @Nullable Value send(int to, Value message) {
-                        return left[0]-- > 0 ? message : null;
-                      }
-                    }),
-                assault.input());
+            runChanging(assault, value -> left[0]-- > 0 ? value : null);
           });
 
   /**
@@ -62,9 +47,7 @@ public final class Behaviours {
           assault -> {
             Coin coin = assault.process().coin();
             List<Value> said = new ArrayList<>();
-            assault.run(
-                new LyingProcess(assault.process(), changing(value -> stale(coin, said, value))),
-                assault.input());
+            runChanging(assault, value -> stale(coin, said, value));
           });
 
   /** Runs the algorithm, and alters, truncates or lengthens some of its writes and messages. */
@@ -73,11 +56,7 @@ public final class Behaviours {
           "garbles",
           assault -> {
             Coin coin = assault.process().coin();
-            assault.run(
-                new LyingProcess(
-                    assault.process(),
-                    changing(value -> coin.below(3) == 0 ? garbled(coin, value) : value)),
-                assault.input());
+            runChanging(assault, value -> coin.below(3) == 0 ? garbled(coin, value) : value);
           });
 
   /**
@@ -169,18 +148,23 @@ public final class Behaviours {
   }
 
   private interface Change {
-    Value of(Value value);
+    /** The value to send or write instead; null for none. */
+    @Nullable Value of(Value value);
+  }
+
+  private static void runChanging(Assault assault, Change change) {
+    assault.run(new LyingProcess(assault.process(), changing(change)), assault.input());
   }
 
   private static LyingProcess.Lie changing(Change change) {
     return new LyingProcess.Lie() {
       @Override
-      public Value write(int memory, Region region, int register, Value value) {
+      public @Nullable Value write(int memory, Region region, int register, Value value) {
         return change.of(value);
       }
 
       @Override
-      public Value send(int to, Value message) {
+      public @Nullable Value send(int to, Value message) {
         return change.of(message);
       }
     };

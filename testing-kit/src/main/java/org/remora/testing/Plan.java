@@ -145,6 +145,10 @@ public record Plan(
       this(kind, nanos, sides, ProcessSet.none(), 0);
     }
 
+    Split with(List<Side> otherSides, ProcessSet otherDeaf) {
+      return new Split(kind, nanos, otherSides, otherDeaf, rounds);
+    }
+
     @Override
     public String toString() {
       return PlanText.write(this);

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -123,16 +124,7 @@ public final class Plans {
   }
 
   private static Arbitrary<List<Fault>> processCrashes(int n, int most, TimeScale scale) {
-    return crashes(n, most, scale)
-        .map(
-            victims ->
-                victims.entrySet().stream()
-                    .<Fault>map(
-                        v ->
-                            v.getValue().counted
-                                ? new Fault.ProcessCrashAfter(v.getKey(), v.getValue().amount)
-                                : new Fault.ProcessCrash(v.getKey(), v.getValue().amount))
-                    .toList());
+    return crashes(n, most, scale).map(victims -> faults(victims, When::ofProcess));
   }
 
   /** Up to {@code most} of m memories crash, each at a time or after a number of effects. */
@@ -141,16 +133,7 @@ public final class Plans {
   }
 
   private static Arbitrary<List<Fault>> memoryCrashes(int m, int most, TimeScale scale) {
-    return crashes(m, most, scale)
-        .map(
-            victims ->
-                victims.entrySet().stream()
-                    .<Fault>map(
-                        v ->
-                            v.getValue().counted
-                                ? new Fault.MemoryCrashAfter(v.getKey(), v.getValue().amount)
-                                : new Fault.MemoryCrash(v.getKey(), v.getValue().amount))
-                    .toList());
+    return crashes(m, most, scale).map(victims -> faults(victims, When::ofMemory));
   }
 
   /** No fault, or one of m memories is slow for a while, or connections to memories break. */
@@ -235,14 +218,15 @@ public final class Plans {
             Combinators.combine(nanos, nanos).as((at, awake) -> new long[] {at, awake}))
         .ofMaxSize(most)
         .map(
-            restarts ->
-                new TreeMap<>(restarts)
-                    .entrySet().stream()
-                        .<Fault>map(
-                            r ->
-                                new Fault.ProcessRestart(
-                                    r.getKey(), r.getValue()[0], r.getValue()[1]))
-                        .toList());
+            victims ->
+                faults(victims, (times, p) -> new Fault.ProcessRestart(p, times[0], times[1])));
+  }
+
+  /** One fault for each process or memory, in the order of their numbers. */
+  private static <T> List<Fault> faults(
+      Map<Integer, T> victims, BiFunction<T, Integer, Fault> fault) {
+    return new TreeMap<>(victims)
+        .entrySet().stream().map(each -> fault.apply(each.getValue(), each.getKey())).toList();
   }
 
   /** Turns about half of the crashes at a time into restarts with an empty memory. */
@@ -257,7 +241,15 @@ public final class Plans {
   }
 
   /** The moment of a crash: a count of submissions or effects, or a time in nanoseconds. */
-  private record When(boolean counted, long amount) {}
+  private record When(boolean counted, long amount) {
+    Fault ofProcess(int p) {
+      return counted ? new Fault.ProcessCrashAfter(p, amount) : new Fault.ProcessCrash(p, amount);
+    }
+
+    Fault ofMemory(int m) {
+      return counted ? new Fault.MemoryCrashAfter(m, amount) : new Fault.MemoryCrash(m, amount);
+    }
+  }
 
   private static Arbitrary<Map<Integer, When>> crashes(int count, int most, TimeScale scale) {
     if (most == 0) {

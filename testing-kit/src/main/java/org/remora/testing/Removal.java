@@ -63,13 +63,7 @@ final class Removal {
             new Plan.Split.Side(
                 left(side.processes(), below(process)), left(side.memories(), below(memory))));
       }
-      left.add(
-          new Plan.Split(
-              split.kind(),
-              split.nanos(),
-              sides,
-              left(split.deaf(), below(process)),
-              split.rounds()));
+      left.add(split.with(sides, left(split.deaf(), below(process))));
     }
     return left;
   }

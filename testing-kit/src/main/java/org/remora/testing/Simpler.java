@@ -45,9 +45,7 @@ final class Simpler {
       Fault fault = fewer.remove(i);
       simpler.add(plan.withFaults(fewer));
       for (Fault milder : milder(fault)) {
-        List<Fault> others = new ArrayList<>(plan.faults());
-        others.set(i, milder);
-        simpler.add(plan.withFaults(others));
+        simpler.add(plan.withFaults(changed(plan.faults(), i, milder)));
       }
     }
     plan.byzantine()
@@ -93,39 +91,20 @@ final class Simpler {
       List<Plan.Split> milder = new ArrayList<>();
       for (Plan.Split.Kind kind : Plan.Split.Kind.values()) {
         if (kind.compareTo(split.kind()) < 0) {
-          milder.add(
-              new Plan.Split(
-                  kind,
-                  split.nanos(),
-                  sides,
-                  kind == Plan.Split.Kind.OPEN ? ProcessSet.none() : split.deaf(),
-                  0));
+          ProcessSet deaf = kind == Plan.Split.Kind.OPEN ? ProcessSet.none() : split.deaf();
+          milder.add(new Plan.Split(kind, split.nanos(), sides, deaf, 0));
         }
       }
       if (sides.size() > 1) {
-        milder.add(
-            new Plan.Split(
-                split.kind(),
-                split.nanos(),
-                sides.subList(0, sides.size() - 1),
-                split.deaf(),
-                split.rounds()));
+        milder.add(split.with(sides.subList(0, sides.size() - 1), split.deaf()));
       }
       List<Plan.Split.Side> bare =
           sides.stream().map(s -> new Plan.Split.Side(s.processes(), ProcessSet.none())).toList();
       if (!bare.equals(sides)) {
-        milder.add(new Plan.Split(split.kind(), split.nanos(), bare, split.deaf(), split.rounds()));
+        milder.add(split.with(bare, split.deaf()));
       }
       split.deaf().stream()
-          .forEach(
-              p ->
-                  milder.add(
-                      new Plan.Split(
-                          split.kind(),
-                          split.nanos(),
-                          sides,
-                          split.deaf().without(ProcessSet.of(p)),
-                          split.rounds())));
+          .forEach(p -> milder.add(split.with(sides, split.deaf().without(ProcessSet.of(p)))));
       for (Plan.Split other : milder) {
         simpler.add(plan.withSplits(changed(plan.splits(), i, other)));
       }
@@ -138,8 +117,7 @@ final class Simpler {
     List<Plan> simpler = new ArrayList<>();
     for (int p = 0; p < plan.leaders().size(); p++) {
       for (int i = plan.leaders().get(p).size() - 2; i >= 0; i--) {
-        List<LeaderChange> changes = new ArrayList<>(plan.leaders().get(p));
-        changes.remove(i);
+        List<LeaderChange> changes = without(plan.leaders().get(p), i, i + 1);
         simpler.add(plan.withLeaders(changed(plan.leaders(), p, changes)));
       }
     }
@@ -196,8 +174,7 @@ final class Simpler {
         simpler.add(plan.withOrder(Order.of(later(chosen.choices(), i, i + 1))));
         simpler.add(plan.withOrder(Order.of(without(chosen.choices(), i, i + 1))));
         if (choice.rank() > 0) {
-          List<Choice> others = new ArrayList<>(chosen.choices());
-          others.set(i, choice.withRank(choice.rank() - 1));
+          List<Choice> others = changed(chosen.choices(), i, choice.withRank(choice.rank() - 1));
           simpler.add(plan.withOrder(Order.of(others)));
         }
       }

@@ -95,23 +95,17 @@ public final class Trial {
 
   /** Sets the worlds; 3 processes, 3 memories and no faults by default. */
   public Trial worlds(Worlds others) {
-    Trial trial = new Trial(this);
-    trial.worlds = Objects.requireNonNull(others);
-    return trial;
+    return changed(trial -> trial.worlds = Objects.requireNonNull(others));
   }
 
   /** Sets the requirements; {@linkplain Requirement#agreement agreement} by default. */
   public Trial require(Requirement... others) {
-    Trial trial = new Trial(this);
-    trial.requirements = List.of(others);
-    return trial;
+    return changed(trial -> trial.requirements = List.of(others));
   }
 
   /** Sets the value that each process proposes; v1, v2, … by default. */
   public Trial inputs(BiFunction<Plan, Integer, Value> others) {
-    Trial trial = new Trial(this);
-    trial.inputs = Objects.requireNonNull(others);
-    return trial;
+    return changed(trial -> trial.inputs = Objects.requireNonNull(others));
   }
 
   /**
@@ -120,17 +114,13 @@ public final class Trial {
    */
   public Trial eventsMax(long others) {
     requirePositive("eventsMax", others);
-    Trial trial = new Trial(this);
-    trial.eventsMax = others;
-    return trial;
+    return changed(trial -> trial.eventsMax = others);
   }
 
   /** Sets the longest virtual time of a run, in nanoseconds; unlimited by default. */
   public Trial nanosMax(long others) {
     requirePositive("nanosMax", others);
-    Trial trial = new Trial(this);
-    trial.nanosMax = others;
-    return trial;
+    return changed(trial -> trial.nanosMax = others);
   }
 
   /**
@@ -138,9 +128,7 @@ public final class Trial {
    * shows whether an algorithm depends on permissions.
    */
   public Trial enforcement(RegionTable.Enforcement other) {
-    Trial trial = new Trial(this);
-    trial.enforcement = Objects.requireNonNull(other);
-    return trial;
+    return changed(trial -> trial.enforcement = Objects.requireNonNull(other));
   }
 
   /**
@@ -148,9 +136,7 @@ public final class Trial {
    * it sends. So a trial shows whether an algorithm depends on that.
    */
   public Trial unfenced() {
-    Trial trial = new Trial(this);
-    trial.fenced = false;
-    return trial;
+    return changed(trial -> trial.fenced = false);
   }
 
   /**
@@ -165,9 +151,7 @@ public final class Trial {
     for (String name : names) {
       PlanText.checkSetting(name);
     }
-    Trial trial = new Trial(this);
-    trial.settings = new TreeSet<>(List.of(names));
-    return trial;
+    return changed(trial -> trial.settings = new TreeSet<>(List.of(names)));
   }
 
   /**
@@ -176,17 +160,13 @@ public final class Trial {
    * are.
    */
   public Trial simplerSettings(Function<Plan, List<Plan>> others) {
-    Trial trial = new Trial(this);
-    trial.simplerSettings = Objects.requireNonNull(others);
-    return trial;
+    return changed(trial -> trial.simplerSettings = Objects.requireNonNull(others));
   }
 
   /** Sets the largest number of runs that shrinking may take; 5,000 by default. */
   public Trial shrinkRunsMax(int others) {
     requirePositive("shrinkRunsMax", others);
-    Trial trial = new Trial(this);
-    trial.shrinkRunsMax = others;
-    return trial;
+    return changed(trial -> trial.shrinkRunsMax = others);
   }
 
   /**
@@ -195,9 +175,7 @@ public final class Trial {
    */
   public Trial shrinkEventsMax(long others) {
     requirePositive("shrinkEventsMax", others);
-    Trial trial = new Trial(this);
-    trial.shrinkEventsMax = others;
-    return trial;
+    return changed(trial -> trial.shrinkEventsMax = others);
   }
 
   /**
@@ -207,9 +185,7 @@ public final class Trial {
    */
   public Trial stepTimeout(Duration other) {
     requirePositive("stepTimeout", TimeUnit.MILLISECONDS.convert(other));
-    Trial trial = new Trial(this);
-    trial.stepTimeout = other;
-    return trial;
+    return changed(trial -> trial.stepTimeout = other);
   }
 
   /**
@@ -222,17 +198,20 @@ public final class Trial {
    * @param encode may throw for an object that it cannot write; that edit is skipped
    */
   public <T> Trial codec(Function<Value, ? extends @Nullable T> decode, Function<T, Value> encode) {
-    Trial trial = new Trial(this);
-    trial.codecs = new ArrayList<>(codecs);
-    trial.codecs.add(new Codec<>(Objects.requireNonNull(decode), Objects.requireNonNull(encode)));
-    return trial;
+    List<Codec<?>> all = new ArrayList<>(codecs);
+    all.add(new Codec<>(Objects.requireNonNull(decode), Objects.requireNonNull(encode)));
+    return changed(trial -> trial.codecs = all);
   }
 
   /** This trial with another algorithm. */
   public Trial with(Supplier<? extends Program> others) {
-    Trial trial = new Trial(this);
-    trial.programs = Objects.requireNonNull(others);
-    return trial;
+    return changed(trial -> trial.programs = Objects.requireNonNull(others));
+  }
+
+  private Trial changed(Consumer<Trial> change) {
+    Trial copy = new Trial(this);
+    change.accept(copy);
+    return copy;
   }
 
   private static void requirePositive(String setter, long limit) {

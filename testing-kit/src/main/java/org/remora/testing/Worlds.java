@@ -30,7 +30,7 @@ import org.remora.testing.search.Splits;
  * summed: the larger bound also limits the total number of faulty processes. For example, if at
  * most 2 processes crash and at most 1 is Byzantine, then at most 2 are faulty in all.
  */
-public final class Worlds {
+public final class Worlds implements Cloneable {
   /** With more processes the adversary chooses between broadcasts instead of single messages. */
   static final int PROCESSES_MAX = 64;
 
@@ -391,43 +391,13 @@ public final class Worlds {
   }
 
   private Worlds with(Consumer<Worlds> change) {
-    Worlds other = new Worlds();
-    other.processesMin = processesMin;
-    other.processesMax = processesMax;
-    other.memoriesMin = memoriesMin;
-    other.memoriesMax = memoriesMax;
-    other.crashes = crashes;
-    other.byzantine = byzantine;
-    other.behaviours = behaviours;
-    other.memoryCrashes = memoryCrashes;
-    other.adversarialMax = adversarialMax;
-    other.troubledWays = troubledWays;
-    other.restarts = restarts;
-    other.troubledLinks = troubledLinks;
-    other.lostMessages = lostMessages;
-    other.repeatedMessages = repeatedMessages;
-    other.restartsOverlap = restartsOverlap;
-    other.memoriesComeBack = memoriesComeBack;
-    other.changingLeaders = changingLeaders;
-    other.timedInputs = timedInputs;
-    other.tornRegisters = tornRegisters;
-    other.rivalLeaders = rivalLeaders;
-    other.atTheBounds = atTheBounds;
-    other.scale = scale;
-    other.scaleGiven = scaleGiven;
-    other.tolerated = tolerated;
-    other.given = given;
-    other.givenByzantine = givenByzantine;
-    other.clients = clients;
-    other.faulty = faulty;
-    other.restartsEach = restartsEach;
-    other.lateTroubles = lateTroubles;
-    other.emptiedWithRestarts = emptiedWithRestarts;
-    other.outages = outages;
-    other.flights = flights;
-    other.settings = settings;
-    change.accept(other);
-    return other;
+    try {
+      Worlds other = (Worlds) clone();
+      change.accept(other);
+      return other;
+    } catch (CloneNotSupportedException e) {
+      throw new AssertionError(e);
+    }
   }
 
   static void require(boolean holds, String what) {

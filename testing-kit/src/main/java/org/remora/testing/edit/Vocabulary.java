@@ -38,13 +38,13 @@ final class Vocabulary {
   /** Adds the digest of a text that contains an input; {@code withOther} puts another one in. */
   void addDigest(Value text, Value input, UnaryOperator<Value> withOther) {
     if (digested.size() < DIGESTS_MAX && digested.add(text)) {
-      Value digest = digest(text);
+      Value digest = Sha256.of(text);
       for (Encoding encoding : Encoding.values()) {
         add(
             encoding.of(digest),
             Part.Kind.INPUT,
             input,
-            other -> encoding.of(digest(withOther.apply(other))));
+            other -> encoding.of(Sha256.of(withOther.apply(other))));
       }
     }
   }
@@ -88,9 +88,5 @@ final class Vocabulary {
       }
     }
     return longest;
-  }
-
-  private static Value digest(Value input) {
-    return Sha256.of(input);
   }
 }

@@ -39,8 +39,7 @@ final class CertifiedEditor {
   CertifiedEditor(Liar liar, Forgery forgery, List<Value> values) {
     this.liar = liar;
     this.forgery = forgery;
-    inputs = values.stream().filter(value -> !value.isBottom()).toList();
-    inputs.forEach(forgery::addInput);
+    inputs = forgery.addInputs(values);
     SplittableRandom random = forgery.random(-103);
     int dice = random.nextInt(forgery.tactic == Tactic.CHANGE_SIDES ? 2 : 8);
     edited = dice == 0 ? random.nextInt(5) : -1;

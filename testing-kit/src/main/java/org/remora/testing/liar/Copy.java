@@ -284,13 +284,7 @@ final class Copy extends ForwardingProcess {
             Copy.this,
             -number(),
             value,
-            () ->
-                Outlet.quote(region.notation(), value)
-                    + " for "
-                    + region.name()
-                    + "["
-                    + register
-                    + "]",
+            () -> Outlet.quote(region.notation(), value) + " for " + Outlet.place(region, register),
             () -> write.accept(outcome -> {}));
       }
     }

@@ -29,8 +29,7 @@ final class Forger {
   Forger(Liar liar, Forgery forgery, boolean endless, List<Value> values, List<Region> regions) {
     this.liar = liar;
     this.forgery = forgery;
-    List<Value> inputs = values.stream().filter(value -> !value.isBottom()).toList();
-    inputs.forEach(forgery::addInput);
+    List<Value> inputs = forgery.addInputs(values);
     usurper = new Usurper(liar, forgery, regions);
     editor = endless ? null : new Editor(liar, forgery, inputs);
     spoiler =
@@ -107,7 +106,7 @@ final class Forger {
   Value written(Region region, int register, Value value) {
     Outlet outlet =
         new Outlet(
-            "wrote to " + region.name() + "[" + register + "]",
+            "wrote to " + Outlet.place(region, register),
             region.notation(),
             bytes -> {
               for (int m = 1; region.holds(bytes) && m <= liar.process.memories(); m++) {

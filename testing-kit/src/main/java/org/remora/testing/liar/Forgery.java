@@ -127,9 +127,17 @@ public final class Forgery {
     events += count;
   }
 
-  void addInput(Value input) {
-    formats.addInput(input);
-    inputs.add(input);
+  /** Registers the values other than ⊥ as inputs, and returns them. */
+  List<Value> addInputs(List<Value> values) {
+    List<Value> added = values.stream().filter(value -> !value.isBottom()).toList();
+    added.forEach(formats::addInput);
+    inputs.addAll(added);
+    return added;
+  }
+
+  /** The longest timer that one of the processes has set so far, in nanoseconds. */
+  long longestTimer(List<Integer> processes) {
+    return processes.stream().mapToLong(p -> world.process(p).longestTimer()).max().orElse(0);
   }
 
   /**

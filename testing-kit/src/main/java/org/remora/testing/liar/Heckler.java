@@ -97,11 +97,7 @@ final class Heckler {
       usurper.attackAgain();
     }
     if (++idleTurns % IDLE_TURNS == 0) {
-      long timeout =
-          liar.correct().stream()
-              .mapToLong(p -> forgery.world.process(p).longestTimer())
-              .max()
-              .orElse(0);
+      long timeout = forgery.longestTimer(liar.correct());
       pauseNanos = Math.max(pauseNanos, Math.min(2 * pauseNanos, timeout / TURNS_IN_TIMEOUT));
     }
     timer = liar.process.clock().after(pauseNanos, this::speak);

@@ -83,10 +83,7 @@ final class Mover {
               "moved "
                   + Outlet.quote(region.notation(), value)
                   + " to "
-                  + region.name()
-                  + "["
-                  + register
-                  + "]");
+                  + Outlet.place(region, register));
       Memory memory = liar.process.memory(m);
       network.unnoticed(() -> memory.write(region, register, value, outcome -> {}));
     }

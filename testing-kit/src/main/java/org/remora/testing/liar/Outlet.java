@@ -2,6 +2,7 @@ package org.remora.testing.liar;
 
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.testing.edit.Part;
 
@@ -18,6 +19,11 @@ record Outlet(String verb, Function<Value, String> notation, Consumer<Value> toA
   /** Describes that a liar has said an edited form of a message. */
   String describe(Value message, Part parsed, Object how) {
     return verb + " " + quote(notation, message, parsed) + ", " + how;
+  }
+
+  /** The name of a register, as in a trace. */
+  static String place(Region region, int register) {
+    return region.name() + "[" + register + "]";
   }
 
   /** A value in the program's notation, shortened and in quotation marks. */

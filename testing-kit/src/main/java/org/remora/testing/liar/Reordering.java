@@ -270,11 +270,6 @@ final class Reordering {
   }
 
   private long timeout() {
-    return Math.max(
-        TIMEOUT_MIN,
-        liar.correct().stream()
-            .mapToLong(p -> forgery.world.process(p).longestTimer())
-            .max()
-            .orElse(0));
+    return Math.max(TIMEOUT_MIN, forgery.longestTimer(liar.correct()));
   }
 }

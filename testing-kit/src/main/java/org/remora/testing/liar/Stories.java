@@ -92,28 +92,27 @@ final class Stories {
   void show(int reader, int memory, Region region, int first, int count) {
     of(memory, region)
         .subMap(first, first + count)
-        .forEach(
-            (register, cell) -> {
-              int sides = network.shared(reader, cell.writer.self());
-              List<Value> fitting = new ArrayList<>();
-              cell.values.forEach(
-                  (side, value) -> {
-                    if ((sides >> side & 1) == 1) {
-                      fitting.add(value);
-                    }
-                  });
-              Value value =
-                  fitting.isEmpty()
-                      ? Value.EMPTY
-                      : fitting.get(cell.writer.whim(reader) % fitting.size());
-              if (!cell.refused
-                  && !value.equals(cell.shown.isBottom() ? Value.EMPTY : cell.shown)
-                  && cell.region.holds(value)
-                  && cell.writer.spends()) {
-                cell.shown = value;
-                cell.memory.write(
-                    cell.region, register, value, outcome -> cell.refused = outcome == Outcome.NAK);
-              }
-            });
+        .forEach((register, cell) -> show(reader, register, cell));
+  }
+
+  private void show(int reader, int register, Cell cell) {
+    int sides = network.shared(reader, cell.writer.self());
+    List<Value> fitting = new ArrayList<>();
+    cell.values.forEach(
+        (side, value) -> {
+          if ((sides >> side & 1) == 1) {
+            fitting.add(value);
+          }
+        });
+    Value value =
+        fitting.isEmpty() ? Value.EMPTY : fitting.get(cell.writer.whim(reader) % fitting.size());
+    if (!cell.refused
+        && !value.equals(cell.shown.isBottom() ? Value.EMPTY : cell.shown)
+        && cell.region.holds(value)
+        && cell.writer.spends()) {
+      cell.shown = value;
+      cell.memory.write(
+          cell.region, register, value, outcome -> cell.refused = outcome == Outcome.NAK);
+    }
   }
 }

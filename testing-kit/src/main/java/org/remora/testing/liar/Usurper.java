@@ -175,21 +175,14 @@ final class Usurper {
                 Permission.soleWriter(liar.self(), n),
                 Permission.open(n),
                 Permission.readOnly(n)));
+    IntUnaryOperator rights = q -> (current.mayRead(q) ? 1 : 0) + (current.mayWrite(q) ? 2 : 0);
     for (int p = 1; p <= n; p++) {
       offers.add(Permission.soleWriter(p, n));
       int one = p;
-      IntStream.range(0, 4)
-          .forEach(
-              right -> {
-                offers.add(
-                    permission(
-                        n,
-                        q ->
-                            q == one
-                                ? right
-                                : (current.mayRead(q) ? 1 : 0) + (current.mayWrite(q) ? 2 : 0)));
-                offers.add(permission(n, q -> q == one ? right : 0));
-              });
+      for (int right : new int[] {0, 1, 2, 3}) {
+        offers.add(permission(n, q -> q == one ? right : rights.applyAsInt(q)));
+        offers.add(permission(n, q -> q == one ? right : 0));
+      }
     }
     if (n <= EXHAUSTIVE_MAX) {
       offers.addAll(
