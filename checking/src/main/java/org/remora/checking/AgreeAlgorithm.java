@@ -219,6 +219,12 @@ public sealed interface AgreeAlgorithm
     return algorithm;
   }
 
+  private static void check(boolean holds, String word) {
+    if (!holds) {
+      throw PlanLine.bad(word);
+    }
+  }
+
   /** An algorithm for crash faults. */
   record Crash(CrashAlgorithm algorithm) implements AgreeAlgorithm {
     private static final Instance INSTANCE = Instance.of(1);
@@ -334,8 +340,7 @@ public sealed interface AgreeAlgorithm
           AgreementSettings.OBJECTS + "=" + objects);
       check(coin.equals("shared") || coin.equals("local"), AgreementSettings.COIN + "=" + coin);
       if (graph == null) {
-        throw new BadScenarioException(
-            "invalid field of the plan: " + AgreementSettings.GRAPH + "=" + edges);
+        throw PlanLine.bad(AgreementSettings.GRAPH + "=" + edges);
       }
       Instance instance = Instance.of(1);
       String patience = plan.settings().get(AgreementSettings.PATIENCE);
@@ -350,12 +355,6 @@ public sealed interface AgreeAlgorithm
           objects.equals("cas") ? ConsensusObjects.COMPARE_AND_SWAP : ConsensusObjects.REGISTERS,
           coin.equals("shared"),
           plan.seed());
-    }
-
-    private static void check(boolean holds, String word) {
-      if (!holds) {
-        throw new BadScenarioException("invalid field of the plan: " + word);
-      }
     }
 
     @Override
@@ -503,9 +502,7 @@ public sealed interface AgreeAlgorithm
 
     private static int number(Plan plan, String setting, int otherwise) {
       String text = plan.settings().getOrDefault(setting, Integer.toString(otherwise));
-      if (!text.matches("\\d{1,9}")) {
-        throw new BadScenarioException("invalid field of the plan: " + setting + "=" + text);
-      }
+      check(text.matches("\\d{1,9}"), setting + "=" + text);
       return Integer.parseInt(text);
     }
 

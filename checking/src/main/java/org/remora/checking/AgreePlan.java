@@ -50,24 +50,13 @@ public record AgreePlan(
   /** Where an algorithm runs. */
   public enum Backend {
     /** The simulator, in virtual time. */
-    SIM("delays"),
+    SIM,
     /** Threads of this JVM, in real time. */
-    LOCAL("milliseconds"),
+    LOCAL,
     /** Processes of this JVM, and memories behind sockets on loopback, in real time. */
-    SOCKET("milliseconds"),
+    SOCKET,
     /** Processes of this JVM, and memories behind an RDMA card, in real time. */
-    VERBS("milliseconds");
-
-    private final String crashUnit;
-
-    Backend(String crashUnit) {
-      this.crashUnit = crashUnit;
-    }
-
-    /** The unit of crash times. */
-    String crashUnit() {
-      return crashUnit;
-    }
+    VERBS
   }
 
   /** The proposal of process {@code number}; ⊥ if it has none. */

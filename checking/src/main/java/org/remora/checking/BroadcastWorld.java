@@ -3,20 +3,19 @@ package org.remora.checking;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.BareParts;
 import org.remora.byzantine.BroadcastRegisters;
 import org.remora.byzantine.ByzantineInstance;
-import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.Mutation;
 import org.remora.byzantine.Signed;
 import org.remora.byzantine.Statement;
 import org.remora.crash.Instance;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.sim.explore.Adversary;
@@ -180,11 +179,12 @@ public final class BroadcastWorld {
             });
   }
 
+  private ProcessSet liars() {
+    return ProcessSet.all(instance.faults());
+  }
+
   private Adversary adversary() {
-    Integer[] byzantine = new Integer[instance.faults()];
-    for (int p = 1; p <= byzantine.length; p++) {
-      byzantine[p - 1] = p;
-    }
+    Integer[] byzantine = liars().stream().boxed().toArray(Integer[]::new);
     Adversary adversary = Adversary.of(byzantine);
     int at = BroadcastRegisters.register(instance, 1, 1);
     for (int b : byzantine) {
@@ -200,32 +200,14 @@ public final class BroadcastWorld {
         adversary =
             adversary.mayWrite(
                 b, own, at + BroadcastRegisters.L1, signature(instance, b, message), List.of());
+        int l2 = at + BroadcastRegisters.L2;
         if (earlier != null) {
-          for (SortedMap<Integer, Value> makers : quorums(earlier, message)) {
-            adversary =
-                adversary.mayWrite(
-                    b,
-                    own,
-                    at + BroadcastRegisters.L2,
-                    new Certificate(message, makers).encode(),
-                    List.of());
+          for (Proof proof : proofs(earlier, message)) {
+            adversary = adversary.mayWrite(b, own, l2, proof.certificate(), List.of());
           }
         }
-        for (SortedMap<Integer, Value> makers : quorums(instance, message)) {
-          List<Value> needs = new ArrayList<>();
-          makers.forEach(
-              (p, signature) -> {
-                if (p > instance.faults()) {
-                  needs.add(signature);
-                }
-              });
-          adversary =
-              adversary.mayWrite(
-                  b,
-                  own,
-                  at + BroadcastRegisters.L2,
-                  new Certificate(message, makers).encode(),
-                  needs);
+        for (Proof proof : proofs(instance, message)) {
+          adversary = adversary.mayWrite(b, own, l2, proof.certificate(), proof.needs());
         }
       }
     }
@@ -241,19 +223,9 @@ public final class BroadcastWorld {
   }
 
   /** The L1 signatures of every set of n − f processes. */
-  private List<SortedMap<Integer, Value>> quorums(ByzantineInstance in, Value message) {
-    List<SortedMap<Integer, Value>> quorums = new ArrayList<>();
-    for (int set = 0; set < 1 << instance.processes(); set++) {
-      if (Integer.bitCount(set) == BareParts.quorum(instance)) {
-        SortedMap<Integer, Value> makers = new TreeMap<>();
-        for (int p = 1; p <= instance.processes(); p++) {
-          if ((set & (1 << (p - 1))) != 0) {
-            makers.put(p, signature(in, p, message));
-          }
-        }
-        quorums.add(makers);
-      }
-    }
-    return quorums;
+  private List<Proof> proofs(ByzantineInstance in, Value message) {
+    int quorum = BareParts.quorum(instance);
+    return Proof.all(
+        message, quorum, instance.processes(), liars(), p -> signature(in, p, message));
   }
 }

@@ -5,14 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Abort;
 import org.remora.byzantine.BareParts;
 import org.remora.byzantine.ByzantineInstance;
-import org.remora.byzantine.Certificate;
 import org.remora.byzantine.CheapQuorumRegisters;
 import org.remora.byzantine.Mutation;
 import org.remora.byzantine.Signed;
@@ -20,6 +19,7 @@ import org.remora.byzantine.Statement;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.sim.explore.Adversary;
@@ -259,34 +259,14 @@ public final class CheapQuorumWorld {
             adversary.mayWrite(
                 1, leader, CheapQuorumRegisters.LEADER_VALUE, signed.encode(), List.of());
       }
-      Value copy = signature(byzantine, Statement.Kind.COPY, value);
-      adversary =
-          adversary.mayWrite(
-              byzantine,
-              own,
-              CheapQuorumRegisters.VALUE,
-              new Signed(signed.encode(), copy).encode(),
-              leaders);
-      for (int set = 0; set < 1 << processes; set++) {
-        if (Integer.bitCount(set) == BareParts.unanimity(processes, mutation)) {
-          SortedMap<Integer, Value> signers = new TreeMap<>();
-          List<Value> needs = new ArrayList<>();
-          for (int p = 1; p <= processes; p++) {
-            if ((set & (1 << (p - 1))) != 0) {
-              signers.put(p, signature(p, Statement.Kind.COPY, value));
-              if (p != byzantine) {
-                needs.add(signature(p, Statement.Kind.COPY, value));
-              }
-            }
-          }
-          adversary =
-              adversary.mayWrite(
-                  byzantine,
-                  own,
-                  CheapQuorumRegisters.PROOF,
-                  new Certificate(value, signers).encode(),
-                  needs);
-        }
+      IntFunction<Value> copies = p -> signature(p, Statement.Kind.COPY, value);
+      Value copy = new Signed(signed.encode(), copies.apply(byzantine)).encode();
+      adversary = adversary.mayWrite(byzantine, own, CheapQuorumRegisters.VALUE, copy, leaders);
+      int unanimity = BareParts.unanimity(processes, mutation);
+      for (Proof proof : Proof.all(value, unanimity, processes, ProcessSet.of(byzantine), copies)) {
+        adversary =
+            adversary.mayWrite(
+                byzantine, own, CheapQuorumRegisters.PROOF, proof.certificate(), proof.needs());
       }
     }
     return adversary;

@@ -89,30 +89,23 @@ public record Given(
 
   /** Fixes only the graph along which processes share memory. */
   public static Given over(Neighbourhoods graph) {
-    return new Given(
-        graph.processes(),
-        graph.processes(),
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        new TreeMap<>(),
-        new TreeMap<>(),
-        new TreeMap<>(),
-        graph,
-        null,
-        null,
-        false);
+    return only(graph.processes(), graph.processes(), new TreeMap<>(), graph);
   }
 
   /** Fixes only the Byzantine processes, and the number of processes if it is given. */
   public static Given of(
       @Nullable Integer processes, NavigableMap<Integer, AgreeBehaviour> byzantine) {
+    return only(processes, null, byzantine, null);
+  }
+
+  private static Given only(
+      @Nullable Integer processes,
+      @Nullable Integer memories,
+      NavigableMap<Integer, AgreeBehaviour> byzantine,
+      @Nullable Neighbourhoods graph) {
     return new Given(
         processes,
-        null,
+        memories,
         null,
         null,
         null,
@@ -122,7 +115,7 @@ public record Given(
         byzantine,
         new TreeMap<>(),
         new TreeMap<>(),
-        null,
+        graph,
         null,
         null,
         false);

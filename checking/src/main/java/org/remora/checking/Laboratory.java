@@ -3,8 +3,6 @@ package org.remora.checking;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Costs;
@@ -62,16 +60,12 @@ public record Laboratory(Commands commands, long seed, int runs) {
         longest = Math.max(longest, sample.eventsMax());
         if (sample.failure().isPresent()) {
           Hunt.Failure failure = sample.failure().get();
-          evidence.add(
-              new Evidence(
-                  what + ", " + of(faults) + ": " + failure.property(),
-                  once(words, failure.seed()),
-                  false));
+          evidence.add(failed(what + ", " + of(faults), words, failure));
           Execution again = hunt.run(hunt.plan(failure.seed()));
           return new Bound.Point(size, faults - 1, faults, again.unsafe().isEmpty(), evidence);
         }
         survived.add(
-            new Evidence(what + ", " + shows(faults, sample), campaign(words, count), true));
+            new Evidence(what + ", " + shows(faults, sample), withRuns(words, count, seed), true));
       }
       evidence = survived;
     }
@@ -138,7 +132,7 @@ public record Laboratory(Commands commands, long seed, int runs) {
         ? null
         : new Evidence(
             what + ": all " + sample.runs() + " runs reached a decision",
-            campaign(words, count),
+            withRuns(words, count, seed),
             true);
   }
 
@@ -146,12 +140,12 @@ public record Laboratory(Commands commands, long seed, int runs) {
   public @Nullable Evidence breaks(String line, String what) {
     List<String> words = Evidence.words(line);
     Hunt.Sample sample = hunt(words).sample(seed, HUNT_MAX);
-    return sample
-        .failure()
-        .map(
-            failure ->
-                new Evidence(what + ": " + failure.property(), once(words, failure.seed()), false))
-        .orElse(null);
+    return sample.failure().map(failure -> failed(what, words, failure)).orElse(null);
+  }
+
+  private static Evidence failed(String what, List<String> words, Hunt.Failure failure) {
+    return new Evidence(
+        what + ": " + failure.property(), withRuns(words, 1, failure.seed()), false);
   }
 
   /**
@@ -196,23 +190,14 @@ public record Laboratory(Commands commands, long seed, int runs) {
     return commands.check(words.subList(1, words.size()));
   }
 
-  private List<String> campaign(List<String> words, int count) {
+  private static List<String> withRuns(List<String> words, int count, long first) {
     List<String> all = new ArrayList<>(words);
-    Collections.addAll(all, "--runs", Integer.toString(count));
-    Collections.addAll(all, "--seed", Long.toString(seed));
-    return all;
-  }
-
-  private static List<String> once(List<String> words, long failing) {
-    List<String> all = new ArrayList<>(words);
-    Collections.addAll(all, "--runs", "1", "--seed", Long.toString(failing));
+    Collections.addAll(all, "--runs", Integer.toString(count), "--seed", Long.toString(first));
     return all;
   }
 
   /** The same value for each of these processes, separated by commas. */
   static String unanimous(int processes) {
-    return IntStream.rangeClosed(1, processes)
-        .mapToObj(p -> "red")
-        .collect(Collectors.joining(","));
+    return String.join(",", Collections.nCopies(processes, "red"));
   }
 }

@@ -2,21 +2,21 @@ package org.remora.checking;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.BareParts;
 import org.remora.byzantine.BroadcastRegisters;
 import org.remora.byzantine.ByzantineInstance;
-import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Mutation;
 import org.remora.byzantine.Signed;
 import org.remora.byzantine.Statement;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.sim.explore.Adversary;
 import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.IdealSignature;
+import org.remora.sim.explore.Program;
 import org.remora.sim.explore.Property;
 
 /**
@@ -61,10 +61,7 @@ public final class LinksWorld {
     Value honest = BareParts.linksMessage(A, List.of(A, A, A));
     Value lie = BareParts.linksMessage(A, List.of(A, A, B));
     return explorer(
-        Explorer.of(
-            PROCESSES,
-            memories,
-            (process, decide) -> BareParts.links(process, instance, mutation, decide)),
+        (process, decide) -> BareParts.links(process, instance, mutation, decide),
         instance,
         List.of(honest, lie),
         List.of(Property.agreement(), Property.sometimesDecided(A)));
@@ -79,10 +76,7 @@ public final class LinksWorld {
   public Explorer preference() {
     ByzantineInstance first = BroadcastWorld.instance(PROCESSES, 2);
     return explorer(
-        Explorer.of(
-            PROCESSES,
-            memories,
-            (process, decide) -> BareParts.preference(process, first, mutation, decide)),
+        (process, decide) -> BareParts.preference(process, first, mutation, decide),
         first,
         List.of(BareParts.preferenceMessage(A, 0), BareParts.preferenceMessage(B, 1)),
         List.of(
@@ -92,16 +86,20 @@ public final class LinksWorld {
   }
 
   private Explorer explorer(
-      Explorer world, ByzantineInstance instance, List<Value> messages, List<Property> properties) {
+      Program program,
+      ByzantineInstance instance,
+      List<Value> messages,
+      List<Property> properties) {
     List<Region> regions = new ArrayList<>();
     for (int p = 1; p <= PROCESSES; p++) {
       regions.add(BroadcastRegisters.region(instance, p));
     }
-    world
-        .regions(regions)
-        .adversary(adversary(instance, messages))
-        .expiriesUnbounded()
-        .properties(properties);
+    Explorer world =
+        Explorer.of(PROCESSES, memories, program)
+            .regions(regions)
+            .adversary(adversary(instance, messages))
+            .expiriesUnbounded()
+            .properties(properties);
     return memories > 1 ? world.memoriesAlike() : world;
   }
 
@@ -110,43 +108,17 @@ public final class LinksWorld {
     int at = BroadcastRegisters.register(instance, 1, 1);
     Adversary adversary = Adversary.of(1);
     for (Value message : messages) {
-      Value signature = signature(1, Statement.Kind.VALUE, message);
+      Value signed = new Signed(message, signature(1, Statement.Kind.VALUE, message)).encode();
+      IntFunction<Value> l1 = p -> signature(p, Statement.Kind.L1, message);
       adversary =
           adversary
-              .mayWrite(
-                  1,
-                  own,
-                  at + BroadcastRegisters.VALUE,
-                  new Signed(message, signature).encode(),
-                  List.of())
-              .mayWrite(
-                  1,
-                  own,
-                  at + BroadcastRegisters.L1,
-                  signature(1, Statement.Kind.L1, message),
-                  List.of());
-      for (int set = 1; set < 1 << PROCESSES; set++) {
-        if (Integer.bitCount(set) != BareParts.quorum(instance)) {
-          continue;
-        }
-        SortedMap<Integer, Value> makers = new TreeMap<>();
-        List<Value> needs = new ArrayList<>();
-        for (int p = 1; p <= PROCESSES; p++) {
-          if ((set & (1 << (p - 1))) == 0) {
-            continue;
-          }
-          makers.put(p, signature(p, Statement.Kind.L1, message));
-          if (p > 1) {
-            needs.add(signature(p, Statement.Kind.L1, message));
-          }
-        }
+              .mayWrite(1, own, at + BroadcastRegisters.VALUE, signed, List.of())
+              .mayWrite(1, own, at + BroadcastRegisters.L1, l1.apply(1), List.of());
+      int quorum = BareParts.quorum(instance);
+      for (Proof proof : Proof.all(message, quorum, PROCESSES, ProcessSet.of(1), l1)) {
         adversary =
             adversary.mayWrite(
-                1,
-                own,
-                at + BroadcastRegisters.L2,
-                new Certificate(message, makers).encode(),
-                needs);
+                1, own, at + BroadcastRegisters.L2, proof.certificate(), proof.needs());
       }
     }
     return adversary;

@@ -9,7 +9,7 @@ import org.remora.byzantine.log.ByzantineClient;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ClientLinks;
 import org.remora.byzantine.pbft.Pbft;
-import org.remora.crash.log.StateMachine;
+import org.remora.checking.program.CountingMachine;
 import org.remora.memory.Clock;
 import org.remora.memory.Costs;
 import org.remora.memory.ProcessContext;
@@ -57,7 +57,7 @@ public record LogCost(
     ByzantineLog log = ByzantineLog.of(0, 3).withPatienceNanos(PATIENCE_NANOS).withClients(1);
     SimWorld world = SimWorld.of(log.processes() + 1, 3).build();
     world.defineEverywhere(log.region());
-    serve(world, log, process -> log.join(process, new Counter())::answer);
+    serve(world, log, process -> log.join(process, new CountingMachine())::answer);
     ProcessContext client = world.process(log.processes() + 1);
     return measured(
         "Byzantine log",
@@ -72,7 +72,10 @@ public record LogCost(
         world,
         hybster.log(),
         process ->
-            hybster.join(process, new Counter(), new KeyedCounter(process.self(), Value.of("key")))
+            hybster.join(
+                    process,
+                    new CountingMachine(),
+                    new KeyedCounter(process.self(), Value.of("key")))
                 ::answer);
     ProcessContext client = world.process(hybster.log().processes() + 1);
     return measured(
@@ -84,7 +87,7 @@ public record LogCost(
   private static LogCost ofPbft() {
     Pbft pbft = new Pbft(Pbft.of(0, 4, 1).log().withPatienceNanos(PATIENCE_NANOS));
     SimWorld world = SimWorld.of(pbft.log().processes() + 1, 0).build();
-    serve(world, pbft.log(), process -> pbft.join(process, new Counter())::answer);
+    serve(world, pbft.log(), process -> pbft.join(process, new CountingMachine())::answer);
     ProcessContext client = world.process(pbft.log().processes() + 1);
     return measured(
         "PBFT", world, pbft.client(1, client.signer(), 1, client.clock(), new ClientLinks(client)));
@@ -129,30 +132,5 @@ public record LogCost(
     world.process(world.processes()).clock().after(PAUSE_NANOS, () -> over[0] = true);
     world.run(() -> over[0], EVENTS_MAX);
     return delays;
-  }
-
-  /** Counts commands. */
-  private static final class Counter implements StateMachine {
-    private long count;
-
-    @Override
-    public Value apply(long index, Value command) {
-      return Value.ofWord(++count);
-    }
-
-    @Override
-    public Value query(Value question) {
-      return Value.ofWord(count);
-    }
-
-    @Override
-    public Value snapshot() {
-      return Value.ofWord(count);
-    }
-
-    @Override
-    public void restore(Value snapshot) {
-      count = snapshot.word();
-    }
   }
 }

@@ -11,13 +11,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.checking.Excuses.Kind;
 import org.remora.checking.plan.LogPlan;
+import org.remora.checking.program.AgreementProgram;
 import org.remora.checking.program.Answers;
 import org.remora.checking.program.DiskFaults;
 import org.remora.checking.program.FencingCheck;
 import org.remora.checking.program.Handshakes;
 import org.remora.checking.program.LogEvents;
 import org.remora.checking.program.ShortList;
-import org.remora.crash.ScriptedOmega;
+import org.remora.crash.Omega;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogMutation;
@@ -300,13 +301,7 @@ public final class LogProgram implements Program {
           process.self() == 1 || log().listed() == process.memories()
               ? process
               : new ShortList(process, log().listed());
-      ScriptedOmega omega =
-          ScriptedOmega.start(
-              process,
-              1,
-              participant.leaders().stream()
-                  .map(change -> new ScriptedOmega.Change(change.nanos(), change.leader()))
-                  .toList());
+      Omega omega = AgreementProgram.omega(process, participant.leaders());
       LogSettings settings = log().settings();
       Configuration begin = log().begin();
       Watch watch = new Watch(this);

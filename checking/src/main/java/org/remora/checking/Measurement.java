@@ -131,6 +131,10 @@ public record Measurement(
       return "check --algorithm " + claim.algorithm();
     }
 
+    private String check(int processes, int memories) {
+      return check() + world(processes, memories);
+    }
+
     private int runs() {
       return lab.runs(claim.byzantine());
     }
@@ -160,7 +164,7 @@ public record Measurement(
 
     /** Against PBFT also the two attacks that set its bound, which a few random runs may miss. */
     private List<String> faulty(int n, int f) {
-      String world = check() + world(n, memoriesOf(n));
+      String world = check(n, memoriesOf(n));
       List<String> lines = new ArrayList<>(List.of(world + " --faulty-processes " + f));
       if (claim.byzantine() && !claim.usesMemories() && f > 0) {
         for (String liar : List.of("equivocate", "silent")) {
@@ -180,24 +184,12 @@ public record Measurement(
           claim.isOverGraph()
               ? PROCESS_COUNTS
               : claim.byzantine() ? MEMORY_COUNTS_OF_BYZANTINE : MEMORY_COUNTS;
-      return new Bound(
-          "m",
-          "f",
-          counts(counts)
-              .map(
-                  m ->
-                      lab.raise(
-                          "m = " + m,
-                          m,
-                          m,
-                          runs(),
-                          f ->
-                              List.of(
-                                  check()
-                                      + world(claim.isOverGraph() ? m : PROCESSES, m)
-                                      + " --faulty-memories "
-                                      + f)))
-              .toList());
+      return new Bound("m", "f", counts(counts).map(this::memories).toList());
+    }
+
+    private Bound.Point memories(int m) {
+      String world = check(claim.isOverGraph() ? m : PROCESSES, m);
+      return lab.raise("m = " + m, m, m, runs(), f -> List.of(world + " --faulty-memories " + f));
     }
 
     /** Tries every combination of crashes that leaves a process. */
@@ -206,23 +198,15 @@ public record Measurement(
       for (int[] counts : AGENT_COUNTS) {
         int n = counts[0];
         int m = counts[1];
+        String world = check(n, m);
+        Laboratory.Lines mixtures =
+            f ->
+                IntStream.rangeClosed(Math.max(0, f - m), Math.min(f, n - 1))
+                    .mapToObj(
+                        p -> world + " --faulty-processes " + p + " --faulty-memories " + (f - p))
+                    .toList();
         points.add(
-            lab.raise(
-                String.format("n = %d, m = %d", n, m),
-                n + m,
-                n - 1 + m,
-                runs(),
-                f ->
-                    IntStream.rangeClosed(Math.max(0, f - m), Math.min(f, n - 1))
-                        .mapToObj(
-                            p ->
-                                check()
-                                    + world(n, m)
-                                    + " --faulty-processes "
-                                    + p
-                                    + " --faulty-memories "
-                                    + (f - p))
-                        .toList()));
+            lab.raise(String.format("n = %d, m = %d", n, m), n + m, n - 1 + m, runs(), mixtures));
       }
       return new Bound("n+m", "f", points);
     }
@@ -230,25 +214,14 @@ public record Measurement(
     /** Measures whether the algorithm survives one process that lies about the decision. */
     Bound liars() {
       return new Bound(
-          "n",
-          "f",
-          counts(PROCESS_COUNTS)
-              .filter(n -> n > 2)
-              .map(
-                  n ->
-                      lab.raise(
-                          "n = " + n + ", Byzantine",
-                          n,
-                          1,
-                          runs(),
-                          f ->
-                              List.of(
-                                  check()
-                                      + world(n, memoriesOf(n))
-                                      + (f == 0
-                                          ? " --faulty-processes 0"
-                                          : " --byzantine " + n + ":liar"))))
-              .toList());
+          "n", "f", counts(PROCESS_COUNTS).filter(n -> n > 2).map(this::liars).toList());
+    }
+
+    private Bound.Point liars(int n) {
+      String world = check(n, memoriesOf(n));
+      Laboratory.Lines lines =
+          f -> List.of(world + (f == 0 ? " --faulty-processes 0" : " --byzantine " + n + ":liar"));
+      return lab.raise("n = " + n + ", Byzantine", n, 1, runs(), lines);
     }
 
     /** Lets as many processes and memories fail at once as each bound permits. */
@@ -262,9 +235,7 @@ public record Measurement(
       int f = ofProcesses == null ? 0 : Math.max(0, ofProcesses.survived());
       int g = ofMemories == null ? 0 : Math.max(0, ofMemories.survived());
       return lab.survives(
-          check()
-              + world(n, MEMORIES)
-              + String.format(" --faulty-processes %d --faulty-memories %d", f, g),
+          check(n, MEMORIES) + String.format(" --faulty-processes %d --faulty-memories %d", f, g),
           runs(),
           String.format("%d of %d processes and %d of %d memories fail", f, n, g, MEMORIES));
     }

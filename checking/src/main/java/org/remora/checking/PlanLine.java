@@ -40,24 +40,22 @@ public final class PlanLine {
     LATENCIES.put("heavy-tailed", Flights.LONG_TAILED);
   }
 
-  /** The words of earlier lines that may stand only once, and what they were by default. */
-  private static final Map<String, String> ONCE = new LinkedHashMap<>();
-
-  static {
-    ONCE.put("processes", "");
-    ONCE.put("memories", "");
-    ONCE.put("seed", "1");
-    ONCE.put("adversarial", "0");
-    ONCE.put("latency", "constant");
-    ONCE.put("torn", "none");
-    ONCE.put("broken", "none");
-    ONCE.put("order", "none");
-    ONCE.put("graph", "none");
-    ONCE.put("objects", "none");
-    ONCE.put("coin", "none");
-    ONCE.put("faults", "none");
-    ONCE.put("patience", "none");
-  }
+  /** The words of earlier lines that may stand only once. */
+  private static final List<String> ONCE =
+      List.of(
+          "processes",
+          "memories",
+          "seed",
+          "adversarial",
+          "latency",
+          "torn",
+          "broken",
+          "order",
+          "graph",
+          "objects",
+          "coin",
+          "faults",
+          "patience");
 
   private static final List<String> OFTEN =
       List.of("crash", "slow", "fault", "byzantine", "lead", "propose");
@@ -74,7 +72,7 @@ public final class PlanLine {
     for (String word : text.strip().split("\\s+", -1)) {
       int equals = word.indexOf('=');
       String name = equals < 0 ? word : word.substring(0, equals);
-      if (!ONCE.containsKey(name) && !OFTEN.contains(name)) {
+      if (!ONCE.contains(name) && !OFTEN.contains(name)) {
         throw bad(word);
       }
       words
@@ -142,10 +140,10 @@ public final class PlanLine {
     List<String> line = new ArrayList<>();
     line.add("n=" + one("processes"));
     line.add("m=" + one("memories"));
-    line.add("seed=" + one("seed"));
-    line.add("flights=" + latency(one("latency")));
-    String adversarial = one("adversarial");
-    String order = one("order");
+    line.add("seed=" + one("seed", "1"));
+    line.add("flights=" + latency(one("latency", "constant")));
+    String adversarial = one("adversarial", "0");
+    String order = one("order", "none");
     boolean ordered = words.containsKey("order");
     if (ordered && !adversarial.equals("0")) {
       throw new BadScenarioException(
@@ -204,11 +202,15 @@ public final class PlanLine {
   }
 
   private static String listed(List<String> elements) {
-    return elements.isEmpty() ? "-" : elements.stream().collect(Collectors.joining(","));
+    return elements.isEmpty() ? "-" : String.join(",", elements);
   }
 
   private List<String> all(String name) {
     return words.getOrDefault(name, List.of());
+  }
+
+  private String one(String name, String byDefault) {
+    return words.containsKey(name) ? one(name) : byDefault;
   }
 
   private String one(String name) {
@@ -216,14 +218,13 @@ public final class PlanLine {
     if (contents.size() > 1) {
       throw new BadScenarioException("the plan's field " + name + " is given twice");
     }
-    String content = contents.isEmpty() ? ONCE.getOrDefault(name, "") : contents.get(0);
-    if (contents.isEmpty() && content.isEmpty()) {
+    if (contents.isEmpty()) {
       throw new BadScenarioException("the plan's field " + name + " is missing");
     }
-    return content;
+    return contents.get(0);
   }
 
-  private static BadScenarioException bad(String word) {
+  static BadScenarioException bad(String word) {
     return new BadScenarioException("invalid field of the plan: " + word);
   }
 }

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.byzantine.log.Liar;
-import org.remora.crash.ScriptedOmega;
+import org.remora.checking.program.AgreementProgram;
+import org.remora.crash.Omega;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.ReplicaListener;
 import org.remora.crash.log.ReplicatedLog;
@@ -139,13 +140,7 @@ final class MachineProgram implements Program {
     SlowArchive earlier = disks.get(process.self());
     SlowArchive disk = earlier == null ? new SlowArchive(below) : earlier.afterCrash(below);
     disks.put(process.self(), disk);
-    ScriptedOmega omega =
-        ScriptedOmega.start(
-            process,
-            1,
-            participant.leaders().stream()
-                .map(change -> new ScriptedOmega.Change(change.nanos(), change.leader()))
-                .toList());
+    Omega omega = AgreementProgram.omega(process, participant.leaders());
     ReplicaListener listener =
         new ReplicaListener() {
           @Override

@@ -169,7 +169,8 @@ public final class AgreementProgram implements Program {
     return omega(process, leaders.isEmpty() ? List.of() : leaders.get(process.self() - 1));
   }
 
-  private static Omega omega(ProcessContext process, List<LeaderChange> changes) {
+  /** An Ω that names process 1 at first, and then follows the changes of a plan. */
+  public static Omega omega(ProcessContext process, List<LeaderChange> changes) {
     return ScriptedOmega.start(
         process,
         1,

@@ -150,7 +150,7 @@ public final class ByzantineLogProgram implements Program {
     if (process.self() > log().processes()) {
       append(client(process), participant, 1);
     } else {
-      failures.put(process.self(), serve(process, new Journal(process.self()), Value.BOTTOM));
+      failures.put(process.self(), serve(process, journal(process.self()), Value.BOTTOM));
     }
   }
 
@@ -163,12 +163,13 @@ public final class ByzantineLogProgram implements Program {
     if (self > log().processes()) {
       var unused = client(process).append(input);
     } else {
-      var unused = serve(process, new Journal(0), input);
+      var unused = serve(process, new CountingMachine(), input);
     }
   }
 
   /** Starts a replica, which appends {@code own} if it can. Returns its failure. */
-  private Supplier<Optional<Throwable>> serve(ProcessContext process, Journal journal, Value own) {
+  private Supplier<Optional<Throwable>> serve(
+      ProcessContext process, StateMachine journal, Value own) {
     ProcessContext member = ClientLinks.member(process, log().processes());
     ProcessContext server =
         own.isBottom() ? process : new LyingProcess(process, new ToClientsOnly(log().processes()));
@@ -278,39 +279,9 @@ public final class ByzantineLogProgram implements Program {
     }
   }
 
-  /** Counts the commands, and answers with that number. */
-  private final class Journal implements StateMachine {
-    /** The number of its correct replica; 0 at a liar. */
-    private final int replica;
-
-    private long length;
-
-    Journal(int replica) {
-      this.replica = replica;
-    }
-
-    @Override
-    public Value apply(long index, Value command) {
-      length++;
-      if (replica > 0) {
-        place(length, command.asText(), "replica " + replica);
-      }
-      return Value.ofWord(length);
-    }
-
-    @Override
-    public Value query(Value question) {
-      return Value.ofWord(length);
-    }
-
-    @Override
-    public Value snapshot() {
-      return Value.ofWord(length);
-    }
-
-    @Override
-    public void restore(Value snapshot) {
-      length = snapshot.word();
-    }
+  /** The state machine of a correct replica. It checks the position of each command. */
+  private StateMachine journal(int replica) {
+    return new CountingMachine(
+        (command, position) -> place(position, command.asText(), "replica " + replica));
   }
 }
