@@ -2,6 +2,7 @@ package org.remora.apps.agreement;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
@@ -25,10 +26,6 @@ import org.remora.memory.Names;
 final class AgreeJson {
   private AgreeJson() {}
 
-  static String render(AgreeReport report) {
-    return render(report, List.of());
-  }
-
   /** Renders a report, with notes on the input where there are any. */
   static String render(AgreeReport report, List<String> notes) {
     return JsonText.line(object -> write(report, notes, object));
@@ -48,9 +45,7 @@ final class AgreeJson {
     if (graph != null) {
       graph(graph, json);
     }
-    for (var option : plan.algorithm().variant().entrySet()) {
-      json.writeStringField(option.getKey(), option.getValue());
-    }
+    JsonText.write(plan.algorithm().variant(), json);
     json.writeNumberField("seed", plan.seed());
     json.writeObjectFieldStart("proposals");
     for (int p = 1; p <= plan.proposals().size(); p++) {
@@ -87,11 +82,7 @@ final class AgreeJson {
     crashed("memories", report.crashedMemories(), plan.memoryCrashes(), json);
     json.writeEndObject();
     if (!notes.isEmpty()) {
-      json.writeArrayFieldStart("notes");
-      for (String note : notes) {
-        json.writeString(note);
-      }
-      json.writeEndArray();
+      JsonText.write(Collections.singletonMap("notes", notes), json);
     }
   }
 
@@ -124,9 +115,7 @@ final class AgreeJson {
             finding.process(), Names.of(finding.guilt()), (one, other) -> one + " " + other);
       }
       json.writeObjectFieldStart("caught");
-      for (var guilty : caught.entrySet()) {
-        json.writeStringField(Integer.toString(guilty.getKey()), guilty.getValue());
-      }
+      JsonText.write(caught, json);
       json.writeEndObject();
       json.writeEndObject();
     }

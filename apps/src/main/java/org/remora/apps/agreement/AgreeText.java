@@ -5,9 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Report;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.AgreeBehaviour;
@@ -127,19 +125,7 @@ final class AgreeText {
     for (int p = 1; p <= shown; p++) {
       rows.add(row(p));
     }
-    int[] widths = new int[3];
-    for (String[] row : rows) {
-      for (int column = 0; column < widths.length; column++) {
-        widths[column] = Math.max(widths[column], chars(row[column]));
-      }
-    }
-    for (String[] row : rows) {
-      StringBuilder line = new StringBuilder("  ");
-      for (int column = 0; column < widths.length; column++) {
-        line.append(row[column]).append(" ".repeat(widths[column] - chars(row[column]) + 2));
-      }
-      line(line.append(row[3]).toString());
-    }
+    Columns.aligned(rows).forEach(row -> line("  " + row));
     if (!all) {
       long decided = report.decisions().tailMap(shown + 1).size();
       line(
@@ -206,26 +192,20 @@ final class AgreeText {
   }
 
   private String crashes() {
-    List<String> parts = new ArrayList<>();
-    parts.addAll(crashes("process", plan.processCrashes(), report.crashedProcesses()::contains));
-    parts.addAll(crashes("memory", plan.memoryCrashes(), report.crashedMemories()::contains));
-    String happened = parts.isEmpty() ? "nobody" : listed(parts);
-    parts.clear();
-    parts.addAll(
-        crashes("process", plan.processCrashes(), p -> !report.crashedProcesses().contains(p)));
-    parts.addAll(
-        crashes("memory", plan.memoryCrashes(), m -> !report.crashedMemories().contains(m)));
-    return parts.isEmpty()
+    List<String> past = new ArrayList<>();
+    List<String> scheduled = new ArrayList<>();
+    for (int p : plan.processCrashes().keySet()) {
+      List<String> list = report.crashedProcesses().contains(p) ? past : scheduled;
+      list.add("process " + p + " " + at(plan.processCrashes(), p));
+    }
+    for (int m : plan.memoryCrashes().keySet()) {
+      List<String> list = report.crashedMemories().contains(m) ? past : scheduled;
+      list.add("memory " + m + " " + at(plan.memoryCrashes(), m));
+    }
+    String happened = past.isEmpty() ? "nobody" : listed(past);
+    return scheduled.isEmpty()
         ? happened
-        : happened + "; the run ended before these scheduled crashes: " + listed(parts);
-  }
-
-  private List<String> crashes(
-      String what, NavigableMap<Integer, Long> times, Predicate<Integer> included) {
-    return times.keySet().stream()
-        .filter(included)
-        .map(number -> what + " " + number + " " + at(times, number))
-        .toList();
+        : happened + "; the run ended before these scheduled crashes: " + listed(scheduled);
   }
 
   private static String listed(List<String> parts) {
@@ -256,9 +236,5 @@ final class AgreeText {
 
   private static String counted(String number, String one, String many) {
     return number + " " + (number.equals("1") ? one : many);
-  }
-
-  private static int chars(@Nullable String text) {
-    return text == null ? 0 : text.codePointCount(0, text.length());
   }
 }

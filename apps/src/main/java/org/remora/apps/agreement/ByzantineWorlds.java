@@ -12,7 +12,6 @@ import org.remora.checking.BroadcastWorld;
 import org.remora.checking.CheapQuorumWorld;
 import org.remora.checking.LinksWorld;
 import org.remora.memory.Names;
-import org.remora.sim.explore.Explorer;
 
 /**
  * Sets up small systems that run the Byzantine fault-tolerant algorithms, so that {@code remora
@@ -63,27 +62,19 @@ final class ByzantineWorlds {
           processes == 3 && byzantine == 1,
           "with --mutation history-unchecked, --exhaustive needs 3 processes, one of them"
               + " Byzantine");
-      return new ExploredWorld("robust-backup (its links)", processes, memories, 1) {
-        @Override
-        Explorer explorer(int retries) {
-          return new LinksWorld(memories, mutation).history();
-        }
-      };
+      LinksWorld links = new LinksWorld(memories, mutation);
+      return new ExploredWorld("robust-backup (its links)", processes, memories, 1, links::history);
     }
-    return new ExploredWorld("robust-backup (its broadcast)", processes, memories, byzantine) {
-      @Override
-      Explorer explorer(int retries) {
-        BroadcastWorld world = new BroadcastWorld(processes, byzantine, memories, mutation);
-        if (mutation == Mutation.COMPARE_SIGNATURES) {
-          world.signsTwice();
-        } else if (mutation == Mutation.SIGN_WITHOUT_DOMAIN) {
-          world.othersSend();
-        } else if (mutation == Mutation.SIGN_WITHOUT_RUN) {
-          world.secondRun();
-        }
-        return world.explorer();
-      }
-    };
+    BroadcastWorld world = new BroadcastWorld(processes, byzantine, memories, mutation);
+    if (mutation == Mutation.COMPARE_SIGNATURES) {
+      world.signsTwice();
+    } else if (mutation == Mutation.SIGN_WITHOUT_DOMAIN) {
+      world.othersSend();
+    } else if (mutation == Mutation.SIGN_WITHOUT_RUN) {
+      world.secondRun();
+    }
+    return new ExploredWorld(
+        "robust-backup (its broadcast)", processes, memories, byzantine, world::explorer);
   }
 
   /** Explores which values processes adopt from a Byzantine one. */
@@ -93,12 +84,9 @@ final class ByzantineWorlds {
     check(
         processes == 3 && faulty(options, processes, 1) == 1,
         "--exhaustive supports preferential-paxos only with 3 processes, one of them Byzantine");
-    return new ExploredWorld("preferential-paxos (what is adopted)", processes, memories, 1) {
-      @Override
-      Explorer explorer(int retries) {
-        return new LinksWorld(memories, mutation).preference();
-      }
-    };
+    LinksWorld links = new LinksWorld(memories, mutation);
+    return new ExploredWorld(
+        "preferential-paxos (what is adopted)", processes, memories, 1, links::preference);
   }
 
   private static ExploredWorld cheapQuorum(HuntOptions options, @Nullable Mutation mutation) {
@@ -108,19 +96,14 @@ final class ByzantineWorlds {
     check(
         byzantine <= 1,
         "--faulty-processes: with --exhaustive, cheap-quorum allows at most one Byzantine process");
-    return new ExploredWorld(
-        ByzantineAlgorithm.CHEAP_QUORUM.commandName(), processes, memories, byzantine) {
-      @Override
-      Explorer explorer(int retries) {
-        CheapQuorumWorld world = new CheapQuorumWorld(processes, memories, byzantine, mutation);
-        if (mutation == Mutation.STOP_SERVING) {
-          world.serving();
-        } else if (mutation == Mutation.COUNT_REFUSALS) {
-          world.refusing();
-        }
-        return world.explorer();
-      }
-    };
+    CheapQuorumWorld world = new CheapQuorumWorld(processes, memories, byzantine, mutation);
+    if (mutation == Mutation.STOP_SERVING) {
+      world.serving();
+    } else if (mutation == Mutation.COUNT_REFUSALS) {
+      world.refusing();
+    }
+    String name = ByzantineAlgorithm.CHEAP_QUORUM.commandName();
+    return new ExploredWorld(name, processes, memories, byzantine, world::explorer);
   }
 
   private static int faulty(HuntOptions options, int processes, int otherwise) {

@@ -67,8 +67,7 @@ final class CampaignFile {
     expect(json, "configurations");
     expect(json, JsonToken.START_ARRAY);
     while (json.nextToken() == JsonToken.START_OBJECT) {
-      expect(json, "options");
-      String options = text(json);
+      String options = text(json, "options");
       long next = number(json, "next");
       Hunt.Sample sum =
           new Hunt.Sample(
@@ -83,10 +82,8 @@ final class CampaignFile {
       List<CampaignState.Failure> failures = new ArrayList<>();
       while (json.nextToken() == JsonToken.START_OBJECT) {
         long seed = number(json, "seed");
-        expect(json, "property");
-        String property = text(json);
-        expect(json, "schedule");
-        failures.add(new CampaignState.Failure(seed, property, text(json)));
+        String property = text(json, "property");
+        failures.add(new CampaignState.Failure(seed, property, text(json, "schedule")));
         expect(json, JsonToken.END_OBJECT);
       }
       expect(json, JsonToken.END_OBJECT);
@@ -106,7 +103,8 @@ final class CampaignFile {
     }
   }
 
-  private static String text(JsonParser json) throws IOException {
+  private static String text(JsonParser json, String field) throws IOException {
+    expect(json, field);
     String text = json.nextTextValue();
     if (text == null) {
       throw bad(json, "a text");

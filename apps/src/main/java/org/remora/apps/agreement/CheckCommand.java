@@ -252,7 +252,10 @@ public final class CheckCommand implements Callable<Integer> {
             + ": use it only with the crash-only Paxos algorithms or with 'log'");
     int retryCount = retries == null ? 0 : retries;
     int mebibytes = memoryLimit == null ? MEBIBYTES_DEFAULT : memoryLimit;
-    Explorer explorer = world.explorer(retryCount);
+    Explorer explorer = world.explorer().get();
+    if (world.boundsRetries()) {
+      explorer.expiriesMax(retryCount);
+    }
     explorer.bytesMax((long) mebibytes << 20).progress(this::progress);
     if (options.mutation() != null || options.ignoresPermissions()) {
       // A violation is found soon, and a single worker finds the same one each time.
@@ -266,11 +269,8 @@ public final class CheckCommand implements Callable<Integer> {
     }
     Exploration exploration =
         new Exploration(
-            world.name(),
+            world,
             options.mutation(),
-            world.processes(),
-            world.memories(),
-            world.byzantine(),
             world.boundsRetries() ? retryCount : null,
             spec.commandLine().getOut(),
             spec.commandLine().getErr(),

@@ -1,5 +1,6 @@
 package org.remora.apps.agreement;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Locale;
@@ -21,12 +22,9 @@ import org.remora.sim.explore.Report;
  * Implements {@code remora check --exhaustive}: explores every execution of an algorithm with a few
  * processes and memories, and reports the result.
  *
- * @param algorithm the name of the algorithm
+ * @param world the algorithm and its size
  * @param mutation the rule of the algorithm that is broken on purpose, to test the check; null for
  *     none
- * @param processes the number of processes
- * @param memories the number of memories
- * @param byzantine the Byzantine processes
  * @param retries how many times each process may time out and retry; null for no limit
  * @param out where the report goes
  * @param err where progress is shown
@@ -34,11 +32,8 @@ import org.remora.sim.explore.Report;
  * @param trace the file for the trace of a violation; null for none
  */
 record Exploration(
-    String algorithm,
+    ExploredWorld world,
     @Nullable String mutation,
-    int processes,
-    int memories,
-    ProcessSet byzantine,
     @Nullable Integer retries,
     PrintWriter out,
     PrintWriter err,
@@ -81,10 +76,7 @@ record Exploration(
       out.print(
           JsonText.line(
               object -> {
-                object.writeStringField("algorithm", algorithm);
-                object.writeStringField("mutation", mutation);
-                object.writeNumberField("processes", processes);
-                object.writeNumberField("memories", memories);
+                writeWorld(object);
                 object.writeNumberField("violations", holds ? 0 : 1);
                 object.writeStringField("property", holds ? null : again.property());
                 object.writeStringField("schedule", again.schedule());
@@ -100,9 +92,9 @@ record Exploration(
   private void print(Report report) {
     out.printf(
         "%s, %d processes, %d memories%s: %,d states, %,d transitions, %s, %.1f s%n",
-        algorithm,
-        processes,
-        memories,
+        world.name(),
+        world.processes(),
+        world.memories(),
         retries == null ? "" : ", " + retries + " retries",
         report.states(),
         report.transitions(),
@@ -141,16 +133,8 @@ record Exploration(
   private String json(Report report) throws IOException {
     return JsonText.line(
         object -> {
-          object.writeStringField("algorithm", algorithm);
-          object.writeStringField("mutation", mutation);
-          object.writeNumberField("processes", processes);
-          object.writeNumberField("memories", memories);
-          object.writeFieldName("retries");
-          if (retries == null) {
-            object.writeNull();
-          } else {
-            object.writeNumber(retries);
-          }
+          writeWorld(object);
+          object.writeObjectField("retries", retries);
           object.writeNumberField("states", report.states());
           object.writeNumberField("transitions", report.transitions());
           object.writeNumberField("revisits", report.revisits());
@@ -166,17 +150,22 @@ record Exploration(
         });
   }
 
+  private void writeWorld(JsonGenerator object) throws IOException {
+    object.writeStringField("algorithm", world.name());
+    object.writeStringField("mutation", mutation);
+    object.writeNumberField("processes", world.processes());
+    object.writeNumberField("memories", world.memories());
+  }
+
   private void draw(Explorer explorer, Counterexample example) {
     if (trace != null) {
-      Picture picture = new Picture(trace.path(), processes, memories, byzantine);
+      ProcessSet liars = ProcessSet.all(world.liars());
+      Picture picture = new Picture(trace.path(), world.processes(), world.memories(), liars);
       explorer.regions().forEach(picture::defineEverywhere);
       example.trace().forEach(picture.trace());
-      trace.write(
-          picture.text(
-              example.property().isEmpty()
-                  ? algorithm
-                  : algorithm + ": " + example.property() + " is violated",
-              example.property().isEmpty() ? "" : example.property() + " is violated"));
+      String violation = example.property().isEmpty() ? "" : example.property() + " is violated";
+      String title = violation.isEmpty() ? world.name() : world.name() + ": " + violation;
+      trace.write(picture.text(title, violation));
     }
   }
 }

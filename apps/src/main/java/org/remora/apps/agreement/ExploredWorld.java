@@ -4,8 +4,8 @@ import static org.remora.apps.agreement.WorldOptions.check;
 
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.HybridWorld;
@@ -17,14 +17,26 @@ import org.remora.crash.Mutation;
 import org.remora.crash.Neighbourhoods;
 import org.remora.crash.log.LogMutation;
 import org.remora.memory.Names;
-import org.remora.memory.ProcessSet;
 import org.remora.sim.explore.Explorer;
 
 /**
  * Sets up an algorithm with a few processes and memories, so that {@code check --exhaustive} can
  * explore all its executions.
+ *
+ * @param name the name of the algorithm, or of the part of it that is explored
+ * @param processes the number of processes
+ * @param memories the number of memories
+ * @param liars the number of Byzantine processes; they come first
+ * @param boundsRetries whether the explorer limits how often timers expire
+ * @param explorer creates the explorer
  */
-abstract class ExploredWorld {
+record ExploredWorld(
+    String name,
+    int processes,
+    int memories,
+    int liars,
+    boolean boundsRetries,
+    Supplier<Explorer> explorer) {
   static final int PROCESSES_MAX = 4;
   private static final int MEMORIES_MAX = 5;
 
@@ -39,51 +51,10 @@ abstract class ExploredWorld {
           Mutation.REUSE_PROPOSALS,
           Mutation.VOTE_AGAIN);
 
-  private final String name;
-  private final int processes;
-  private final int memories;
-  private final int liars;
-
-  ExploredWorld(String name, int processes, int memories) {
-    this(name, processes, memories, 0);
+  /** A world whose timers may expire any number of times. */
+  ExploredWorld(String name, int processes, int memories, int liars, Supplier<Explorer> explorer) {
+    this(name, processes, memories, liars, false, explorer);
   }
-
-  /** A world whose first {@code liars} processes are Byzantine. */
-  ExploredWorld(String name, int processes, int memories, int liars) {
-    this.liars = liars;
-    this.name = name;
-    this.processes = processes;
-    this.memories = memories;
-  }
-
-  /** The name of the algorithm, or of the part of it that is explored. */
-  String name() {
-    return name;
-  }
-
-  int processes() {
-    return processes;
-  }
-
-  /** The Byzantine processes. */
-  ProcessSet byzantine() {
-    return ProcessSet.of(IntStream.rangeClosed(1, liars).toArray());
-  }
-
-  int memories() {
-    return memories;
-  }
-
-  /** Whether {@link #explorer} limits how often timers expire. */
-  boolean boundsRetries() {
-    return false;
-  }
-
-  /**
-   * Creates the explorer. {@code retries} is the number of timers that expire at each process, if
-   * that is limited.
-   */
-  abstract Explorer explorer(int retries);
 
   /** The world that the options describe. */
   static ExploredWorld of(HuntOptions options) {
@@ -125,17 +96,7 @@ abstract class ExploredWorld {
     @Nullable Integer memories =
         world.memories(2) == null ? null : Integer.valueOf(memories(world, 2, 1));
     LogRivals log = LogRivals.smallest(memories, mutation);
-    return new ExploredWorld(LogHunt.NAME, 2, log.memories()) {
-      @Override
-      boolean boundsRetries() {
-        return true;
-      }
-
-      @Override
-      Explorer explorer(int retries) {
-        return log.explorer().expiriesMax(retries);
-      }
-    };
+    return new ExploredWorld(LogHunt.NAME, 2, log.memories(), 0, true, log::explorer);
   }
 
   private static @Nullable Mutation crashRule(@Nullable String mutation) {
@@ -147,21 +108,14 @@ abstract class ExploredWorld {
     int processes = processes(options.world(), 2);
     Set<Integer> crashed = crashed(options, processes);
     int memories = memories(options.world(), processes, algorithm.usesMemories() ? 1 : 0);
-    return new ExploredWorld(algorithm.commandName(), processes, memories) {
-      @Override
-      boolean boundsRetries() {
-        return true;
-      }
-
-      @Override
-      Explorer explorer(int retries) {
-        Explorer explorer =
-            Rivals.explorer(algorithm, processes, memories, crashed, mutation).expiriesMax(retries);
-        return mutation != null && RULES_OF_RESTARTS.contains(mutation)
-            ? explorer.restarts(crashed.contains(1) ? 2 : 1)
-            : explorer;
-      }
-    };
+    Supplier<Explorer> rivals =
+        () -> {
+          Explorer explorer = Rivals.explorer(algorithm, processes, memories, crashed, mutation);
+          return mutation != null && RULES_OF_RESTARTS.contains(mutation)
+              ? explorer.restarts(crashed.contains(1) ? 2 : 1)
+              : explorer;
+        };
+    return new ExploredWorld(algorithm.commandName(), processes, memories, 0, true, rivals);
   }
 
   /**
@@ -179,23 +133,19 @@ abstract class ExploredWorld {
       inputs.append(crashed.contains(p) ? '-' : live++ % 2 == 0 ? 'a' : 'b');
     }
     int rounds = live > 2 ? 1 : 2;
+    // In a single round the coin makes no difference.
+    String coins = (rounds == 1 ? "=" : "?").repeat(processes);
+    // Only this mutation asks for the successor of a memory.
+    String troubles =
+        inputs.toString().replaceAll(mutation == Mutation.USE_EMPTIED_MEMORIES ? "[^b]" : ".", ".");
     return new ExploredWorld(
         AgreeAlgorithm.Hybrid.NAME + (rounds == 1 ? " (one round)" : " (two rounds)"),
         processes,
-        memories(options.world(), processes, processes)) {
-      @Override
-      Explorer explorer(int retries) {
-        // In a single round the coin makes no difference.
-        String coins = (rounds == 1 ? "=" : "?").repeat(processes);
-        // Only this mutation asks for the successor of a memory.
-        String troubles =
-            inputs
-                .toString()
-                .replaceAll(mutation == Mutation.USE_EMPTIED_MEMORIES ? "[^b]" : ".", ".");
-        return HybridWorld.explorer(
-            graph, inputs.toString(), coins, troubles.replace('b', 'e'), rounds, mutation);
-      }
-    };
+        memories(options.world(), processes, processes),
+        0,
+        () ->
+            HybridWorld.explorer(
+                graph, inputs.toString(), coins, troubles.replace('b', 'e'), rounds, mutation));
   }
 
   /** The processes that have crashed before the start. */
@@ -212,24 +162,20 @@ abstract class ExploredWorld {
   }
 
   static int processes(WorldOptions world, int otherwise) {
-    @Nullable Integer given = world.processes(true);
-    int processes = given == null ? otherwise : given;
-    check(
-        processes <= PROCESSES_MAX,
-        String.format(
-            "--exhaustive supports at most %d processes and %d memories",
-            PROCESSES_MAX, MEMORIES_MAX));
-    return processes;
+    return atMost(PROCESSES_MAX, world.processes(true), otherwise);
   }
 
   static int memories(WorldOptions world, int processes, int otherwise) {
-    @Nullable Integer given = world.memories(processes);
-    int memories = given == null ? otherwise : given;
+    return atMost(MEMORIES_MAX, world.memories(processes), otherwise);
+  }
+
+  private static int atMost(int most, @Nullable Integer given, int otherwise) {
+    int count = given == null ? otherwise : given;
     check(
-        memories <= MEMORIES_MAX,
+        count <= most,
         String.format(
             "--exhaustive supports at most %d processes and %d memories",
             PROCESSES_MAX, MEMORIES_MAX));
-    return memories;
+    return count;
   }
 }

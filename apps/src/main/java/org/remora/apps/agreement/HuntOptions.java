@@ -145,16 +145,12 @@ final class HuntOptions {
     @Nullable Integer memories =
         world.isHybrid() && processes == null ? null : world.memories(processCount);
     int memoryCount = memories == null ? 0 : memories;
-    NavigableMap<Integer, AgreeBehaviour> byzantine = new TreeMap<>();
-    NavigableMap<Integer, Long> processCrashes = new TreeMap<>();
-    NavigableMap<Integer, Long> memoryCrashes = new TreeMap<>();
-    if (processes != null) {
-      byzantine.putAll(world.byzantine(processCount));
-      processCrashes.putAll(world.processCrashes(processCount));
-    }
-    if (memories != null) {
-      memoryCrashes.putAll(world.memoryCrashes(memoryCount));
-    }
+    NavigableMap<Integer, AgreeBehaviour> byzantine =
+        processes == null ? new TreeMap<>() : world.byzantine(processCount);
+    NavigableMap<Integer, Long> processCrashes =
+        processes == null ? new TreeMap<>() : world.processCrashes(processCount);
+    NavigableMap<Integer, Long> memoryCrashes =
+        memories == null ? new TreeMap<>() : world.memoryCrashes(memoryCount);
     checkFaults(
         processes,
         memories,

@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -79,7 +80,7 @@ final class RunningAgreement {
 
   private record Decided(int process, @Nullable Value value, long nanos, @Nullable Report path) {}
 
-  private record Crash(long nanos, Runnable happen) {}
+  private record Crash(long nanos, int number, IntConsumer kill) {}
 
   /**
    * Runs until every live process has decided, or the time is up.
@@ -249,26 +250,18 @@ final class RunningAgreement {
 
   private List<Crash> crashes() {
     List<Crash> crashes = new ArrayList<>();
-    plan.processCrashes()
-        .forEach(
-            (p, at) ->
-                crashes.add(
-                    new Crash(
-                        nanos(at),
-                        () -> {
-                          machine.crashProcess(p);
-                          crashedProcesses.add(p);
-                        })));
-    plan.memoryCrashes()
-        .forEach(
-            (m, at) ->
-                crashes.add(
-                    new Crash(
-                        nanos(at),
-                        () -> {
-                          machine.crashMemory(m);
-                          crashedMemories.add(m);
-                        })));
+    IntConsumer process =
+        p -> {
+          machine.crashProcess(p);
+          crashedProcesses.add(p);
+        };
+    IntConsumer memory =
+        m -> {
+          machine.crashMemory(m);
+          crashedMemories.add(m);
+        };
+    plan.processCrashes().forEach((p, at) -> crashes.add(new Crash(nanos(at), p, process)));
+    plan.memoryCrashes().forEach((m, at) -> crashes.add(new Crash(nanos(at), m, memory)));
     crashes.sort(Comparator.comparingLong(Crash::nanos));
     return crashes;
   }
@@ -276,7 +269,8 @@ final class RunningAgreement {
   /** Executes the crashes that are due, and removes them from the list. */
   private static void crash(List<Crash> crashes, long now) {
     while (!crashes.isEmpty() && crashes.get(0).nanos <= now) {
-      crashes.remove(0).happen.run();
+      Crash due = crashes.remove(0);
+      due.kill.accept(due.number);
     }
   }
 

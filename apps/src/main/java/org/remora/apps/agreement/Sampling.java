@@ -17,31 +17,17 @@ import org.remora.testing.Counterexample;
 import org.remora.testing.Plan;
 import org.remora.testing.Trial;
 
-/** Runs random executions for the {@code remora check} command, and reports the result. */
-final class Sampling {
-  private final RandomRuns hunt;
-  private final PrintWriter out;
-  private final PrintWriter err;
-  private final boolean json;
-  private final @Nullable OutputFile trace;
-
-  /**
-   * Prepares the runs.
-   *
-   * @param out where the report goes
-   * @param err where progress is shown
-   * @param json whether to report as JSON
-   * @param trace where to draw a violation; null for nowhere
-   */
-  Sampling(
-      RandomRuns hunt, PrintWriter out, PrintWriter err, boolean json, @Nullable OutputFile trace) {
-    this.hunt = hunt;
-    this.out = out;
-    this.err = err;
-    this.json = json;
-    this.trace = trace;
-  }
-
+/**
+ * Runs random executions for the {@code remora check} command, and reports the result.
+ *
+ * @param hunt the executions
+ * @param out where the report goes
+ * @param err where progress is shown
+ * @param json whether to report as JSON
+ * @param trace where to draw a violation; null for nowhere
+ */
+record Sampling(
+    RandomRuns hunt, PrintWriter out, PrintWriter err, boolean json, @Nullable OutputFile trace) {
   /** Runs {@code runs} seeds, or until one fails. Returns the exit code. */
   int run(long seed, int runs) throws IOException {
     long begin = System.nanoTime();
@@ -87,12 +73,7 @@ final class Sampling {
                 object.writeNumberField("aborted", sample.aborted());
                 object.writeStringField(
                     "property", failure.map(Hunt.Failure::property).orElse(null));
-                object.writeFieldName("seed");
-                if (failure.isEmpty()) {
-                  object.writeNull();
-                } else {
-                  object.writeNumber(failure.get().seed());
-                }
+                object.writeObjectField("seed", failure.map(Hunt.Failure::seed).orElse(null));
                 object.writeStringField("schedule", shrunk == null ? null : shrunk.toString());
                 object.writeNumberField("seconds", seconds);
                 object.writeNumberField("liarHeard", seen.liarHeard());

@@ -175,7 +175,7 @@ record TableReport(
   }
 
   private static String shown(double number) {
-    return BigDecimal.valueOf(number).stripTrailingZeros().toPlainString();
+    return number(number).toPlainString();
   }
 
   private String[] row(String name, Function<Column, String> cell) {
@@ -188,20 +188,9 @@ record TableReport(
   /** Formats rows with aligned columns, each with its notes below. */
   private static void lines(
       List<String[]> rows, Function<Integer, List<String>> notes, StringBuilder text) {
-    int[] widths = new int[rows.get(0).length];
-    for (String[] row : rows) {
-      for (int i = 0; i < row.length; i++) {
-        widths[i] = Math.max(widths[i], row[i].codePointCount(0, row[i].length()));
-      }
-    }
-    for (int r = 0; r < rows.size(); r++) {
-      StringBuilder line = new StringBuilder();
-      String[] row = rows.get(r);
-      for (int i = 0; i < row.length; i++) {
-        int chars = row[i].codePointCount(0, row[i].length());
-        line.append(row[i]).append(" ".repeat(widths[i] - chars + 2));
-      }
-      text.append(line.toString().stripTrailing()).append('\n');
+    List<String> lines = Columns.aligned(rows);
+    for (int r = 0; r < lines.size(); r++) {
+      text.append(lines.get(r)).append('\n');
       notes.apply(r).forEach(note -> text.append(note).append('\n'));
     }
   }
@@ -282,12 +271,8 @@ record TableReport(
     object.writeStringField("crashTolerance", column.crashTolerance());
     object.writeStringField("byzantineTolerance", column.byzantineTolerance());
     object.writeNumberField("roundTrips", number(column.forCrashes().delaysMin() / 2));
-    object.writeFieldName("byzantineRoundTrips");
-    if (byzantine == null) {
-      object.writeNull();
-    } else {
-      object.writeNumber(number(byzantine.delaysMin() / 2));
-    }
+    object.writeObjectField(
+        "byzantineRoundTrips", byzantine == null ? null : number(byzantine.delaysMin() / 2));
     object.writeArrayFieldStart("scale");
     for (Column.Scale.Size size : column.scale().sizes()) {
       object.writeStartObject();
@@ -343,11 +328,7 @@ record TableReport(
 
   private static void point(Bound.Point point, JsonGenerator object) throws IOException {
     object.writeNumberField("survived", point.survived());
-    if (point.refused() == null) {
-      object.writeNullField("refused");
-    } else {
-      object.writeNumberField("refused", point.refused());
-    }
+    object.writeObjectField("refused", point.refused());
   }
 
   private static BigDecimal number(double number) {

@@ -355,11 +355,7 @@ final class WorldOptions {
       return null;
     }
     List<Value> values = propose.values();
-    check(
-        values.size() <= processCount,
-        String.format(
-            "--propose has %,d values, but the limit is %,d: one per process",
-            values.size(), processCount));
+    checkOnePerProcess("--propose", values, processCount);
     for (int p = 1; p <= values.size(); p++) {
       int length = values.get(p - 1).length();
       check(length > 0, String.format("--propose: the value of process %d is empty", p));
@@ -385,36 +381,33 @@ final class WorldOptions {
                 .filter(name -> AgreeAlgorithm.smallest(name).prefersPriority())
                 .collect(Collectors.joining(", ")),
             algorithm));
-    List<Integer> all = priorities.values();
+    checkOnePerProcess("--priorities", priorities.values(), processCount);
+    return priorities.values();
+  }
+
+  private static void checkOnePerProcess(String option, List<?> values, int processCount) {
     check(
-        all.size() <= processCount,
+        values.size() <= processCount,
         String.format(
-            "--priorities has %,d values, but the limit is %,d: one per process",
-            all.size(), processCount));
-    return all;
+            "%s has %,d values, but the limit is %,d: one per process",
+            option, values.size(), processCount));
   }
 
   /** The Byzantine processes and their behaviours. */
   NavigableMap<Integer, AgreeBehaviour> byzantine(int processCount) {
     List<AgreeBehaviour> known = smallest().behaviours();
+    List<String> names = known.stream().map(AgreeBehaviour::commandName).toList();
     NavigableMap<Integer, AgreeBehaviour> behaviours = new TreeMap<>();
     for (Byzantine given : byzantine) {
       int process = within("--byzantine", given.process(), 1, processCount);
-      AgreeBehaviour behaviour =
-          known.stream()
-              .filter(each -> each.commandName().equals(given.behaviour()))
-              .findFirst()
-              .orElseThrow(
-                  () ->
-                      new BadInputException(
-                          String.format(
-                              "--byzantine: unknown behaviour %s; known: %s",
-                              given.behaviour(),
-                              known.stream()
-                                  .map(AgreeBehaviour::commandName)
-                                  .collect(Collectors.joining(", ")))));
+      int index = names.indexOf(given.behaviour());
       check(
-          behaviours.put(process, behaviour) == null,
+          index >= 0,
+          String.format(
+              "--byzantine: unknown behaviour %s; known: %s",
+              given.behaviour(), String.join(", ", names)));
+      check(
+          behaviours.put(process, known.get(index)) == null,
           String.format("--byzantine: process %d is given twice", process));
     }
     return behaviours;

@@ -28,7 +28,7 @@ class AgreeReportTest {
     assertThat(AgreeText.render(report, "again"))
         .contains("  decision   red and blue, first decision after 2 delays")
         .contains("  agreement  BROKEN: different values were decided");
-    assertThat(Ran.flat(AgreeJson.render(report))).containsEntry("agreement", false);
+    assertThat(Ran.flat(AgreeJson.render(report, List.of()))).containsEntry("agreement", false);
   }
 
   @Test
@@ -38,7 +38,7 @@ class AgreeReportTest {
     assertThat(report.holds()).isFalse();
     assertThat(AgreeText.render(report, "again"))
         .contains("  validity   BROKEN: a value that nobody proposed was decided");
-    assertThat(Ran.flat(AgreeJson.render(report))).containsEntry("validity", false);
+    assertThat(Ran.flat(AgreeJson.render(report, List.of()))).containsEntry("validity", false);
   }
 
   @Test
