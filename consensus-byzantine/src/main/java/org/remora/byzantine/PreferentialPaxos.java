@@ -27,8 +27,7 @@ final class PreferentialPaxos extends Participant {
           false,
           true,
           true,
-          (process, omega, instance, rules) ->
-              new PreferentialPaxos(process, omega, instance, PriorityRule.CLAIMED, rules),
+          PreferentialPaxos::new,
           List.of(
               Mutation.BELIEVE_PRIORITY,
               Mutation.COUNT_REFUSALS,
@@ -41,23 +40,17 @@ final class PreferentialPaxos extends Participant {
               Mutation.TOO_FEW_PROCESSES,
               Mutation.JOIN_AGAIN));
 
-  private final PriorityRule priorities;
   private @Nullable TrustedLinks links;
   private boolean proposed;
 
   PreferentialPaxos(
-      ProcessContext process,
-      Omega omega,
-      ByzantineInstance instance,
-      PriorityRule priorities,
-      ByzantineRules rules) {
+      ProcessContext process, Omega omega, ByzantineInstance instance, ByzantineRules rules) {
     super(ByzantineAlgorithm.PREFERENTIAL_PAXOS, process, omega, instance, rules);
-    this.priorities = priorities;
   }
 
   @Override
   void start() {
-    links = link(maker(this, priorities));
+    links = link(maker(this, PriorityRule.CLAIMED));
   }
 
   /**

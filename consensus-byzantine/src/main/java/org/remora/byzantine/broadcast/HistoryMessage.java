@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.ByzantineInstance;
 import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Digests;
 import org.remora.byzantine.common.Sizes;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -184,13 +185,10 @@ public record HistoryMessage(List<Event> events, List<Output> outputs) {
       case 1 -> {
         int sender = reader.takeInt();
         int k = reader.takeInt();
-        byte[] digest = new byte[Statement.DIGEST_BYTES];
-        for (int i = 0; i < digest.length; i++) {
-          digest[i] = (byte) reader.takeByte();
-        }
+        Value digest = Digests.take(reader);
         return sender < 1 || sender > processes || k < 1
             ? null
-            : new Event.Received(sender, k, Value.of(digest));
+            : new Event.Received(sender, k, digest);
       }
       case 2 -> {
         return new Event.Expired(reader.takeInt());

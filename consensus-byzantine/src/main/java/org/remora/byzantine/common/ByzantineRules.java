@@ -26,17 +26,7 @@ public class ByzantineRules {
    * @throws IllegalArgumentException if there are fewer processes
    */
   public void checkBound(ByzantineInstance instance) {
-    int processes = instance.processes();
-    int faults = instance.faults();
-    if (processes < 2 * faults + 1) {
-      throw new IllegalArgumentException(
-          "tolerating f = "
-              + faults
-              + " Byzantine processes needs at least "
-              + (2 * faults + 1)
-              + " processes (2f + 1), but the group has only "
-              + processes);
-    }
+    GroupChecks.requireCorrectMajority(instance.processes(), instance.faults());
   }
 
   /**

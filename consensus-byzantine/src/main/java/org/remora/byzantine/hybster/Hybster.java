@@ -1,6 +1,7 @@
 package org.remora.byzantine.hybster;
 
 import java.nio.charset.StandardCharsets;
+import org.remora.byzantine.common.GroupChecks;
 import org.remora.byzantine.log.ByzantineClient;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.replica.ViewProtocol;
@@ -78,14 +79,7 @@ public record Hybster(ByzantineLog log) {
 
   ViewReplica join(
       ProcessContext process, StateMachine machine, TrustedCounter counter, HybsterRules rules) {
-    if (process.processes() != log.processes()) {
-      throw new IllegalArgumentException(
-          "the log is configured for "
-              + log.processes()
-              + " replicas, but the group has "
-              + process.processes()
-              + " processes");
-    }
+    GroupChecks.requireReplicas(log.processes(), process);
     return new ViewReplica(
         process, new HybsterAgreement(named(), process, machine, counter, rules));
   }

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Digests;
 import org.remora.byzantine.hybster.TrustedCounter.Certified;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -162,11 +162,8 @@ record HybsterViewChange(Value content, List<Link> chain) {
       List<Link> chain = new ArrayList<>();
       while (!reader.isAtEnd()) {
         Purpose purpose = Purpose.of(reader.takeByte());
-        ValueWriter digest = new ValueWriter(Statement.DIGEST_BYTES);
-        for (int i = 0; i < Statement.DIGEST_BYTES; i++) {
-          digest.putByte(reader.takeByte());
-        }
-        chain.add(new Link(purpose, digest.toValue(), Certified.decode(reader.takeValue())));
+        Value digest = Digests.take(reader);
+        chain.add(new Link(purpose, digest, Certified.decode(reader.takeValue())));
       }
       return content.isBottom() || chain.isEmpty() ? null : new HybsterViewChange(content, chain);
     } catch (MalformedValueException garbage) {

@@ -227,11 +227,7 @@ public final class ByzantineClient {
    * @throws IllegalArgumentException if the command is ⊥ or too large
    */
   public CompletableFuture<Value> append(Value command) {
-    CompletableFuture<Value> result = new CompletableFuture<>();
-    if (isPossible(command, result)) {
-      order(new Operation(Operation.Kind.COMMAND, command), result);
-    }
-    return result;
+    return submit(Operation.Kind.COMMAND, command);
   }
 
   /**
@@ -336,18 +332,15 @@ public final class ByzantineClient {
       throw new IllegalArgumentException("only the administrator may list or change the clients");
     }
     Value content = new ClientChange(kind, number, key).encode();
-    CompletableFuture<Value> result = new CompletableFuture<>();
-    if (isPossible(content, result)) {
-      order(new Operation(Operation.Kind.CLIENTS, content), result);
-    }
-    return result.thenApply(
-        bytes -> {
-          ClientChange.Outcome outcome = ClientChange.Outcome.decode(bytes);
-          if (!outcome.refusal().isEmpty()) {
-            throw new IllegalArgumentException(outcome.refusal());
-          }
-          return outcome.keys();
-        });
+    return submit(Operation.Kind.CLIENTS, content)
+        .thenApply(
+            bytes -> {
+              ClientChange.Outcome outcome = ClientChange.Outcome.decode(bytes);
+              if (!outcome.refusal().isEmpty()) {
+                throw new IllegalArgumentException(outcome.refusal());
+              }
+              return outcome.keys();
+            });
   }
 
   /**
@@ -388,11 +381,7 @@ public final class ByzantineClient {
     }
     Value next = successor.name(group);
     Value content = new Successor(next, note).encode();
-    CompletableFuture<Value> result = new CompletableFuture<>();
-    if (isPossible(content, result)) {
-      order(new Operation(Operation.Kind.END, content), result);
-    }
-    return result
+    return submit(Operation.Kind.END, content)
         .thenCompose(
             told -> {
               logEnded.complete(told);
@@ -532,6 +521,15 @@ public final class ByzantineClient {
               "more than " + REQUESTS_MAX + " requests of this client are unanswered"));
     }
     return !result.isDone();
+  }
+
+  /** Orders an operation in the log, unless this client is closed or has no room. */
+  private CompletableFuture<Value> submit(Operation.Kind kind, Value content) {
+    CompletableFuture<Value> result = new CompletableFuture<>();
+    if (isPossible(content, result)) {
+      order(new Operation(kind, content), result);
+    }
+    return result;
   }
 
   private void order(Operation operation, CompletableFuture<Value> result) {

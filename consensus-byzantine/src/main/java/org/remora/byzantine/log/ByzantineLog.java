@@ -9,6 +9,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.GroupChecks;
+import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.disk.LastEntry;
 import org.remora.byzantine.log.format.Config;
@@ -23,6 +25,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
+import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.release.Release;
@@ -134,15 +137,7 @@ public record ByzantineLog(
     if (!removed.without(ProcessSet.all(processes)).isEmpty()) {
       throw new IllegalArgumentException("the log has no machines " + removed + " to remove");
     }
-    if (processes - removed.size() < 2 * faults + 1) {
-      throw new IllegalArgumentException(
-          "tolerating f = "
-              + faults
-              + " Byzantine processes needs at least "
-              + (2 * faults + 1)
-              + " processes (2f + 1), but the group has only "
-              + (processes - removed.size()));
-    }
+    GroupChecks.requireCorrectMajority(processes - removed.size(), faults);
     if (ring < 2 || entryBytes < 2 * Config.REQUEST_BYTES || patienceNanos < 1 || run.isBottom()) {
       throw new IllegalArgumentException(
           "invalid settings of the log: ring (the ring buffer's capacity) must be at least 2;"
@@ -664,6 +659,11 @@ public record ByzantineLog(
     return Statement.digest(settings.toValue());
   }
 
+  /** Checks the signatures of this log for a reader that is neither a replica nor a client. */
+  Proofs verifier(Signer signer) {
+    return new Proofs(config(), 0, signer, identity(signer.group()), ByzantineLogRules.KEPT);
+  }
+
   /**
    * Starts the replica of one process. The {@link #region} must be defined at every memory, and
    * every process must join with an equal log.
@@ -686,7 +686,7 @@ public record ByzantineLog(
    * @throws IllegalStateException if the process has no signer
    */
   public ByzantineReplica join(ProcessContext process, StateMachine machine, FinalState state) {
-    return join(process, machine, ByzantineLogRules.KEPT, state);
+    return join(process, machine, ByzantineLogRules.KEPT, state, Archive.NONE);
   }
 
   /**
@@ -709,15 +709,7 @@ public record ByzantineLog(
   }
 
   ByzantineReplica join(ProcessContext process, StateMachine machine, ByzantineLogRules rules) {
-    return join(process, machine, rules, null);
-  }
-
-  ByzantineReplica join(
-      ProcessContext process,
-      StateMachine machine,
-      ByzantineLogRules rules,
-      @Nullable FinalState beginning) {
-    return join(process, machine, rules, beginning, Archive.NONE);
+    return join(process, machine, rules, null, Archive.NONE);
   }
 
   /**

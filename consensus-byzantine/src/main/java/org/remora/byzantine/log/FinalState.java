@@ -88,14 +88,12 @@ public final class FinalState implements FinalParts {
    */
   public static CompletableFuture<FinalState> fetch(
       ByzantineLog log, Signer signer, Clock clock, IntFunction<FinalParts> sources) {
-    ByzantineLogRules rules = ByzantineLogRules.KEPT;
-    Proofs proofs = new Proofs(log.config(), 0, signer, log.identity(signer.group()), rules);
     FinalStateFetcher fetcher =
         new FinalStateFetcher(
             log,
             log.name(signer.group()),
-            proofs,
-            rules,
+            log.verifier(signer),
+            ByzantineLogRules.KEPT,
             clock,
             (source, part, answer) -> {
               var unused =

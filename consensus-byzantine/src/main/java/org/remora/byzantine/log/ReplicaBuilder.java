@@ -2,6 +2,7 @@ package org.remora.byzantine.log;
 
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.common.GroupChecks;
 import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.crash.log.StateMachine;
@@ -68,14 +69,7 @@ public final class ReplicaBuilder {
       ProcessContext process,
       ByzantineLogRules rules,
       @Nullable FinalState beginning) {
-    if (process.processes() != log.processes()) {
-      throw new IllegalArgumentException(
-          "the log is configured for "
-              + log.processes()
-              + " replicas, but the group has "
-              + process.processes()
-              + " processes");
-    }
+    GroupChecks.requireReplicas(log.processes(), process);
     ProcessSet memories = ProcessSet.all(process.memories()).without(log.removedMemories());
     if (memories.size() + log.removedMemories().size() > process.memories()) {
       throw new IllegalArgumentException(

@@ -25,7 +25,6 @@ import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Clock;
-import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
@@ -160,10 +159,8 @@ public final class ReplicatedApplication {
    * @return whether the request is new here and must be ordered
    */
   public boolean request(Value bytes, CompletableFuture<Value> reply) {
-    Request request;
-    try {
-      request = Request.decode(bytes);
-    } catch (MalformedValueException garbage) {
+    Request request = Request.decode(bytes);
+    if (request == null) {
       reply.complete(Reply.refused("the request is malformed").encode());
       return false;
     }
@@ -202,15 +199,12 @@ public final class ReplicatedApplication {
    * @return whether the request is new here and must be ordered
    */
   public boolean forwarded(Value bytes) {
-    try {
-      Request request = Request.decode(bytes);
-      return request.number() > 0
-          && !waiting.containsKey(id(request))
-          && refusal(request) == null
-          && add(request);
-    } catch (MalformedValueException garbage) {
-      return false;
-    }
+    Request request = Request.decode(bytes);
+    return request != null
+        && request.number() > 0
+        && !waiting.containsKey(id(request))
+        && refusal(request) == null
+        && add(request);
   }
 
   private boolean add(Request request) {

@@ -32,12 +32,8 @@ public record RequestContents(String order, List<Value> commands, List<Value> qu
       return new RequestContents("", List.of(), List.of(Value.BOTTOM));
     }
     Config config = log.config();
-    List<Request> parts;
-    try {
-      parts = Batch.parts(Request.decode(bytes), config);
-    } catch (MalformedValueException garbage) {
-      parts = List.of();
-    }
+    Request request = Request.decode(bytes);
+    List<Request> parts = request == null ? List.of() : Batch.parts(request, config);
     String order = "";
     List<Value> commands = new ArrayList<>();
     List<Value> questions = new ArrayList<>();

@@ -83,8 +83,7 @@ public final class SharedHistory {
   public SharedHistory(ByzantineLog log, Signer signer) {
     this.log = log;
     this.signer = signer;
-    proofs =
-        new Proofs(log.config(), 0, signer, log.identity(signer.group()), ByzantineLogRules.KEPT);
+    proofs = log.verifier(signer);
   }
 
   /**

@@ -8,7 +8,6 @@ import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.format.Successor;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Signer;
@@ -60,8 +59,7 @@ public final class SignedNote {
    * @return empty unless the bytes prove the end of that log
    */
   public static Optional<SignedNote> of(ByzantineLog log, Signer signer, Value bytes) {
-    Proofs proofs =
-        new Proofs(log.config(), 0, signer, log.identity(signer.group()), ByzantineLogRules.KEPT);
+    Proofs proofs = log.verifier(signer);
     try {
       ValueReader reader = new ValueReader(bytes);
       Checkpoint checkpoint = proofs.stable(reader.takeValue());

@@ -2,6 +2,7 @@ package org.remora.byzantine.pbft;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import org.remora.byzantine.common.GroupChecks;
 import org.remora.byzantine.log.ByzantineClient;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.replica.ViewProtocol;
@@ -60,23 +61,11 @@ public record Pbft(ByzantineLog log) {
    * @param clients how many clients there are
    */
   public static Pbft of(int number, int processes, int clients) {
-    ByzantineLog defaults = ByzantineLog.of(number, processes);
     return new Pbft(
-        new ByzantineLog(
-            number,
-            processes,
-            (processes - 1) / 3,
-            PIPELINE_DEFAULT,
-            defaults.entryBytes(),
-            defaults.patienceNanos(),
-            defaults.run(),
-            defaults.checkpointEvery(),
-            defaults.entriesMax(),
-            defaults.checkpointBytes(),
-            defaults.chunkBytes(),
-            clients,
-            defaults.administrator(),
-            defaults.predecessor()));
+        ByzantineLog.of(number, processes)
+            .withFaults((processes - 1) / 3)
+            .withRing(PIPELINE_DEFAULT)
+            .withClients(clients));
   }
 
   /**
@@ -90,14 +79,7 @@ public record Pbft(ByzantineLog log) {
   }
 
   ViewReplica join(ProcessContext process, StateMachine machine, PbftRules rules) {
-    if (process.processes() != log.processes()) {
-      throw new IllegalArgumentException(
-          "the log is configured for "
-              + log.processes()
-              + " replicas, but the group has "
-              + process.processes()
-              + " processes");
-    }
+    GroupChecks.requireReplicas(log.processes(), process);
     return new ViewReplica(process, new PbftAgreement(named(), process, machine, rules));
   }
 

@@ -8,6 +8,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Digests;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -62,7 +63,7 @@ record PbftViewChange(Value proof, SortedMap<Long, Known> slots) {
         Map<Value, Long> accepted = new LinkedHashMap<>();
         // Each digest takes bytes, so the loop is bounded for any count.
         for (int left = reader.takeInt(); left > 0; left--) {
-          accepted.put(digest(reader), reader.takeLong());
+          accepted.put(Digests.take(reader), reader.takeLong());
         }
         if (index < 1
             || preparedView < -1
@@ -75,14 +76,6 @@ record PbftViewChange(Value proof, SortedMap<Long, Known> slots) {
     } catch (MalformedValueException garbage) {
       return null;
     }
-  }
-
-  private static Value digest(ValueReader reader) {
-    ValueWriter digest = new ValueWriter(Statement.DIGEST_BYTES);
-    for (int i = 0; i < Statement.DIGEST_BYTES / Long.BYTES; i++) {
-      digest.putLong(reader.takeLong());
-    }
-    return digest.toValue();
   }
 
   /** The message in which the leader of a view shows the view changes that it begins with. */

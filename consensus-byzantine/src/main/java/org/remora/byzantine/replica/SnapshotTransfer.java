@@ -1,7 +1,5 @@
 package org.remora.byzantine.replica;
 
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.catchup.ChunkFetcher;
 import org.remora.byzantine.log.format.Checkpoint;
@@ -74,18 +72,6 @@ final class SnapshotTransfer extends ChunkFetcher {
 
   @Override
   protected Sink open(Checkpoint checkpoint) {
-    List<Value> chunks = new ArrayList<>();
-    return new Sink() {
-      @Override
-      public void add(Value chunk) {
-        chunks.add(chunk);
-      }
-
-      @Override
-      public void complete() {
-        end();
-        execution.install(checkpoint.encode(), chunks);
-      }
-    };
+    return collecting(chunks -> execution.install(checkpoint.encode(), chunks));
   }
 }

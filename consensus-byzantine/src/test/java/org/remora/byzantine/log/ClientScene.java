@@ -9,6 +9,7 @@ import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.memory.Archive;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Signer;
@@ -82,7 +83,8 @@ final class ClientScene {
 
   private ByzantineReplica join(ProcessContext process, Journal journal) {
     ProcessContext member = guise.of(ClientLinks.member(process, log.processes()));
-    ByzantineReplica replica = invariants.watch(log.join(member, journal, rules, beginning));
+    ByzantineReplica replica =
+        invariants.watch(log.join(member, journal, rules, beginning, Archive.NONE));
     ClientLinks.serve(
         process,
         request ->

@@ -9,6 +9,7 @@ import org.remora.byzantine.contenders.ServiceProgram;
 import org.remora.byzantine.contenders.Workload;
 import org.remora.byzantine.log.liars.Twins;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.memory.Archive;
 import org.remora.memory.Machine;
 import org.remora.memory.ProcessContext;
 import org.remora.testing.Plan;
@@ -79,7 +80,7 @@ abstract class ClientsProgram extends ServiceProgram {
   }
 
   private ByzantineReplica join(ProcessContext member, Journal journal) {
-    ByzantineReplica replica = log.join(member, journal, rules, beginning);
+    ByzantineReplica replica = log.join(member, journal, rules, beginning, Archive.NONE);
     replicas.put(member.self(), replica);
     timeOutAtRandom(member, 300_000, () -> replica.core.votes.leave());
     return replica;

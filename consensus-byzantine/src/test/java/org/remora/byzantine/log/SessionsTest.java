@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
@@ -58,7 +59,8 @@ class SessionsTest {
             bytes -> {
               boolean asks =
                   !Poll.isPoll(request)
-                      && Operation.decode(Request.decode(request).command()).kind()
+                      && Operation.decode(Objects.requireNonNull(Request.decode(request)).command())
+                              .kind()
                           == Operation.Kind.SESSIONS;
               Value heard = asks ? numbers.answer(replica, bytes) : bytes;
               if (heard != null && !losesAnswers) {

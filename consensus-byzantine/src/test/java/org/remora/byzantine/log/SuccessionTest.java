@@ -78,7 +78,8 @@ class SuccessionTest {
             process.clock(),
             (replica, request, answer) -> {
               Operation operation =
-                  Objects.requireNonNull(Operation.decode(Request.decode(request).command()));
+                  Objects.requireNonNull(
+                      Operation.decode(Objects.requireNonNull(Request.decode(request)).command()));
               if (replica == 1 && !shown.isEmpty() && operation.kind() == Operation.Kind.FETCH) {
                 int part = new ValueReader(operation.content()).takeInt();
                 answer.accept(new Reply(Kind.RESULT, shown.get(part)).encode());
@@ -431,7 +432,7 @@ class SuccessionTest {
             9,
             process.clock(),
             (replica, request, answer) -> {
-              if (Request.decode(request).number() == 0) {
+              if (Objects.requireNonNull(Request.decode(request)).number() == 0) {
                 unanswered.add(request);
               } else {
                 var unused = scene.ask(replica, request).thenAccept(answer);

@@ -1,8 +1,10 @@
 package org.remora.byzantine.log.catchup;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
@@ -94,6 +96,26 @@ public abstract class ChunkFetcher {
 
   /** A replica has sent a wrong chunk. */
   protected void lied(int replica) {}
+
+  /**
+   * A sink that keeps the chunks on the heap. With the last one it ends this fetcher, and passes
+   * them on.
+   */
+  protected final Sink collecting(Consumer<List<Value>> receiver) {
+    List<Value> chunks = new ArrayList<>();
+    return new Sink() {
+      @Override
+      public void add(Value chunk) {
+        chunks.add(chunk);
+      }
+
+      @Override
+      public void complete() {
+        end();
+        receiver.accept(chunks);
+      }
+    };
+  }
 
   /** Starts to fetch, unless it has started. */
   protected final void start() {

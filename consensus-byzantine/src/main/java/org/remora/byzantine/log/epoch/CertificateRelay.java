@@ -80,19 +80,13 @@ public final class CertificateRelay {
 
   private record Relayed(Certificate certificate, LogHead head) {}
 
-  CertificateRelay(
-      Context context,
-      History history,
-      CertificateWriter mark,
-      HistoryFetcher fetcher,
-      Pace pace,
-      Runnable fetched) {
-    this.fetcher = fetcher;
-    this.pace = pace;
+  CertificateRelay(Context context, Epoch.Parts parts, Runnable fetched) {
+    fetcher = parts.fetcher();
+    pace = parts.pace();
     this.fetched = fetched;
     this.context = context;
-    this.history = history;
-    this.mark = mark;
+    history = parts.history();
+    mark = parts.mark();
     clock = context.clock();
     peers = context.peers();
     timeout = context.config().patienceNanos();

@@ -75,16 +75,12 @@ public final class Epoch {
     self = context.self();
     History history = parts.history;
     state = new EpochState(context, history, parts.mark::shown);
-    relay =
-        new CertificateRelay(
-            context, history, parts.mark, parts.fetcher, parts.pace, this::fetched);
+    relay = new CertificateRelay(context, parts, this::fetched);
     signatures =
         new SignatureCollector(context, state, history, parts.mark, relay, this::signatureAdded);
     proposals =
         new Proposals(context, state, history, signatures, this::accepted, parts.votes::leave);
-    change =
-        new EpochChange(
-            context, state, history, parts.fetcher, parts.checkpoints, parts.mark, new Changed());
+    change = new EpochChange(context, state, parts, new Changed());
     NewEpoch newEpoch = new NewEpoch(context, history, parts.fetcher);
     watch = new SignerWatch(context, state, parts, signatures);
     leading =

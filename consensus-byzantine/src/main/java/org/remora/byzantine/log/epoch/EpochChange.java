@@ -74,14 +74,7 @@ final class EpochChange {
   private final MajorityReader ring;
   private boolean reading;
 
-  EpochChange(
-      Context context,
-      EpochState epoch,
-      History history,
-      HistoryFetcher fetcher,
-      Checkpoints checkpoints,
-      CertificateWriter mark,
-      Listener listener) {
+  EpochChange(Context context, EpochState epoch, Epoch.Parts parts, Listener listener) {
     config = context.config();
     rules = context.rules();
     sets = context.sets();
@@ -90,10 +83,10 @@ final class EpochChange {
     status = context.status();
     self = context.self();
     this.epoch = epoch;
-    this.history = history;
-    this.fetcher = fetcher;
-    this.checkpoints = checkpoints;
-    this.mark = mark;
+    history = parts.history();
+    fetcher = parts.fetcher();
+    checkpoints = parts.checkpoints();
+    mark = parts.mark();
     this.listener = listener;
     marks = new CertificateReader(context, epoch.number);
     ring = CertificateReader.reader(context, epoch.number);

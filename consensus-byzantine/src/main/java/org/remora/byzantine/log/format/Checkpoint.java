@@ -2,7 +2,6 @@ package org.remora.byzantine.log.format;
 
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Statement;
-import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
@@ -31,20 +30,12 @@ public record Checkpoint(long index, Value history, int chunks, Value root) {
     if (bytes.length() != BYTES) {
       return null;
     }
-    try {
-      ValueReader reader = new ValueReader(bytes);
-      long index = reader.takeLong();
-      int chunks = reader.takeInt();
-      int hashes = BYTES - 2 * Statement.DIGEST_BYTES;
-      return index < 1 || chunks < 1
-          ? null
-          : new Checkpoint(
-              index,
-              bytes.slice(hashes, Statement.DIGEST_BYTES),
-              chunks,
-              bytes.slice(hashes + Statement.DIGEST_BYTES, Statement.DIGEST_BYTES));
-    } catch (MalformedValueException garbage) {
-      return null;
-    }
+    ValueReader reader = new ValueReader(bytes);
+    long index = reader.takeLong();
+    int chunks = reader.takeInt();
+    int hashes = BYTES - 2 * Statement.DIGEST_BYTES;
+    Value history = bytes.slice(hashes, Statement.DIGEST_BYTES);
+    Value root = bytes.slice(hashes + Statement.DIGEST_BYTES, Statement.DIGEST_BYTES);
+    return index < 1 || chunks < 1 ? null : new Checkpoint(index, history, chunks, root);
   }
 }

@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.format;
 
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -74,15 +75,15 @@ public record Request(
     return writer.toValue();
   }
 
-  /**
-   * Decodes a request.
-   *
-   * @throws MalformedValueException if the bytes encode none
-   */
-  public static Request decode(Value bytes) {
-    ValueReader reader = new ValueReader(bytes);
-    Request request = take(reader);
-    reader.end();
-    return request;
+  /** Decodes a request; null if the bytes encode none. */
+  public static @Nullable Request decode(Value bytes) {
+    try {
+      ValueReader reader = new ValueReader(bytes);
+      Request request = take(reader);
+      reader.end();
+      return request;
+    } catch (MalformedValueException garbage) {
+      return null;
+    }
   }
 }

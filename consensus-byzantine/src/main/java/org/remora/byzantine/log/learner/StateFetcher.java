@@ -1,7 +1,5 @@
 package org.remora.byzantine.log.learner;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
@@ -123,21 +121,12 @@ final class StateFetcher extends ChunkFetcher {
 
   @Override
   protected Sink open(Checkpoint checkpoint) {
-    List<Value> chunks = new ArrayList<>();
-    return new Sink() {
-      @Override
-      public void add(Value chunk) {
-        chunks.add(chunk);
-      }
-
-      @Override
-      public void complete() {
-        end();
-        if (checkpoint.index() > reports.index() || replaces) {
-          replaces = false;
-          installer.accept(Snapshot.of(checkpoint, chunks));
-        }
-      }
-    };
+    return collecting(
+        chunks -> {
+          if (checkpoint.index() > reports.index() || replaces) {
+            replaces = false;
+            installer.accept(Snapshot.of(checkpoint, chunks));
+          }
+        });
   }
 }

@@ -25,7 +25,6 @@ import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Links;
-import org.remora.memory.MalformedValueException;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
@@ -140,10 +139,8 @@ public final class Starver extends ForwardingProcess {
   /** Answers a client or learner, on the event loop. */
   public void answer(Core liar, Value bytes, CompletableFuture<Value> answer) {
     Poll poll = Poll.isPoll(bytes) ? Poll.decode(bytes) : null;
-    Request request;
-    try {
-      request = Request.decode(poll == null ? bytes : poll.ticket());
-    } catch (MalformedValueException garbage) {
+    Request request = Request.decode(poll == null ? bytes : poll.ticket());
+    if (request == null) {
       liar.clients.received(bytes, answer);
       return;
     }

@@ -464,9 +464,7 @@ public final class EpochVotes {
 
   /** The highest epoch that f + 1 processes wish for. */
   private long joint() {
-    long[] ascending = told.clone();
-    Arrays.sort(ascending);
-    return ascending[ascending.length - 1 - config.faults()];
+    return highestOf(config.faults() + 1, told);
   }
 
   /** Another process shows {@link SignedWishes} and {@link Complaints}. */

@@ -20,7 +20,6 @@ import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.RequestExecutor;
-import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
@@ -88,10 +87,8 @@ public final class Clients {
       feed.received(bytes, reply);
       return;
     }
-    Request request;
-    try {
-      request = Request.decode(bytes);
-    } catch (MalformedValueException garbage) {
+    Request request = Request.decode(bytes);
+    if (request == null) {
       reply.complete(Reply.refused("the request is malformed").encode());
       return;
     }

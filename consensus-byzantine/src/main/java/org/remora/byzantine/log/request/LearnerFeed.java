@@ -23,7 +23,6 @@ import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
-import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 
 /**
@@ -160,16 +159,15 @@ public final class LearnerFeed {
    * The ticket of a poll, without a check of its signature; null if it is none for this replica.
    */
   private @Nullable Request ticket(Poll poll) {
-    try {
-      Request ticket = Request.decode(poll.ticket());
-      boolean isForThis =
-          ticket.command().equals(Poll.admission(context.self())) || !rules.checksTickets();
-      return isForThis && ticket.number() == 0 && ticket.client() > config.processes()
-          ? ticket
-          : null;
-    } catch (MalformedValueException garbage) {
+    Request ticket = Request.decode(poll.ticket());
+    if (ticket == null) {
       return null;
     }
+    boolean isForThis =
+        ticket.command().equals(Poll.admission(context.self())) || !rules.checksTickets();
+    return isForThis && ticket.number() == 0 && ticket.client() > config.processes()
+        ? ticket
+        : null;
   }
 
   private boolean mayLearn(Request ticket) {

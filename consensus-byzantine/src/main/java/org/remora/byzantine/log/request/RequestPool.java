@@ -31,7 +31,6 @@ import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Clock;
-import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
@@ -319,10 +318,8 @@ public final class RequestPool {
     if (ignored.get(from)) {
       return;
     }
-    Request request;
-    try {
-      request = Request.decode(body);
-    } catch (MalformedValueException garbage) {
+    Request request = Request.decode(body);
+    if (request == null) {
       return;
     }
     boolean own = request.client() == self && request.run() == run;
