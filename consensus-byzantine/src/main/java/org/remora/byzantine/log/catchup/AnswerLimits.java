@@ -6,15 +6,14 @@ import java.util.List;
 import java.util.Queue;
 import java.util.function.IntSupplier;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Status;
-import org.remora.memory.Clock;
+import org.remora.byzantine.log.context.ReplicaPart;
 
 /**
  * Limits the work that one process can cause by asking for entries and chunks. Such a request is
  * short, and its answer is long. Each process gets {@link #BYTES} of answers per period. Further
  * requests wait, and the oldest one is dropped if too many do: a correct process asks again.
  */
-public final class AnswerLimits {
+public final class AnswerLimits extends ReplicaPart {
   /** The bytes of answers per process and period. The last answer may exceed them, as a debt. */
   public static final int BYTES = 256 * 1024;
 
@@ -26,20 +25,17 @@ public final class AnswerLimits {
 
   private static final long PERIOD_NANOS_MAX = 4_000_000;
 
-  private final Clock clock;
-  private final Status status;
   private final long period;
   private final int waitingMax;
   private final List<Quota> byProcess = new ArrayList<>();
 
   /** Limits of which nothing is used. */
   public AnswerLimits(Context context) {
-    clock = context.clock();
-    status = context.status();
-    period = Math.min(PERIOD_NANOS_MAX, context.config().pauseNanos());
+    super(context);
+    period = Math.min(PERIOD_NANOS_MAX, config.pauseNanos());
     // A correct process fetches at most n + 2 histories and one state at a time.
-    waitingMax = 2 * context.config().processes() + 2;
-    for (int p = 0; p <= context.config().processes(); p++) {
+    waitingMax = 2 * config.processes() + 2;
+    for (int p = 0; p <= config.processes(); p++) {
       byProcess.add(new Quota());
     }
   }

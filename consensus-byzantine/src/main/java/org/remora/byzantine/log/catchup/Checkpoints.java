@@ -11,9 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Peers;
-import org.remora.byzantine.log.context.Proofs;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.disk.OwnState;
 import org.remora.byzantine.log.format.Checkpoint;
@@ -21,13 +19,10 @@ import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.Snapshot;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.Decider;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
-import org.remora.memory.Clock;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -48,18 +43,10 @@ import org.remora.memory.Value;
  * <p>A replica with a disk learns the size of a snapshot only when another thread has hashed it
  * ({@link States}). Until then it applies entries only as far as that size cannot matter.
  */
-public final class Checkpoints {
+public final class Checkpoints extends ReplicaPart {
   /** A state is kept for a fetcher for at least so many timeouts after its last request. */
   private static final int TIMEOUTS_OF_A_FETCH = 16;
 
-  private final Config config;
-  private final Clock clock;
-  private final ProcessContext process;
-  private final ByzantineLogRules rules;
-  private final Proofs proofs;
-  private final Status status;
-  private final Peers peers;
-  private final int self;
   private final History history;
   private final Decider decider;
   private final RequestExecutor executor;
@@ -144,13 +131,7 @@ public final class Checkpoints {
       Divergence divergence,
       LongConsumer stabilized,
       Runnable resumed) {
-    config = context.config();
-    clock = context.clock();
-    rules = context.rules();
-    proofs = context.proofs();
-    status = context.status();
-    peers = context.peers();
-    self = context.self();
+    super(context);
     this.history = history;
     this.decider = decider;
     this.executor = executor;
@@ -159,7 +140,6 @@ public final class Checkpoints {
     this.stabilized = stabilized;
     this.resumed = resumed;
     snapshots = new States(context, executor, disk, this::hashed, this::skipped);
-    process = context.process();
     interval = config.checkpointBytes();
     for (int p = 0; p <= config.processes(); p++) {
       signed.add(new TreeMap<>());

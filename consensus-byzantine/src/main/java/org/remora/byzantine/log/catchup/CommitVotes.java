@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.state.Decider;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
@@ -15,9 +15,7 @@ import org.remora.memory.Value;
  * processes report the same prefix, at least one of them is correct. This process then decides that
  * prefix too.
  */
-public final class CommitVotes {
-  private final Config config;
-  private final int self;
+public final class CommitVotes extends ReplicaPart {
   private final History history;
   private final Decider decider;
   private final LongConsumer decidedElsewhere;
@@ -34,8 +32,7 @@ public final class CommitVotes {
    */
   public CommitVotes(
       Context context, History history, Decider decider, LongConsumer decidedElsewhere) {
-    config = context.config();
-    self = context.self();
+    super(context);
     this.history = history;
     this.decider = decider;
     this.decidedElsewhere = decidedElsewhere;

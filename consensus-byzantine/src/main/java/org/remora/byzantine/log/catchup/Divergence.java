@@ -14,10 +14,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Checkpoint;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Note;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.state.History;
@@ -49,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * cannot agree with this one. Fewer prove nothing. Links are authentic and no claim is passed on,
  * so claims need no signatures. No text of another replica gets into a message.
  */
-public final class Divergence {
+public final class Divergence extends ReplicaPart {
   private static final Logger LOG = LoggerFactory.getLogger(Divergence.class);
 
   /** Outcomes are sent at once when they have so many bytes. */
@@ -58,9 +57,6 @@ public final class Divergence {
   /** A stopping replica shows its side so often, twice in each timeout. */
   private static final int ROUNDS = 4;
 
-  private final Context context;
-  private final Config config;
-  private final Status status;
   private final History history;
   private final RequestExecutor executor;
   private final Disk disk;
@@ -141,18 +137,16 @@ public final class Divergence {
       Archive archive,
       AnswerLimits limits,
       Supplier<Checkpoints> checkpoints) {
-    this.context = context;
-    config = context.config();
-    status = context.status();
+    super(context);
     this.history = history;
     this.executor = executor;
     this.disk = disk;
     this.archive = archive;
     this.limits = limits;
     this.checkpoints = checkpoints;
-    outcomes = new Claims(config.processes(), context.self());
-    states = new Claims(config.processes(), context.self());
-    informed.set(context.self());
+    outcomes = new Claims(config.processes(), self);
+    states = new Claims(config.processes(), self);
+    informed.set(self);
     contradicted = new long[config.processes() + 1];
     differedAt = new long[contradicted.length];
     wasResolved = archive.resolution().isPresent();
@@ -175,16 +169,14 @@ public final class Divergence {
       sendOutcomes();
     } else if (!sendsLater) {
       sendsLater = true;
-      context
-          .clock()
-          .after(
-              config.patienceNanos(),
-              () -> {
-                sendsLater = false;
-                sendOutcomes();
-              });
+      clock.after(
+          config.patienceNanos(),
+          () -> {
+            sendsLater = false;
+            sendOutcomes();
+          });
     }
-    claim(context.self(), new Subject(false, node.index), own);
+    claim(self, new Subject(false, node.index), own);
   }
 
   /** Sends the outcomes that wait. */
@@ -192,7 +184,7 @@ public final class Divergence {
     if (unsentBytes > 0 && !status.isStopped()) {
       ValueWriter body = new ValueWriter(unsentBytes);
       unsent.forEach((index, own) -> body.putLong(index).putValue(own));
-      context.peers().broadcast(Note.OUTCOMES.with(body));
+      peers.broadcast(Note.OUTCOMES.with(body));
       unsent.clear();
       unsentBytes = 0;
     }
@@ -205,11 +197,9 @@ public final class Divergence {
     if (node.outcomes.length() == 0) {
       node.outcomes = found;
       if (disk.isRecovering()) {
-        outcomes.put(context.self(), node.index, found, history.root().index);
+        outcomes.put(self, node.index, found, history.root().index);
       }
-    } else if (!node.outcomes.equals(found)
-        && replay.isEmpty()
-        && context.rules().checksReplays()) {
+    } else if (!node.outcomes.equals(found) && replay.isEmpty() && rules.checksReplays()) {
       replay =
           DivergenceText.replay(
               node.index, executor.checks.describe(node.entry, node.outcomes, found));
@@ -234,7 +224,7 @@ public final class Divergence {
     claim(replica, new Subject(true, checkpoint.index()), checkpoint.encode());
     if (executor.end() > 0 && !watchesEnd && !states.differing(checkpoint.index()).isEmpty()) {
       watchesEnd = true; // No request waits after the end, so no timeout reports the stall.
-      context.clock().after(2 * config.patienceNanos(), this::stall);
+      clock.after(2 * config.patienceNanos(), this::stall);
     }
   }
 
@@ -243,13 +233,13 @@ public final class Divergence {
     if (agrees && (differedAt[replica] == 0 || differedAt[replica] >= signed.index())) {
       return;
     }
-    boolean isValid = context.proofs().isSigned(replica, signed, signature);
+    boolean isValid = proofs.isSigned(replica, signed, signature);
     if (!isValid) {
-      context.peers().guilty(replica, Finding.Guilt.FALSE_STEP);
+      peers.guilty(replica, Finding.Guilt.FALSE_STEP);
     }
     // Unlike other guilt this can end, because an operator can resolve a correct replica.
     differedAt[replica] = isValid && !agrees ? signed.index() : 0;
-    context.peers().differs(replica, differedAt[replica] > 0);
+    peers.differs(replica, differedAt[replica] > 0);
   }
 
   /**
@@ -257,9 +247,7 @@ public final class Divergence {
    * a resolved replica agrees again, if it is always the slowest.
    */
   boolean signsLate(Checkpoint stable) {
-    return wasResolved
-        && !disk.isRecovering()
-        && states.of(context.self(), stable.index()).length() == 0;
+    return wasResolved && !disk.isRecovering() && states.of(self, stable.index()).length() == 0;
   }
 
   /** The own state is not that of the stable checkpoint, which has this valid proof. */
@@ -297,8 +285,8 @@ public final class Divergence {
     }
     Claims claims = claims(subject);
     claims.put(replica, subject.index, claim, history.root().index);
-    if (claims.differing(subject.index).size() >= context.rules().accusers(config.faults())) {
-      convict(subject, claims.of(context.self(), subject.index), claims.groups(subject.index));
+    if (claims.differing(subject.index).size() >= rules.accusers(config.faults())) {
+      convict(subject, claims.of(self, subject.index), claims.groups(subject.index));
     }
   }
 
@@ -335,14 +323,14 @@ public final class Divergence {
    * A replica that catches up has missed the outcomes of the others, so it gets those that differ.
    */
   private void outcome(int from, long index, Value claim) {
-    Value own = outcomes.of(context.self(), index);
+    Value own = outcomes.of(self, index);
     if (own.length() > 0 && !own.equals(claim) && index > contradicted[from]) {
       contradicted[from] = index;
       limits.serve(
           from,
           () -> {
             ValueWriter body = new ValueWriter().putLong(index).putValue(own);
-            context.peers().send(from, Note.OUTCOMES.with(body));
+            peers.send(from, Note.OUTCOMES.with(body));
             return own.length();
           });
     }
@@ -352,10 +340,10 @@ public final class Divergence {
   private void convict(Subject subject, Value own, Map<Value, List<Integer>> groups) {
     if (verdict == null) {
       Value entry = history.decided().upTo(subject.index).entry;
-      verdict = new Verdict(subject, own, entry, context.clock().now(), groups);
+      verdict = new Verdict(subject, own, entry, clock.now(), groups);
       status.beginToStop();
       sides.forEach((replica, side) -> informed.set(replica, side.subject.equals(subject)));
-      context.process().execute(this::proceed); // not at once, because the caller goes on
+      process.execute(this::proceed); // not at once, because the caller goes on
     } else if (verdict.subject.equals(subject) && !isMajority(rivals(verdict).getValue())) {
       verdict.groups = groups;
     }
@@ -372,8 +360,8 @@ public final class Divergence {
       found.fields = fields(found.subject);
       if (!found.fields.isBottom()) {
         // The others need about as long for their fields.
-        long nanos = config.patienceNanos() / 2 + context.clock().now() - found.since;
-        show(found, nanos, context.rules().leavesEvidence() ? ROUNDS : 0);
+        long nanos = config.patienceNanos() / 2 + clock.now() - found.since;
+        show(found, nanos, rules.leavesEvidence() ? ROUNDS : 0);
       }
     }
     if (found != null
@@ -387,11 +375,11 @@ public final class Divergence {
     Value hashes = asking.get(to) ? fields(side.subject) : Value.BOTTOM;
     if (!hashes.isBottom()) {
       asking.clear(to);
-      Value own = claims(side.subject).of(context.self(), side.subject.index);
+      Value own = claims(side.subject).of(self, side.subject.index);
       limits.serve(
           to,
           () -> {
-            context.peers().send(to, Note.WITNESS.with(encode(side.subject, own, hashes)));
+            peers.send(to, Note.WITNESS.with(encode(side.subject, own, hashes)));
             return own.length() + hashes.length();
           });
     }
@@ -403,8 +391,8 @@ public final class Divergence {
       return;
     }
     sendOutcomes();
-    context.peers().broadcast(Note.STOPPING.with(encode(found.subject, found.claim, found.fields)));
-    context.clock().after(nanos, () -> show(found, nanos, rounds - 1));
+    peers.broadcast(Note.STOPPING.with(encode(found.subject, found.claim, found.fields)));
+    clock.after(nanos, () -> show(found, nanos, rounds - 1));
   }
 
   private static ValueWriter encode(Subject subject, Value claim, Value hashes) {
@@ -426,13 +414,11 @@ public final class Divergence {
       disk.offload(
           () -> {
             Value hashes = hashFields(state);
-            context
-                .process()
-                .execute(
-                    () -> {
-                      fields.put(subject.index, hashes);
-                      proceed();
-                    });
+            process.execute(
+                () -> {
+                  fields.put(subject.index, hashes);
+                  proceed();
+                });
           });
     }
     return fields.getOrDefault(subject.index, Value.BOTTOM);
@@ -442,7 +428,7 @@ public final class Divergence {
     try {
       return executor.checks.fields(state);
     } catch (Throwable thrown) { // user code or the disk: only a message depends on it
-      LOG.warn("replica {} cannot compare the fields of its state", context.self(), thrown);
+      LOG.warn("replica {} cannot compare the fields of its state", self, thrown);
       return Value.EMPTY;
     }
   }
@@ -547,7 +533,7 @@ public final class Divergence {
     if (stalledAt == 0) { // once in a run, or a liar could fill the disk
       stalledAt = index;
       stallSteps = save(false);
-      LOG.warn("replica {}: {}", context.self(), DivergenceText.withSteps(text, stallSteps));
+      LOG.warn("replica {}: {}", self, DivergenceText.withSteps(text, stallSteps));
     }
     return DivergenceText.withSteps(
         text, stalledAt == index ? stallSteps : "To save its state, restart this replica");

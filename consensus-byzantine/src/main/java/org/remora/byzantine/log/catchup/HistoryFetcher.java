@@ -15,9 +15,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.Checkpoint;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
@@ -42,16 +41,12 @@ import org.remora.memory.ValueWriter;
  * And a request takes no more entries from before the stable checkpoint than a correct process
  * keeps: the state of that checkpoint replaces them.
  */
-public final class HistoryFetcher {
+public final class HistoryFetcher extends ReplicaPart {
   /** The most bytes of entries in an answer. A single entry may be larger. */
   private static final int ANSWER_BYTES = 64 * 1024;
 
   private static final int DOUBLINGS_MAX = 5;
 
-  private final Config config;
-  private final Clock clock;
-  private final Peers peers;
-  private final int self;
   private final History history;
   private final OpenRequests<Value> requests;
   private final Supplier<@Nullable Checkpoint> stable;
@@ -85,10 +80,7 @@ public final class HistoryFetcher {
       Supplier<@Nullable Checkpoint> stable,
       IntConsumer discarded,
       Runnable unavailable) {
-    config = context.config();
-    clock = context.clock();
-    peers = context.peers();
-    self = context.self();
+    super(context);
     this.history = history;
     requests = new OpenRequests<>(config.processes(), clock, timeout);
     this.stable = stable;

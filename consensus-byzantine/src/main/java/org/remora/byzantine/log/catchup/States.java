@@ -9,7 +9,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.disk.OwnState;
 import org.remora.byzantine.log.format.Snapshot;
@@ -26,11 +26,9 @@ import org.slf4j.LoggerFactory;
  * event loop. Another thread then takes its parts one by one, hashes them, and writes them to a
  * temporary file. A replica without a disk does all of this at once, on the heap.
  */
-final class States {
+final class States extends ReplicaPart {
   private static final Logger LOG = LoggerFactory.getLogger(States.class);
 
-  private final Context context;
-  private final Status status;
   private final RequestExecutor executor;
   private final Disk disk;
   private final Consumer<Snapshot> listener;
@@ -66,9 +64,8 @@ final class States {
       Disk disk,
       Consumer<Snapshot> listener,
       LongConsumer skipped) {
+    super(context);
     this.skipped = skipped;
-    this.context = context;
-    status = context.status();
     this.executor = executor;
     this.disk = disk;
     this.listener = listener;
@@ -91,11 +88,7 @@ final class States {
       failed(thrown);
       return;
     }
-    LOG.error(
-        "replica {} has no checkpoint after entry {}: {}",
-        context.self(),
-        index,
-        thrown.getMessage());
+    LOG.error("replica {} has no checkpoint after entry {}: {}", self, index, thrown.getMessage());
     skipped.accept(index);
   }
 
@@ -117,7 +110,7 @@ final class States {
     Capture capture = waiting.pollFirstEntry().getValue();
     hashing = capture.index;
     if (disk.exists()) {
-      disk.offload(() -> context.process().execute(hash(capture)));
+      disk.offload(() -> process.execute(hash(capture)));
     } else {
       hash(capture).run();
     }
@@ -155,19 +148,17 @@ final class States {
   private void skipOwn(long index, Throwable thrown, Runnable then) {
     LOG.warn(
         "replica {} cannot store its state after entry {}, so its next start may replay commands",
-        context.self(),
+        self,
         index,
         thrown);
     disk.waive(index);
-    context
-        .process()
-        .execute(
-            () -> {
-              hashNext();
-              if (!status.isStopped()) {
-                then.run();
-              }
-            });
+    process.execute(
+        () -> {
+          hashNext();
+          if (!status.isStopped()) {
+            then.run();
+          }
+        });
   }
 
   @Nullable OwnState own() {
@@ -190,7 +181,7 @@ final class States {
   private Runnable hash(Capture capture) {
     Archive.Staging room = disk.stage();
     try {
-      int chunkBytes = context.config().chunkBytes();
+      int chunkBytes = config.chunkBytes();
       Snapshot state = Snapshot.of(capture.index, capture.history, capture.parts, chunkBytes, room);
       return () -> hashed(state, capture.taker);
     } catch (Throwable thrown) { // user code, as above

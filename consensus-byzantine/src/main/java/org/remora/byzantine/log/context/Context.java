@@ -11,8 +11,8 @@ import org.remora.memory.Quorum;
 import org.remora.memory.Region;
 
 /**
- * The surroundings of one replica's parts. A part takes from here what it needs when it is made. No
- * other part can be reached from here, so a test can make each part alone.
+ * The surroundings of one replica's parts. The larger parts have them as the fields of {@link
+ * ReplicaPart}. No other part can be reached from here, so a test can make each part alone.
  */
 public record Context(
     Config config,

@@ -9,15 +9,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Status;
-import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.Parts;
 import org.remora.byzantine.log.format.Snapshot;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Archive;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,14 +38,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>With {@link Archive#NONE} nothing is written, and everything counts as kept at once.
  */
-public final class Disk {
+public final class Disk extends ReplicaPart {
   private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
 
   private final Context context;
-  private final Config config;
-  private final ProcessContext process;
-  private final ByzantineLogRules rules;
-  private final Status status;
   private final History history;
   private final Archive archive;
   private final Runnable listener;
@@ -125,11 +118,8 @@ public final class Disk {
    * @param listener runs when more may be on the disk, and periodically while something is awaited
    */
   public Disk(Context context, History history, Archive archive, Runnable listener) {
+    super(context);
     this.context = context;
-    config = context.config();
-    process = context.process();
-    rules = context.rules();
-    status = context.status();
     this.history = history;
     this.archive = archive;
     this.listener = listener;
@@ -171,7 +161,7 @@ public final class Disk {
       status.stop(
           new IllegalStateException(
               "the store of replica "
-                  + context.self()
+                  + self
                   + " cannot be used: "
                   + unusable.getMessage()
                   + ". Start the replica with the right store, or move this one to a safe place: the replica"
@@ -188,7 +178,7 @@ public final class Disk {
     archive.onKept(() -> process.execute(this::look));
     archive.onSlow(this::slow);
     if (last == 0) {
-      write(Records.head(version, history.identity(), context.self()));
+      write(Records.head(version, history.identity(), self));
     } else if (!archive.isWhole() && archive.wantsSnapshot()) {
       // A killed process leaves records that can be read, although they were never forced.
       openGap(true);
@@ -197,7 +187,7 @@ public final class Disk {
       openGap(true); // Later records continue a state that the disk lacks.
     }
     for (String damage : archive.damage()) {
-      LOG.warn("replica {} counts as faulty until it has rejoined: {}", context.self(), damage);
+      LOG.warn("replica {} counts as faulty until it has rejoined: {}", self, damage);
       complete = false;
       write(Records.complete(false));
     }
@@ -479,7 +469,7 @@ public final class Disk {
       @Nullable OwnState own) {
     List<Iterator<Value>> parts = new ArrayList<>();
     int needed = own != null || floor > base.index ? Records.VERSION : version;
-    parts.add(List.of(Records.head(needed, history.identity(), context.self())).iterator());
+    parts.add(List.of(Records.head(needed, history.identity(), self)).iterator());
     if (own != null) {
       parts.add(List.of(Records.root(base)).iterator());
     }
@@ -584,9 +574,9 @@ public final class Disk {
       process.execute(this::look); // An idle log brings no other reason to.
     }
     if (now.isEmpty() && !hang.isEmpty()) {
-      LOG.info("the disk of replica {} answers again", context.self());
+      LOG.info("the disk of replica {} answers again", self);
     } else if (!now.equals(hang)) {
-      LOG.warn("replica {} signs nothing that it cannot store: {}", context.self(), now);
+      LOG.warn("replica {} signs nothing that it cannot store: {}", self, now);
     }
     hang = now;
   }
@@ -629,12 +619,12 @@ public final class Disk {
     kept = archive.kept(); // It falls if a file is lost. No signature may rest on that file.
     String now = archive.trouble();
     if (now.isEmpty() && !trouble.isEmpty()) {
-      LOG.info("the disk of replica {} works again", context.self());
+      LOG.info("the disk of replica {} works again", self);
     } else if (trouble.isEmpty() && !now.isEmpty()) {
       LOG.error(
           "replica {} signs nothing that it cannot store: {}. Free space or repair the disk; the"
               + " replica then continues by itself",
-          context.self(),
+          self,
           now);
     }
     trouble = now;

@@ -1,7 +1,7 @@
 package org.remora.byzantine.log.disk;
 
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.state.History;
 
@@ -13,11 +13,9 @@ import org.remora.byzantine.log.state.History;
  * which it may have signed. That certificate outranks all that it has signed before, and its
  * history contains every earlier decision.
  */
-public final class Rejoining {
+public final class Rejoining extends ReplicaPart {
   private static final long UNKNOWN = Long.MAX_VALUE;
 
-  private final Context context;
-  private final Status status;
   private final History history;
   private final Disk disk;
 
@@ -32,8 +30,7 @@ public final class Rejoining {
 
   /** For a replica that has not asked the memories yet. */
   public Rejoining(Context context, History history, Disk disk) {
-    this.context = context;
-    status = context.status();
+    super(context);
     this.history = history;
     this.disk = disk;
   }
@@ -42,7 +39,7 @@ public final class Rejoining {
   public void found(long epoch) {
     // Only actives sign entries. The loop is short: a process leads one of every n epochs.
     signedIn = epoch;
-    while (signedIn > 0 && !context.sets().actives(signedIn).contains(context.self())) {
+    while (signedIn > 0 && !sets.actives(signedIn).contains(self)) {
       signedIn--;
     }
     if (epoch == 0) {

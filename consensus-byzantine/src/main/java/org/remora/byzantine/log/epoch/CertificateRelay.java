@@ -7,13 +7,12 @@ import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.catchup.HistoryFetcher;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.memory.CertificateWriter;
 import org.remora.byzantine.log.state.History;
-import org.remora.memory.Clock;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
@@ -49,12 +48,9 @@ import org.remora.memory.Value;
  *       from the second time on without a wait.
  * </ul>
  */
-public final class CertificateRelay {
+public final class CertificateRelay extends ReplicaPart {
   private static final int TIMEOUTS = 16;
 
-  private final Context context;
-  private final Clock clock;
-  private final Peers peers;
   private final long timeout;
   private final long epoch;
   private final History history;
@@ -81,17 +77,15 @@ public final class CertificateRelay {
   private record Relayed(Certificate certificate, LogHead head) {}
 
   CertificateRelay(Context context, Epoch.Parts parts, Runnable fetched) {
+    super(context);
     fetcher = parts.fetcher();
     pace = parts.pace();
     this.fetched = fetched;
-    this.context = context;
     history = parts.history();
     mark = parts.mark();
-    clock = context.clock();
-    peers = context.peers();
-    timeout = context.config().patienceNanos();
-    epoch = context.status().epoch();
-    until = new long[context.config().processes() + 1];
+    timeout = config.patienceNanos();
+    epoch = status.epoch();
+    until = new long[config.processes() + 1];
   }
 
   /** Whether a process has asked for certificates lately. */
@@ -101,14 +95,14 @@ public final class CertificateRelay {
 
   /** Whether this process has asked in this epoch, and its request or another is in force. */
   public boolean isHelped() {
-    return until[context.self()] > 0 && isAsked();
+    return until[self] > 0 && isAsked();
   }
 
   /** Asks all processes for certificates, this one included; at most once within a timeout. */
   public void ask() {
-    long own = until[context.self()];
+    long own = until[self];
     if (own == 0 || own - clock.now() <= (TIMEOUTS - 1) * timeout) {
-      asked(context.self());
+      asked(self);
       peers.broadcast(Message.of(Kind.LATE, epoch, Value.EMPTY));
     }
   }
@@ -121,7 +115,7 @@ public final class CertificateRelay {
 
   /** This process has made a certificate from checked signatures. */
   void made(Certificate certificate, LogHead head) {
-    take(context.self(), certificate, head);
+    take(self, certificate, head);
   }
 
   private void take(int from, Certificate certificate, LogHead head) {
@@ -130,11 +124,11 @@ public final class CertificateRelay {
     }
     pace.certified(head.index());
     mark.show(certificate, head);
-    boolean passes = from == context.self() || context.rules().relaysWhatIsRelayed();
-    if (passes && isAsked() && context.rules().relaysCertificates()) {
+    boolean passes = from == self || rules.relaysWhatIsRelayed();
+    if (passes && isAsked() && rules.relaysCertificates()) {
       Message message = Message.of(Kind.CERTIFIED, epoch, certificate.encode());
       for (int process = 1; process < until.length; process++) {
-        if (process != context.self() && process != from && clock.now() < until[process]) {
+        if (process != self && process != from && clock.now() < until[process]) {
           peers.send(process, message);
         }
       }
@@ -160,7 +154,7 @@ public final class CertificateRelay {
     }
     if (!isHeld && fetching.get(from)) {
       waiting.merge(from, relayed, (old, next) -> next.head.isAbove(old.head) ? next : old);
-    } else if (context.proofs().certified(relayed.certificate) == null) {
+    } else if (proofs.certified(relayed.certificate) == null) {
       forgers.set(from);
       peers.guilty(from, Finding.Guilt.FALSE_STEP);
     } else if (isHeld) {
@@ -172,9 +166,7 @@ public final class CertificateRelay {
 
   /** The leader is not asked: if it is correct, its proposals are under way already. */
   private boolean fetchesFrom(int process) {
-    return process != context.status().leader()
-        && isHelped()
-        && context.rules().fetchesWhatIsRelayed();
+    return process != status.leader() && isHelped() && rules.fetchesWhatIsRelayed();
   }
 
   private void fetch(int from, Relayed relayed) {

@@ -6,18 +6,13 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Peers;
-import org.remora.byzantine.log.context.Proofs;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History.Node;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
@@ -30,14 +25,7 @@ import org.remora.memory.Value;
  * only extensions of the history that it signed last. So if at least one active process is correct,
  * the certified histories of the epoch never conflict: of any two, one is a prefix of the other.
  */
-final class Cosigner {
-  private final Config config;
-  private final ProcessContext process;
-  private final ByzantineLogRules rules;
-  private final Proofs proofs;
-  private final Status status;
-  private final Peers peers;
-  private final int self;
+final class Cosigner extends ReplicaPart {
   private final EpochState epoch;
   private final NewEpoch newEpoch;
   private final SignatureCollector signatures;
@@ -74,13 +62,7 @@ final class Cosigner {
       Proposals proposals,
       Checkpoints checkpoints,
       Disk disk) {
-    config = context.config();
-    process = context.process();
-    rules = context.rules();
-    proofs = context.proofs();
-    status = context.status();
-    peers = context.peers();
-    self = context.self();
+    super(context);
     this.epoch = epoch;
     this.newEpoch = newEpoch;
     this.signatures = signatures;

@@ -7,8 +7,7 @@ import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.catchup.CommitVotes;
 import org.remora.byzantine.log.catchup.HistoryFetcher;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Peers;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Request;
@@ -24,7 +23,7 @@ import org.remora.byzantine.log.state.History.Node;
  * the {@link Leader}, a signer of the leader's entries ({@link Cosigner}), or a passive follower.
  * This class passes the epoch's messages to the object for that role. The role ends with the epoch.
  */
-public final class Epoch {
+public final class Epoch extends ReplicaPart {
   /**
    * The parts of the replica that outlast an epoch. Each role gets those that it needs.
    *
@@ -53,9 +52,6 @@ public final class Epoch {
   /** The requests for certificates in this epoch. */
   public final CertificateRelay relay;
 
-  private final Status status;
-  private final Peers peers;
-  private final int self;
   private final Parts parts;
   private final EpochState state;
   private final EpochChange change;
@@ -69,10 +65,8 @@ public final class Epoch {
 
   /** The epoch that the status of {@code context} names. */
   public Epoch(Context context, Parts parts) {
+    super(context);
     this.parts = parts;
-    status = context.status();
-    peers = context.peers();
-    self = context.self();
     History history = parts.history;
     state = new EpochState(context, history, parts.mark::shown);
     relay = new CertificateRelay(context, parts, this::fetched);

@@ -8,11 +8,8 @@ import org.remora.byzantine.MajorityReader;
 import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.catchup.HistoryFetcher;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Memories;
-import org.remora.byzantine.log.context.Proofs;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.CertificateRecord;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Message;
@@ -20,8 +17,6 @@ import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.memory.CertificateReader;
 import org.remora.byzantine.log.memory.CertificateWriter;
-import org.remora.byzantine.log.rules.ActiveSets;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Value;
@@ -40,7 +35,7 @@ import org.remora.memory.Value;
  * begun to refuse all operations of earlier epochs. Every earlier decision was written to a quorum
  * too. Any two quorums share a correct memory, so the process misses no decision.
  */
-final class EpochChange {
+final class EpochChange extends ReplicaPart {
   /** Gets what the reads have found. */
   interface Listener {
     /** A later epoch has begun already. */
@@ -56,13 +51,6 @@ final class EpochChange {
     void report(Message message);
   }
 
-  private final Config config;
-  private final ByzantineLogRules rules;
-  private final ActiveSets sets;
-  private final Proofs proofs;
-  private final Memories memories;
-  private final Status status;
-  private final int self;
   private final EpochState epoch;
   private final History history;
   private final HistoryFetcher fetcher;
@@ -75,13 +63,7 @@ final class EpochChange {
   private boolean reading;
 
   EpochChange(Context context, EpochState epoch, Epoch.Parts parts, Listener listener) {
-    config = context.config();
-    rules = context.rules();
-    sets = context.sets();
-    proofs = context.proofs();
-    memories = context.memories();
-    status = context.status();
-    self = context.self();
+    super(context);
     this.epoch = epoch;
     history = parts.history();
     fetcher = parts.fetcher();

@@ -3,9 +3,7 @@ package org.remora.byzantine.log.epoch;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Memories;
-import org.remora.byzantine.log.context.Status;
-import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Clock;
@@ -33,7 +31,7 @@ import org.remora.memory.Clock;
  * <p>The timeout doubles after each {@linkplain ActiveSets#round round} of epochs that have failed
  * without a decision. It is at least the {@link Timeout}, which adapts to a busy machine.
  */
-public final class EpochTimer {
+public final class EpochTimer extends ReplicaPart {
   private static final int DOUBLINGS_MAX = 10;
 
   /** Acts when this process has waited too long. */
@@ -48,11 +46,6 @@ public final class EpochTimer {
     void behind();
   }
 
-  private final Config config;
-  private final Clock clock;
-  private final ActiveSets sets;
-  private final Status status;
-  private final Memories memories;
   private final Timeout timeout;
   private final LongSupplier oldestRequest;
   private final Listener listener;
@@ -100,11 +93,7 @@ public final class EpochTimer {
       LongSupplier oldestRequest,
       LongSupplier marked,
       Listener listener) {
-    config = context.config();
-    clock = context.clock();
-    sets = context.sets();
-    status = context.status();
-    memories = context.memories();
+    super(context);
     this.oldestRequest = oldestRequest;
     this.timeout = timeout;
     this.listener = listener;

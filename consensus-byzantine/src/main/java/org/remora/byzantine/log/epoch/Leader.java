@@ -13,11 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Peers;
-import org.remora.byzantine.log.context.Proofs;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;
 import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.LogHead;
@@ -27,11 +24,9 @@ import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.memory.CertificateWriter;
 import org.remora.byzantine.log.memory.RingWriter;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.Decider;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -43,20 +38,13 @@ import org.remora.memory.Value;
  * <p>A leader with a disk proposes an entry at once, and sends its signature when the entry is on
  * that disk. So the leader and the other actives force their disks at the same time.
  */
-final class Leader {
+final class Leader extends ReplicaPart {
   /**
    * The most undecided entries of the leader. Requests that arrive meanwhile are batched into the
    * next entry.
    */
   private static final int WINDOW = 8;
 
-  private final Config config;
-  private final ProcessContext process;
-  private final ByzantineLogRules rules;
-  private final Proofs proofs;
-  private final Status status;
-  private final Peers peers;
-  private final int self;
   private final EpochState epoch;
   private final NewEpoch newEpoch;
   private final SignatureCollector signatures;
@@ -107,13 +95,7 @@ final class Leader {
       SignerWatch watch,
       Epoch.Parts parts,
       LongConsumer proposed) {
-    config = context.config();
-    process = context.process();
-    rules = context.rules();
-    proofs = context.proofs();
-    status = context.status();
-    peers = context.peers();
-    self = context.self();
+    super(context);
     this.epoch = epoch;
     this.newEpoch = newEpoch;
     this.signatures = signatures;

@@ -3,10 +3,8 @@ package org.remora.byzantine.log.epoch;
 import java.util.Locale;
 import java.util.function.LongSupplier;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Status;
-import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.rules.ActiveSets;
-import org.remora.memory.Clock;
 
 /**
  * Votes to replace a leader that stays within the timeout ({@link EpochTimer}), but is much slower
@@ -48,7 +46,7 @@ import org.remora.memory.Clock;
  * <p>A liar can cause the overload. So the longer delay holds only while the log decides at least a
  * quarter as many bytes as it did then.
  */
-public final class LeaderSpeed {
+public final class LeaderSpeed extends ReplicaPart {
   private static final int SAMPLES = 8;
   private static final int TIMEOUTS_TO_VOTE = 3;
 
@@ -78,10 +76,6 @@ public final class LeaderSpeed {
     void vote();
   }
 
-  private final Config config;
-  private final Clock clock;
-  private final ActiveSets sets;
-  private final Status status;
   private final LongSupplier oldestRequest;
   private final Timeout timeout;
   private final Pace pace;
@@ -134,10 +128,7 @@ public final class LeaderSpeed {
    */
   public LeaderSpeed(
       Context context, Timeout timeout, Pace pace, LongSupplier oldestRequest, Listener listener) {
-    config = context.config();
-    clock = context.clock();
-    sets = context.sets();
-    status = context.status();
+    super(context);
     this.oldestRequest = oldestRequest;
     this.timeout = timeout;
     this.pace = pace;

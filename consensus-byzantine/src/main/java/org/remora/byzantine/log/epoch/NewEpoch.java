@@ -8,14 +8,11 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.catchup.HistoryFetcher;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Memories;
-import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Roster;
-import org.remora.byzantine.log.rules.ActiveSets;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.ProcessSet;
@@ -40,23 +37,12 @@ import org.remora.memory.Value;
  * signers of the new epoch. They repeat the computation to check it: the same reports always give
  * the same prefix.
  */
-final class NewEpoch {
-  private final Context context;
-  private final Memories memories;
-  private final ByzantineLogRules rules;
-  private final ActiveSets sets;
-  private final Proofs proofs;
-  private final Peers peers;
+final class NewEpoch extends ReplicaPart {
   private final History history;
   private final HistoryFetcher fetcher;
 
   NewEpoch(Context context, History history, HistoryFetcher fetcher) {
-    this.context = context;
-    memories = context.memories();
-    rules = context.rules();
-    sets = context.sets();
-    proofs = context.proofs();
-    peers = context.peers();
+    super(context);
     this.history = history;
     this.fetcher = fetcher;
   }
@@ -171,16 +157,14 @@ final class NewEpoch {
       proofs.signWith(proposed);
       return true;
     }
-    long epoch = context.status().epoch();
-    context
-        .clock()
-        .after(
-            context.config().pauseNanos(),
-            () -> {
-              if (context.status().epoch() == epoch && !context.status().isStopped()) {
-                later.run();
-              }
-            });
+    long epoch = status.epoch();
+    clock.after(
+        config.pauseNanos(),
+        () -> {
+          if (status.epoch() == epoch && !status.isStopped()) {
+            later.run();
+          }
+        });
     return false;
   }
 

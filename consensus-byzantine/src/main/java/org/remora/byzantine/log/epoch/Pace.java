@@ -2,11 +2,11 @@ package org.remora.byzantine.log.epoch;
 
 import java.util.Arrays;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.memory.CertificateWriter;
 import org.remora.byzantine.log.state.History;
-import org.remora.memory.Clock;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
@@ -20,7 +20,7 @@ import org.remora.memory.Value;
  * about two steps, and is slow after {@value #STEPS}. Steps are measured only while requests take
  * longer than {@link Config#jitterNanos} and as many round trips.
  */
-public final class Pace {
+public final class Pace extends ReplicaPart {
   private static final int STEPS = 5;
 
   /** A request gets its time once more for so many bytes that were decided while it waited. */
@@ -39,9 +39,6 @@ public final class Pace {
 
   private static final long NONE = Long.MAX_VALUE;
 
-  private final Context context;
-  private final Config config;
-  private final Clock clock;
   private final History history;
   private final Disk disk;
   private final CertificateWriter mark;
@@ -84,12 +81,10 @@ public final class Pace {
 
   /** A pace without measurements. */
   public Pace(Context context, History history, Disk disk, CertificateWriter mark) {
-    this.context = context;
+    super(context);
     this.history = history;
     this.disk = disk;
     this.mark = mark;
-    config = context.config();
-    clock = context.clock();
   }
 
   /** The time after which a short request is slow. */
@@ -124,7 +119,7 @@ public final class Pace {
   boolean sample(long roundTripNanos, boolean isLoadAsHigh) {
     factor = (clock.now() - relaxedAt) / RELAXED_TIMEOUTS > config.patienceNanos() ? 1 : factor;
     isRelaxed = isLoadAsHigh;
-    boolean found = starved && context.rules().judgesEachSender();
+    boolean found = starved && rules.judgesEachSender();
     roundTrip = roundTripNanos;
     // A step that was measured in a busy moment must not excuse a liar for good.
     boolean isOld = step > 0 && clock.now() - began >= config.patienceNanos();
@@ -170,7 +165,7 @@ public final class Pace {
 
   /** This process leads, has proposed an entry, and judges the other actives by its certificate. */
   void proposed(long index) {
-    if (proposed == NONE && context.rules().judgesTheActives()) {
+    if (proposed == NONE && rules.judgesTheActives()) {
       proposed = index;
       proposedAt = clock.now();
       proposedAfter = history.decided().bytes;
@@ -186,8 +181,8 @@ public final class Pace {
     if (marking != NONE && mark.covered() >= marking) {
       marking = NONE;
       began += queued ? (clock.now() - began) / 3 : 0; // On average it waited for half a write.
-      Signer signer = context.process().signer();
-      var unused = signer.verify(context.self(), Value.EMPTY, signer.sign(Value.EMPTY));
+      Signer signer = process.signer();
+      var unused = signer.verify(self, Value.EMPTY, signer.sign(Value.EMPTY));
       forcing = disk.flush();
       kept();
     }

@@ -5,9 +5,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Peers;
-import org.remora.byzantine.log.context.Proofs;
-import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.state.History;
@@ -19,10 +17,7 @@ import org.remora.byzantine.log.state.History.Node;
  * of the log that the entry extends. If this process already has that prefix, it appends the entry.
  * Otherwise the proposal waits until the prefix arrives.
  */
-public final class Proposals {
-  private final Config config;
-  private final Proofs proofs;
-  private final Peers peers;
+public final class Proposals extends ReplicaPart {
   private final EpochState epoch;
   private final History history;
   private final SignatureCollector signatures;
@@ -46,9 +41,7 @@ public final class Proposals {
       SignatureCollector signatures,
       Consumer<Node> listener,
       Runnable vote) {
-    config = context.config();
-    proofs = context.proofs();
-    peers = context.peers();
+    super(context);
     this.epoch = epoch;
     this.history = history;
     this.signatures = signatures;

@@ -9,13 +9,10 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Peers;
-import org.remora.byzantine.log.context.Proofs;
-import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.memory.CertificateWriter;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -39,11 +36,7 @@ import org.remora.memory.Value;
  * arrive only if this process lags far behind, or if their sender is Byzantine. A process that lags
  * so far catches up faster by reading certificates from the memories.
  */
-public final class SignatureCollector {
-  private final Config config;
-  private final ByzantineLogRules rules;
-  private final Proofs proofs;
-  private final Peers peers;
+public final class SignatureCollector extends ReplicaPart {
   private final EpochState epoch;
   private final History history;
   private final CertificateWriter mark;
@@ -65,10 +58,7 @@ public final class SignatureCollector {
       CertificateWriter mark,
       CertificateRelay relay,
       Runnable added) {
-    config = context.config();
-    rules = context.rules();
-    proofs = context.proofs();
-    peers = context.peers();
+    super(context);
     this.epoch = epoch;
     this.history = history;
     this.mark = mark;

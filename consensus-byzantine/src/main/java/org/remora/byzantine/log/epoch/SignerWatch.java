@@ -2,9 +2,8 @@ package org.remora.byzantine.log.epoch;
 
 import java.util.Arrays;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.memory.EpochVotes;
-import org.remora.memory.Clock;
 import org.remora.memory.ProcessSet;
 
 /**
@@ -21,12 +20,10 @@ import org.remora.memory.ProcessSet;
  *       crashed long ago, while nobody needed them.
  * </ul>
  */
-final class SignerWatch {
+final class SignerWatch extends ReplicaPart {
   /** Another replica may take so many times as long as this one. */
   private static final int SLOWER = 4;
 
-  private final Clock clock;
-  private final Status status;
   private final EpochState epoch;
   private final Epoch.Parts parts;
   private final EpochVotes votes;
@@ -55,16 +52,15 @@ final class SignerWatch {
   private boolean isSet;
 
   SignerWatch(Context context, EpochState epoch, Epoch.Parts parts, SignatureCollector signatures) {
+    super(context);
     this.epoch = epoch;
     this.parts = parts;
     this.signatures = signatures;
-    clock = context.clock();
-    status = context.status();
     votes = parts.votes();
     enteredAt = clock.now();
-    judges = context.rules().judgesTheActives() && !epoch.cosigners.isEmpty();
-    sentAt = new long[status.leads() ? context.config().ring() + 1 : 0];
-    signed = new long[context.config().processes() + 1];
+    judges = rules.judgesTheActives() && !epoch.cosigners.isEmpty();
+    sentAt = new long[status.leads() ? config.ring() + 1 : 0];
+    signed = new long[config.processes() + 1];
     heardAt = new long[signed.length];
     Arrays.fill(signed, -1);
     Arrays.fill(heardAt, enteredAt);

@@ -7,10 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.MajorityReader;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Memories;
-import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.CertificateRecord;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.memory.Memory;
 import org.remora.memory.OwnSlot;
@@ -26,10 +24,7 @@ import org.remora.memory.Value;
  * <p>An object of this class reads in one given epoch, and needs answers from a quorum of the
  * memories. A memory that is in another epoch refuses the read, and is asked again later.
  */
-public final class CertificateReader {
-  private final Config config;
-  private final Proofs proofs;
-  private final Memories memories;
+public final class CertificateReader extends ReplicaPart {
 
   /** One reader for each process's mark. */
   private final List<MajorityReader> readers = new ArrayList<>();
@@ -39,9 +34,7 @@ public final class CertificateReader {
 
   /** A reader of the marks in one epoch. */
   public CertificateReader(Context context, long epoch) {
-    config = context.config();
-    proofs = context.proofs();
-    memories = context.memories();
+    super(context);
     for (int p = 1; p <= config.processes(); p++) {
       readers.add(reader(context, epoch));
     }

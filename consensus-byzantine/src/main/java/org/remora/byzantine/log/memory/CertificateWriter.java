@@ -9,20 +9,16 @@ import org.remora.byzantine.Certificate;
 import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Memories;
-import org.remora.byzantine.log.context.Proofs;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Checkpoint;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.LogHead;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.Decider;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Outcome;
 import org.remora.memory.OwnSlot;
-import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
@@ -54,15 +50,7 @@ import org.remora.memory.Value;
  * which are written in turn: if a write leaves one register partly written, the other register
  * still holds the certificate of the last acknowledged write.
  */
-public final class CertificateWriter {
-  private final Config config;
-  private final Memories memories;
-  private final ByzantineLogRules rules;
-  private final Region region;
-  private final Proofs proofs;
-  private final Status status;
-  private final int self;
-  private final int quorum;
+public final class CertificateWriter extends ReplicaPart {
   private final History history;
   private final Decider decider;
   private final Checkpoints checkpoints;
@@ -106,14 +94,7 @@ public final class CertificateWriter {
       Checkpoints checkpoints,
       FencedWriter writer,
       IntConsumer listener) {
-    config = context.config();
-    memories = context.memories();
-    rules = context.rules();
-    region = context.region();
-    proofs = context.proofs();
-    status = context.status();
-    self = context.self();
-    quorum = context.quorum();
+    super(context);
     this.history = history;
     this.decider = decider;
     this.checkpoints = checkpoints;
@@ -122,12 +103,12 @@ public final class CertificateWriter {
 
     first = config.firstRegister(self);
     shown = new LogHead(0, 0, history.identity());
-    held = new LogHead[context.process().memories() + 1];
+    held = new LogHead[process.memories() + 1];
     proven = new long[held.length];
     next = new int[held.length];
     busy = new boolean[held.length];
     recalledAt = new long[held.length];
-    recalls = context.process().earlierRuns() != EarlierRuns.NONE && rules.recallsItsMark();
+    recalls = process.earlierRuns() != EarlierRuns.NONE && rules.recallsItsMark();
     if (!recalls) {
       Arrays.fill(held, shown);
     }

@@ -9,7 +9,7 @@ import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Signatures;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.rules.Suspects;
 import org.remora.byzantine.log.rules.Suspects.Complaint;
 import org.remora.memory.MalformedValueException;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * correct replicas have the same ones when they choose an epoch. A complaint lapses after {@value
  * #TIMEOUTS} timeouts, so a replica that was only late is trusted again.
  */
-final class Complaints {
+final class Complaints extends ReplicaPart {
   private static final Logger LOG = LoggerFactory.getLogger(Complaints.class);
   private static final int TIMEOUTS = 256;
   private static final int BYTES_MAX =
@@ -33,8 +33,6 @@ final class Complaints {
 
   private record Signed(Complaint complaint, long epoch, Value signature, long learnedAt) {}
 
-  private final Context context;
-  private final Config config;
   private final Signatures signer;
 
   /** Lapsed ones stay, so that nobody can renew them by a repetition. */
@@ -49,9 +47,8 @@ final class Complaints {
   private long changes;
 
   Complaints(Context context) {
-    this.context = context;
-    config = context.config();
-    signer = context.proofs().signatures();
+    super(context);
+    signer = proofs.signatures();
   }
 
   private int key(Complaint complaint) {
@@ -63,7 +60,7 @@ final class Complaints {
   }
 
   private boolean counts(Signed signed) {
-    return (context.clock().now() - signed.learnedAt) / TIMEOUTS < config.patienceNanos();
+    return (clock.now() - signed.learnedAt) / TIMEOUTS < config.patienceNanos();
   }
 
   /** Those that have not lapsed, the newest first. */
@@ -78,14 +75,14 @@ final class Complaints {
     List<Complaint> now = current().stream().map(Signed::complaint).toList();
     if (suspects == null || !now.equals(weighed)) {
       weighed = now;
-      suspects = new Suspects(context.sets(), config.replicas(), config.faults(), now);
+      suspects = new Suspects(sets, config.replicas(), config.faults(), now);
     }
     return suspects;
   }
 
   /** Whether this replica has a complaint about another one. */
   boolean accuses(int replica) {
-    Signed own = all.get(key(new Complaint(context.self(), replica)));
+    Signed own = all.get(key(new Complaint(self, replica)));
     return own != null && counts(own);
   }
 
@@ -99,7 +96,7 @@ final class Complaints {
     if (all.isEmpty() || epoch == 0) {
       return false;
     }
-    ProcessSet actives = context.sets().actives(epoch);
+    ProcessSet actives = sets.actives(epoch);
     return all.values().stream()
         .filter(each -> each.epoch == epoch)
         .map(Signed::complaint)
@@ -108,14 +105,10 @@ final class Complaints {
 
   /** Complains about another replica in the current epoch. */
   void accuse(int replica) {
-    Complaint own = new Complaint(context.self(), replica);
-    long epoch = context.status().epoch();
-    if (isNews(own, epoch) && context.rules().skipsSilentActives()) {
-      LOG.info(
-          "replica {} has waited in vain for replica {} in epoch {}",
-          context.self(),
-          replica,
-          epoch);
+    Complaint own = new Complaint(self, replica);
+    long epoch = status.epoch();
+    if (isNews(own, epoch) && rules.skipsSilentActives()) {
+      LOG.info("replica {} has waited in vain for replica {} in epoch {}", self, replica, epoch);
       put(own, epoch, signer.sign(Statement.Kind.COMPLAINT, replica, epoch, Value.EMPTY));
     }
   }
@@ -126,7 +119,7 @@ final class Complaints {
   }
 
   private void put(Complaint complaint, long epoch, Value signature) {
-    all.put(key(complaint), new Signed(complaint, epoch, signature, context.clock().now()));
+    all.put(key(complaint), new Signed(complaint, epoch, signature, clock.now()));
     changes++;
   }
 
@@ -158,7 +151,7 @@ final class Complaints {
       if (!isReplica(complaint.accuser()) || !isReplica(complaint.accused())) {
         throw new MalformedValueException("a complaint names no replica");
       }
-      if (epoch <= context.status().epoch() && isNews(complaint, epoch)) {
+      if (epoch <= status.epoch() && isNews(complaint, epoch)) {
         if (signature.isBottom()
             || signature.length() > Certificate.SIGNATURE_BYTES_MAX
             || !signer.verify(

@@ -6,23 +6,16 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Memories;
-import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.context.Status;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
-import org.remora.byzantine.log.rules.ActiveSets;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.rules.Suspects;
-import org.remora.memory.Clock;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
-import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
@@ -39,18 +32,7 @@ import org.remora.memory.ValueWriter;
  * <p>A replica that has waited in vain also complains about the culprit. The replicas then skip the
  * epochs whose actives are {@link Suspects}.
  */
-public final class EpochVotes {
-  private final Config config;
-  private final ProcessContext process;
-  private final Memories memories;
-  private final Clock clock;
-  private final ByzantineLogRules rules;
-  private final Region region;
-  private final ActiveSets sets;
-  private final Status status;
-  private final Peers peers;
-  private final int self;
-  private final int quorum;
+public final class EpochVotes extends ReplicaPart {
   private final LongConsumer reached;
   private final SignedWishes wishes;
   private final Complaints complaints;
@@ -111,19 +93,9 @@ public final class EpochVotes {
    * @param reached gets the epoch of a quorum of the memories, after each answer
    */
   public EpochVotes(Context context, SignedWishes wishes, LongConsumer reached) {
+    super(context);
     this.wishes = wishes;
     complaints = new Complaints(context);
-    config = context.config();
-    process = context.process();
-    memories = context.memories();
-    clock = context.clock();
-    rules = context.rules();
-    region = context.region();
-    sets = context.sets();
-    status = context.status();
-    peers = context.peers();
-    self = context.self();
-    quorum = context.quorum();
     this.reached = reached;
     told = new long[config.processes() + 1];
     asked = new int[process.memories() + 1];

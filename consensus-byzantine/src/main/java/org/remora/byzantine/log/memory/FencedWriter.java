@@ -3,14 +3,9 @@ package org.remora.byzantine.log.memory;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Memories;
-import org.remora.byzantine.log.context.Status;
-import org.remora.byzantine.log.format.Config;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
-import org.remora.memory.Clock;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
-import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
@@ -18,13 +13,7 @@ import org.remora.memory.Value;
  * epoch number, and refuses a write whose tag differs from that number. This class retries each
  * write until it succeeds or this process leaves the epoch.
  */
-public final class FencedWriter {
-  private final Config config;
-  private final Memories memories;
-  private final Clock clock;
-  private final ByzantineLogRules rules;
-  private final Region region;
-  private final Status status;
+public final class FencedWriter extends ReplicaPart {
   private final IntConsumer refused;
   private final HeldWrites held;
 
@@ -35,12 +24,7 @@ public final class FencedWriter {
    *     epoch
    */
   public FencedWriter(Context context, IntConsumer refused) {
-    config = context.config();
-    memories = context.memories();
-    clock = context.clock();
-    rules = context.rules();
-    region = context.region();
-    status = context.status();
+    super(context);
     this.refused = refused;
     held = new HeldWrites(context);
   }

@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.Detour;
 import org.remora.memory.Clock;
@@ -21,11 +22,7 @@ import org.remora.memory.Clock;
  * memories may lie, the mean of all writes since the last choice counts, and each change of the
  * quorum makes more writes go to all memories ({@link Detour}).
  */
-final class HeldWrites {
-  private final Config config;
-  private final Clock clock;
-  private final Peers peers;
-  private final int quorum;
+final class HeldWrites extends ReplicaPart {
 
   /** By memory, from 0. */
   private final List<Connection> connections = new ArrayList<>();
@@ -55,12 +52,9 @@ final class HeldWrites {
   }
 
   HeldWrites(Context context) {
-    config = context.config();
-    clock = context.clock();
-    peers = context.peers();
-    quorum = context.quorum();
-    distrusts = !config.trustsMemories() && context.rules().avoidsStallingMemories();
-    for (int memory = 1, present = 0; memory <= context.process().memories(); memory++) {
+    super(context);
+    distrusts = !config.trustsMemories() && rules.avoidsStallingMemories();
+    for (int memory = 1, present = 0; memory <= process.memories(); memory++) {
       Connection connection = new Connection();
       boolean isRemoved = config.removedMemories().contains(memory);
       connection.spare = isRemoved || ++present > quorum;

@@ -8,16 +8,11 @@ import java.util.function.LongConsumer;
 import org.remora.byzantine.MajorityReader;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Memories;
-import org.remora.byzantine.log.context.Proofs;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.CertificateRecord;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.RingEntry;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
-import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
 /**
@@ -52,7 +47,7 @@ import org.remora.memory.Value;
  * one for the ring buffer. A reader sends no new read to a memory until that memory has answered
  * the previous read. So reads do not pile up at a memory that does not answer.
  */
-public final class ReadIndex {
+public final class ReadIndex extends ReplicaPart {
   /** The result if no certificate of the epoch was found, or the links are too slow for a look. */
   public static final long NOTHING = -1;
 
@@ -62,12 +57,6 @@ public final class ReadIndex {
   /** The most signatures that are checked for one piece. A liar can fill it with forgeries. */
   private static final int CHECKS_MAX = 6;
 
-  private final Config config;
-  private final Clock clock;
-  private final ByzantineLogRules rules;
-  private final Proofs proofs;
-  private final Status status;
-  private final Memories memories;
   private final History history;
   private final long epoch;
   private final int leader;
@@ -79,15 +68,10 @@ public final class ReadIndex {
 
   /** For looks in the current epoch, which must not be 0. */
   public ReadIndex(Context context, History history) {
-    config = context.config();
-    clock = context.clock();
-    rules = context.rules();
-    proofs = context.proofs();
-    status = context.status();
-    memories = context.memories();
+    super(context);
     this.history = history;
-    epoch = context.status().epoch();
-    leader = context.status().leader();
+    epoch = status.epoch();
+    leader = status.leader();
     marks = new CertificateReader(context, epoch);
     ring = CertificateReader.reader(context, epoch);
   }

@@ -6,10 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Status;
-import org.remora.byzantine.log.format.Config;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
-import org.remora.memory.ProcessContext;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.memory.Value;
 
 /**
@@ -22,19 +19,13 @@ import org.remora.memory.Value;
  * its entry, and this process has stored their signatures at a quorum of the memories ({@link
  * CertificateWriter}). The entry is then decided without that write.
  */
-public final class RingWriter {
+public final class RingWriter extends ReplicaPart {
   /**
    * A memory gets no further write while the bytes of so many full entries are in flight to it. A
    * slow or absent memory would otherwise receive a whole ring of entries that nobody needs.
    */
   private static final int ENTRIES_IN_FLIGHT = 10;
 
-  private final Config config;
-  private final ProcessContext process;
-  private final ByzantineLogRules rules;
-  private final Status status;
-  private final int self;
-  private final int quorum;
   private final CertificateWriter mark;
   private final FencedWriter writer;
 
@@ -55,12 +46,7 @@ public final class RingWriter {
 
   /** A writer that is idle until {@link #begin}. */
   public RingWriter(Context context, CertificateWriter mark, FencedWriter writer) {
-    config = context.config();
-    process = context.process();
-    rules = context.rules();
-    status = context.status();
-    self = context.self();
-    quorum = context.quorum();
+    super(context);
     this.mark = mark;
     this.writer = writer;
 

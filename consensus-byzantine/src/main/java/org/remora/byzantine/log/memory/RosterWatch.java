@@ -2,7 +2,7 @@ package org.remora.byzantine.log.memory;
 
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Memories;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * roster is up to date, and never starts if memories have no incarnations. Safety does not depend
  * on this class.
  */
-public final class RosterWatch {
+public final class RosterWatch extends ReplicaPart {
   private static final Logger LOG = LoggerFactory.getLogger(RosterWatch.class);
 
   /** An epoch lasts so many looks, so that every replica can write its mark and catch up. */
@@ -27,9 +27,6 @@ public final class RosterWatch {
   /** A replica that has just started may not have read the roster before so many looks. */
   private static final int LOOKS_BEFORE_ERROR = 16;
 
-  private final Context context;
-  private final Memories memories;
-  private final Status status;
   private final EpochVotes votes;
   private final Runnable catchUp;
   private boolean watching;
@@ -43,18 +40,16 @@ public final class RosterWatch {
    * @param catchUp reads the marks, and writes this replica's mark if the roster needs it
    */
   public RosterWatch(Context context, EpochVotes votes, Runnable catchUp) {
-    this.context = context;
+    super(context);
     this.votes = votes;
     this.catchUp = catchUp;
-    memories = context.memories();
-    status = context.status();
   }
 
   /** Starts to look, unless it has started. */
   public void start() {
     if (!watching && !status.isStopped()) {
       watching = true;
-      context.clock().after(context.config().turnNanos(), this::look);
+      clock.after(config.turnNanos(), this::look);
     }
   }
 
@@ -62,7 +57,7 @@ public final class RosterWatch {
     if (status.isStopped()) {
       return;
     }
-    for (int memory = 1; memory <= context.process().memories(); memory++) {
+    for (int memory = 1; memory <= process.memories(); memory++) {
       if (memories.follow(memory)) {
         votes.ask(memory);
       }
@@ -86,7 +81,7 @@ public final class RosterWatch {
     String loss = memories.loss();
     looksAtLoss = loss == null ? 0 : looksAtLoss + 1;
     if (looksAtLoss == LOOKS_BEFORE_ERROR) {
-      LOG.error("replica {}: {}", context.self(), loss);
+      LOG.error("replica {}: {}", self, loss);
     }
   }
 }

@@ -8,6 +8,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.Config;
@@ -18,7 +19,6 @@ import org.remora.byzantine.log.format.Replies;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.Successor;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -27,16 +27,12 @@ import org.remora.memory.ValueReader;
  * Answers client requests at one replica of the Byzantine log. The client's side is {@code
  * ByzantineClient}. A malformed or forged request is refused, and changes no state.
  */
-public final class Clients {
-  private final Config config;
-  private final Proofs proofs;
-  private final Status status;
+public final class Clients extends ReplicaPart {
   private final RequestPool requests;
   private final Reads reads;
   private final IntFunction<Value> finalParts;
   private final LongConsumer chosen;
   private final RequestExecutor executor;
-  private final ByzantineLogRules rules;
   private final Strangers strangers;
   private final LearnerFeed feed;
 
@@ -58,16 +54,13 @@ public final class Clients {
       LearnerFeed feed,
       IntFunction<Value> finalParts,
       LongConsumer chosen) {
+    super(context);
     this.chosen = chosen;
-    config = context.config();
-    proofs = context.proofs();
-    status = context.status();
     this.requests = requests;
     this.reads = reads;
     this.feed = feed;
     this.finalParts = finalParts;
     this.executor = executor;
-    rules = context.rules();
     strangers = new Strangers(config, executor, reads, this::serve);
     reading = new Quotas(config, rules);
   }

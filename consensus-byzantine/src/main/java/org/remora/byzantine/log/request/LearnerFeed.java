@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.catchup.AnswerLimits;
 import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.LogHead;
@@ -19,7 +20,6 @@ import org.remora.byzantine.log.format.Poll;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Report;
 import org.remora.byzantine.log.format.Request;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
@@ -36,7 +36,7 @@ import org.remora.memory.Value;
  * <p>A poll for decisions is answered as soon as there is a new one. Short entries go with the
  * answer; the learner fetches longer ones from one replica at a time.
  */
-public final class LearnerFeed {
+public final class LearnerFeed extends ReplicaPart {
   /** The most learners that a replica serves at a time. */
   public static final int LEARNERS_MAX = 1024;
 
@@ -48,9 +48,6 @@ public final class LearnerFeed {
 
   private static final Value LATER = Reply.LATER.encode();
 
-  private final Context context;
-  private final Config config;
-  private final ByzantineLogRules rules;
   private final History history;
   private final RequestExecutor executor;
   private final Checkpoints checkpoints;
@@ -109,9 +106,7 @@ public final class LearnerFeed {
       Reads reads,
       AnswerLimits limits,
       Supplier<LogHead> certified) {
-    this.context = context;
-    config = context.config();
-    rules = context.rules();
+    super(context);
     this.history = history;
     this.executor = executor;
     this.checkpoints = checkpoints;
@@ -131,7 +126,7 @@ public final class LearnerFeed {
     }
     Learner known = learners.get(ticket.client());
     boolean isChecked = known != null && known.encoded.equals(poll.ticket());
-    if (!isChecked && !context.proofs().isProven(ticket)) {
+    if (!isChecked && !proofs.isProven(ticket)) {
       String why = "the signature is not for this log. The log may have a successor";
       // If this log has ended, the learner may be one of the successor, which is about to run here.
       reply.complete(executor.successor() == null ? Reply.refused(why).encode() : LATER);
@@ -149,7 +144,7 @@ public final class LearnerFeed {
       Learner learner = known == null ? new Learner(poll.ticket(), ticket) : known;
       learner.encoded = poll.ticket();
       learner.ticket = ticket;
-      learner.heard = context.clock().now();
+      learner.heard = clock.now();
       learners.put(ticket.client(), learner);
       keep(poll.kind() == Poll.Kind.DECISIONS ? learner.decisions : learner.fetch, poll, reply);
     }
@@ -163,8 +158,7 @@ public final class LearnerFeed {
     if (ticket == null) {
       return null;
     }
-    boolean isForThis =
-        ticket.command().equals(Poll.admission(context.self())) || !rules.checksTickets();
+    boolean isForThis = ticket.command().equals(Poll.admission(self)) || !rules.checksTickets();
     return isForThis && ticket.number() == 0 && ticket.client() > config.processes()
         ? ticket
         : null;
@@ -175,7 +169,7 @@ public final class LearnerFeed {
   }
 
   private boolean isGone(Learner learner) {
-    return context.clock().now() - learner.heard > TIMEOUTS_OF_A_LEARNER * config.patienceNanos();
+    return clock.now() - learner.heard > TIMEOUTS_OF_A_LEARNER * config.patienceNanos();
   }
 
   private boolean hasRoom() {
@@ -248,7 +242,7 @@ public final class LearnerFeed {
     if (!serves && !due.isEmpty()) {
       serves = true;
       Runnable limited = () -> limits.serve(AnswerLimits.LEARNERS, this::serveSome);
-      context.process().execute(rules.limitsLearners() ? limited : this::serveSome);
+      process.execute(rules.limitsLearners() ? limited : this::serveSome);
     }
   }
 

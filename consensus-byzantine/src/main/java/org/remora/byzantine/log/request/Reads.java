@@ -7,11 +7,10 @@ import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.context.Status;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.memory.ReadIndex;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.rules.Detour;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.RequestExecutor;
@@ -30,15 +29,11 @@ import org.remora.memory.Value;
  * log like commands. After such a wait the next rounds are appended at once ({@link Detour}). Each
  * is a request, so its delay counts against the leader.
  */
-public final class Reads {
+public final class Reads extends ReplicaPart {
   /** Looks are avoided once so many more of them were slow than not. A busy machine delays some. */
   private static final int SLOW_LOOKS = 3;
 
   private final Context context;
-  private final Config config;
-  private final Clock clock;
-  private final ByzantineLogRules rules;
-  private final Status status;
   private final History history;
   private final RequestExecutor executor;
   private final RequestPool requests;
@@ -86,13 +81,10 @@ public final class Reads {
       Failures failures,
       LongSupplier limit,
       LongPredicate isExplained) {
+    super(context);
     this.isExplained = isExplained;
     this.limit = limit;
     this.context = context;
-    config = context.config();
-    clock = context.clock();
-    rules = context.rules();
-    status = context.status();
     this.history = history;
     this.executor = executor;
     this.requests = requests;
@@ -163,7 +155,7 @@ public final class Reads {
       return;
     }
     if (!status.isActive()) {
-      context.peers().await();
+      peers.await();
     }
     if (readIndex == null) {
       readIndex = new ReadIndex(context, history);

@@ -15,8 +15,7 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Peers;
-import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.Config;
@@ -28,10 +27,7 @@ import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestId;
 import org.remora.byzantine.log.format.Successor;
-import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.RequestExecutor;
-import org.remora.memory.Clock;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -51,7 +47,7 @@ import org.remora.memory.Value;
  * would forward that request, and the leader would refuse it. The follower would then wait in vain
  * and suspect the leader.
  */
-public final class RequestPool {
+public final class RequestPool extends ReplicaPart {
   private static final int SPREADS_APART_MAX = 16;
   private static final int DOUBLINGS_MAX = 4;
 
@@ -79,14 +75,6 @@ public final class RequestPool {
     boolean isAnyLate();
   }
 
-  private final Config config;
-  private final ProcessContext process;
-  private final Clock clock;
-  private final Proofs proofs;
-  private final ByzantineLogRules rules;
-  private final Status status;
-  private final Peers peers;
-  private final int self;
   private final RequestExecutor executor;
   private final Failures failures;
   private final Listener listener;
@@ -132,14 +120,7 @@ public final class RequestPool {
   /** An empty pool. It asks {@code executor} which requests can still take effect. */
   public RequestPool(
       Context context, RequestExecutor executor, Failures failures, Listener listener) {
-    config = context.config();
-    process = context.process();
-    clock = context.clock();
-    proofs = context.proofs();
-    rules = context.rules();
-    status = context.status();
-    peers = context.peers();
-    self = context.self();
+    super(context);
     this.executor = executor;
     this.failures = failures;
     this.listener = listener;
