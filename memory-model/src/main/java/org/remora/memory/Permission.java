@@ -23,12 +23,8 @@ public record Permission(ProcessSet read, ProcessSet write, ProcessSet readWrite
         || !read.isDisjointFrom(readWrite)
         || !write.isDisjointFrom(readWrite)) {
       throw new IllegalArgumentException(
-          "the process sets of a permission are not disjoint: read "
-              + read
-              + ", write "
-              + write
-              + ", read-write "
-              + readWrite);
+          "the process sets of a permission are not disjoint: read %s, write %s, read-write %s"
+              .formatted(read, write, readWrite));
     }
   }
 

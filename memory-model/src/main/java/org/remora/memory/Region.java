@@ -189,13 +189,8 @@ public record Region(
     }
     if (!holds(value)) {
       throw new IllegalArgumentException(
-          "a value of "
-              + value.length()
-              + " bytes does not fit; a register of region "
-              + name
-              + " holds "
-              + (words ? "exactly " : "at most ")
-              + registerBytes);
+          "a value of %s bytes does not fit; a register of region %s holds %s%s"
+              .formatted(value.length(), name, words ? "exactly " : "at most ", registerBytes));
     }
   }
 }

@@ -338,10 +338,7 @@ public final class RegionTable {
    * @throws IllegalArgumentException if there is no such region
    */
   public Permission permission(int region) {
-    State state = find(region, 0, 1);
-    if (state == null) {
-      throw new IllegalArgumentException("this memory has no region " + region);
-    }
+    State state = stateOf(region);
     synchronized (state) {
       return state.permission;
     }
@@ -367,6 +364,14 @@ public final class RegionTable {
     }
   }
 
+  private State stateOf(int region) {
+    State state = find(region, 0, 1);
+    if (state == null) {
+      throw new IllegalArgumentException("this memory has no region " + region);
+    }
+    return state;
+  }
+
   private State stateOf(int region, int register) {
     State state = find(region, register, 1);
     if (state == null) {
@@ -383,17 +388,10 @@ public final class RegionTable {
    * @throws IllegalArgumentException if there is no such register, or it cannot hold that
    */
   public void restore(int region, int register, Value value) {
-    State state = find(region, register, 1);
-    if (state == null || !state.holds(value)) {
+    State state = stateOf(region, register);
+    if (!state.holds(value)) {
       throw new IllegalArgumentException(
-          state == null
-              ? "this memory has no register " + register + " of region " + region
-              : "register "
-                  + register
-                  + " of region "
-                  + region
-                  + " cannot hold the value "
-                  + value);
+          "register " + register + " of region " + region + " cannot hold the value " + value);
     }
     synchronized (state) {
       state.registers.set(register, value);
@@ -423,10 +421,7 @@ public final class RegionTable {
    * @throws IllegalArgumentException if there is no such region
    */
   public void restore(int region, Permission permission) {
-    State state = find(region, 0, 1);
-    if (state == null) {
-      throw new IllegalArgumentException("this memory has no region " + region);
-    }
+    State state = stateOf(region);
     Objects.requireNonNull(permission);
     synchronized (state) {
       state.permission = permission;

@@ -716,11 +716,7 @@ final class RecordWriter {
     FileChannel made =
         spares.moveTo(path)
             ? FileChannel.open(path, StandardOpenOption.WRITE)
-            : FileChannel.open(
-                path,
-                StandardOpenOption.CREATE,
-                StandardOpenOption.TRUNCATE_EXISTING,
-                StandardOpenOption.WRITE);
+            : ArchiveFiles.openEmpty(path);
     try {
       reached = 0;
       filled = 0;
@@ -824,12 +820,7 @@ final class RecordWriter {
       trouble = "closing " + directory + " failed: " + IoErrors.reason(e);
       return;
     }
-    try (FileChannel note =
-        FileChannel.open(
-            directory.resolve(ArchiveFiles.CLOSED),
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
+    try (FileChannel note = ArchiveFiles.openEmpty(directory.resolve(ArchiveFiles.CLOSED))) {
       write(note, ArchiveFiles.header(ArchiveFiles.Kind.CLOSED, number), 0);
       note.force(true);
       DirectorySync.force(directory);

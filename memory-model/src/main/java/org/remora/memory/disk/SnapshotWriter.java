@@ -230,11 +230,7 @@ final class SnapshotWriter {
     try (FileChannel channel =
         budget.isShortNow() && reserve.lendTo(file)
             ? FileChannel.open(file, StandardOpenOption.WRITE)
-            : FileChannel.open(
-                file,
-                StandardOpenOption.CREATE,
-                StandardOpenOption.TRUNCATE_EXISTING,
-                StandardOpenOption.WRITE)) {
+            : ArchiveFiles.openEmpty(file)) {
       disk.end(); // The time that the application takes for a part is not the disk's.
       boolean done =
           ArchiveFiles.writeState(

@@ -173,14 +173,12 @@ public final class StoreCheck {
       // First, because a crash must not leave them without the sign that they follow damage.
       unusable.addAll(0, later.descendingMap().values());
       damage.add(
-          directory
-              + " lacks the records "
-              + (last + 1)
-              + " to "
-              + (later.firstKey() - 1)
-              + ", so the later ones in "
-              + later.firstEntry().getValue().getFileName()
-              + " cannot be used");
+          "%s lacks the records %s to %s, so the later ones in %s cannot be used"
+              .formatted(
+                  directory,
+                  last + 1,
+                  later.firstKey() - 1,
+                  later.firstEntry().getValue().getFileName()));
     }
   }
 

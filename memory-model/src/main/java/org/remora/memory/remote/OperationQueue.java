@@ -69,13 +69,9 @@ final class OperationQueue {
       if (!overflowed && transport.isWarningDue("queue of memory " + memory)) {
         overflowed = true;
         transport.error(
-            "process "
-                + transport.self()
-                + " drops operations on memory "
-                + memory
-                + ": the queue for that memory is full, with "
-                + count()
-                + " operations");
+            ("process %s drops operations on memory %s: the queue for that memory is full,"
+                    + " with %s operations")
+                .formatted(transport.self(), memory, count()));
       }
       if (count() >= OPERATIONS_MAX) {
         return null; // as on a memory that does not answer

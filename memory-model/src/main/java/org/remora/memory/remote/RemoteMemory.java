@@ -509,14 +509,8 @@ public final class RemoteMemory implements Memory {
       send();
       if (!definition.waiting.isEmpty() || transport.isWarningDue("regions of memory " + number)) {
         transport.error(
-            "memory "
-                + number
-                + " did not allow process "
-                + transport.self()
-                + " to define region "
-                + name
-                + ": "
-                + reason);
+            "memory %s did not allow process %s to define region %s: %s"
+                .formatted(number, transport.self(), name, reason));
       }
       fail(
           definition,
@@ -539,14 +533,9 @@ public final class RemoteMemory implements Memory {
     }
     if (transport.isWarningDue("incarnation of memory " + number)) {
       transport.warn(
-          "memory "
-              + number
-              + " at "
-              + transport.address(number)
-              + " has restarted without its contents: process "
-              + transport.self()
-              + " treats the old memory as crashed,"
-              + " and the restarted one as a new, empty memory");
+          ("memory %s at %s has restarted without its contents: process %s treats the old"
+                  + " memory as crashed, and the restarted one as a new, empty memory")
+              .formatted(number, transport.address(number), transport.self()));
     }
     crash(proven);
     return false;
@@ -644,14 +633,8 @@ public final class RemoteMemory implements Memory {
     if (!complained && transport.isWarningDue("silence of memory " + number)) {
       complained = true;
       transport.warn(
-          "process "
-              + transport.self()
-              + " cannot reach memory "
-              + number
-              + " at "
-              + transport.address(number)
-              + ": "
-              + why);
+          "process %s cannot reach memory %s at %s: %s"
+              .formatted(transport.self(), number, transport.address(number), why));
     }
     connectLater();
   }
