@@ -127,9 +127,7 @@ final class LogCore
     this.process = process;
     this.rules = rules;
     this.listener = BothListeners.guarding(listener, rules);
-    state =
-        new ReplicatedState(
-            this, this, machine, settings, configuration, archive, CommandFailedException::new);
+    state = new ReplicatedState(this, this, machine, settings, configuration, archive);
     region = state.region();
     comparison = new HistoryComparison(this, this, state);
     founding = new Founding(this, state);
@@ -555,11 +553,6 @@ final class LogCore
   public ClosedReplicaException closedException() {
     return new ClosedReplicaException(
         "the replica has stopped participating: " + (ended.isEmpty() ? "it is closing" : ended));
-  }
-
-  @Override
-  public OverloadedException overloadedException(String why) {
-    return new OverloadedException(why);
   }
 
   /** As {@link LossRecovery#acceptLoss}. */

@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.function.ToDoubleFunction;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * updated at the interval given to {@link #observe}, and are NaN until the first update. Appends
  * update no meter, so metrics do not slow them down. Methods may be called from any thread.
  */
-@SuppressWarnings("exports") // users of this class require Micrometer
+@SuppressWarnings({
+  "exports", // users of this class require Micrometer
+  "NonAtomicVolatileUpdate" // only the event loop counts
+})
 public final class ReplicaMetrics implements MeterBinder, ReplicaListener {
   /** A period for {@link #observe} that is long enough to cost nothing. */
   public static final long PERIOD_NANOS = 1_000_000_000L;
@@ -27,15 +29,14 @@ public final class ReplicaMetrics implements MeterBinder, ReplicaListener {
   private final int processes;
   private final int memories;
 
-  /**
-   * Both are replaced as a whole, on the event loop, and read by any thread that reads the meters.
-   */
+  // Written only on the event loop, and read by any thread that reads the meters.
   private volatile @Nullable ReplicaStatus last;
-
-  private volatile Counts counts = new Counts(0, 0, 0, 0, 0, 0);
-
-  private record Counts(
-      long terms, long behind, long snapshots, long leftBehind, long silences, long refused) {}
+  private volatile long terms;
+  private volatile long behind;
+  private volatile long snapshots;
+  private volatile long leftBehind;
+  private volatile long silences;
+  private volatile long refused;
 
   /**
    * Meters of the replica of one process.
@@ -92,25 +93,22 @@ public final class ReplicaMetrics implements MeterBinder, ReplicaListener {
         "memories.silent",
         "Memories that have stopped answering this leader",
         s -> s.silentMemories().size());
-    counter(registry, "terms", "Leader changes that this replica has observed", Counts::terms);
+    counter(registry, "terms", "Leader changes that this replica has observed", m -> m.terms);
     counter(
         registry,
         "behind",
         "Number of times this replica had to fetch missing entries",
-        Counts::behind);
-    counter(registry, "snapshots", "Snapshots installed from other replicas", Counts::snapshots);
+        m -> m.behind);
+    counter(registry, "snapshots", "Snapshots installed from other replicas", m -> m.snapshots);
     counter(
         registry,
         "left.behind",
         "Number of times this leader gave up waiting for a lagging replica",
-        Counts::leftBehind);
+        m -> m.leftBehind);
     counter(
-        registry,
-        "memory.silences",
-        "Number of times a memory stopped answering",
-        Counts::silences);
+        registry, "memory.silences", "Number of times a memory stopped answering", m -> m.silences);
     counter(
-        registry, "refused", "Operations refused because too many were pending", Counts::refused);
+        registry, "refused", "Operations refused because too many were pending", m -> m.refused);
   }
 
   private void gauge(
@@ -122,9 +120,8 @@ public final class ReplicaMetrics implements MeterBinder, ReplicaListener {
   }
 
   private void counter(
-      MeterRegistry registry, String name, String what, ToLongFunction<Counts> value) {
-    FunctionCounter.builder(
-            "remora.log." + name, this, metrics -> value.applyAsLong(metrics.counts))
+      MeterRegistry registry, String name, String what, ToDoubleFunction<ReplicaMetrics> value) {
+    FunctionCounter.builder("remora.log." + name, this, value)
         .tag("process", Integer.toString(self))
         .description(what)
         .register(registry);
@@ -151,44 +148,32 @@ public final class ReplicaMetrics implements MeterBinder, ReplicaListener {
   @Override
   public void leaderChanged(int leader, long proposal) {
     if (leader != 0) {
-      counts = with(1, 0, 0, 0, 0, 0);
+      terms++;
     }
   }
 
   @Override
   public void behind(long applied) {
-    counts = with(0, 1, 0, 0, 0, 0);
+    behind++;
   }
 
   @Override
   public void restored(long index) {
-    counts = with(0, 0, 1, 0, 0, 0);
+    snapshots++;
   }
 
   @Override
   public void leftBehind(int replica, long applied) {
-    counts = with(0, 0, 0, 1, 0, 0);
+    leftBehind++;
   }
 
   @Override
   public void memorySilent(int memory) {
-    counts = with(0, 0, 0, 0, 1, 0);
+    silences++;
   }
 
   @Override
   public void overloaded(long refused, String why) {
-    counts = with(0, 0, 0, 0, 0, refused);
-  }
-
-  private Counts with(
-      long terms, long behind, long snapshots, long leftBehind, long silences, long refused) {
-    Counts now = counts;
-    return new Counts(
-        now.terms + terms,
-        now.behind + behind,
-        now.snapshots + snapshots,
-        now.leftBehind + leftBehind,
-        now.silences + silences,
-        now.refused + refused);
+    this.refused += refused;
   }
 }

@@ -184,18 +184,11 @@ public final class ReplicaStarter {
     DurabilityWarning warning = new DurabilityWarning(node, archive != Archive.NONE);
     for (int m = 1; m <= answers.size(); m++) {
       int memory = m;
-      var unused =
-          answers
-              .get(memory - 1)
-              .whenComplete(
-                  (done, refusal) -> {
-                    if (refusal == null) {
-                      replica.acceptedAt(memory);
-                      node.execute(() -> warning.accepted(memory));
-                    } else {
-                      replica.refusedAt(memory, describe(refusal));
-                    }
-                  });
+      forwardAnswer(
+          replica,
+          memory,
+          answers.get(memory - 1),
+          () -> node.execute(() -> warning.accepted(memory)));
     }
     return replica;
   }
@@ -228,16 +221,22 @@ public final class ReplicaStarter {
   private void prepareAdded(Replica replica, int memory, List<Region> regions) {
 
     node.define(memory, replica.growTo(memory));
+    forwardAnswer(replica, memory, defineAt(memory, regions), () -> {});
+  }
+
+  /** Notifies the replica when a memory has accepted or refused its regions. */
+  private void forwardAnswer(
+      Replica replica, int memory, CompletableFuture<Void> answer, Runnable ifAccepted) {
     var unused =
-        defineAt(memory, regions)
-            .whenComplete(
-                (done, refusal) -> {
-                  if (refusal == null) {
-                    replica.acceptedAt(memory);
-                  } else {
-                    replica.refusedAt(memory, describe(refusal));
-                  }
-                });
+        answer.whenComplete(
+            (done, refusal) -> {
+              if (refusal == null) {
+                replica.acceptedAt(memory);
+                ifAccepted.run();
+              } else {
+                replica.refusedAt(memory, describe(refusal));
+              }
+            });
   }
 
   /**
@@ -296,13 +295,8 @@ public final class ReplicaStarter {
     return registers % 4 != 0
         ? ". The log began with a different number of replicas: in the group file, "
             + "mark each replica that was added later with \"added: true\""
-        : ". The log uses the settings ring="
-            + registers / 4
-            + " and entry-bytes="
-            + entryBytes
-            + ", but this replica is configured with ring="
-            + settings.ring()
-            + " and entry-bytes="
-            + settings.entryBytes();
+        : (". The log uses the settings ring=%s and entry-bytes=%s, but this replica is"
+                + " configured with ring=%s and entry-bytes=%s")
+            .formatted(registers / 4, entryBytes, settings.ring(), settings.entryBytes());
   }
 }

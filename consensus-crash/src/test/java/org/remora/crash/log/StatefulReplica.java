@@ -15,14 +15,7 @@ public class StatefulReplica extends FakeReplica implements ReplicatedState.Owne
   public final Journal journal = new Journal();
   public final Journal.Recorder machine = journal.new Recorder(1);
   public final ReplicatedState state =
-      new ReplicatedState(
-          this,
-          this,
-          machine,
-          settings(),
-          configuration(),
-          Archive.NONE,
-          IllegalStateException::new);
+      new ReplicatedState(this, this, machine, settings(), configuration(), Archive.NONE);
 
   @Override
   public void learned(long index) {

@@ -241,8 +241,7 @@ public final class Appends {
     if (session.count() == 0 || core.isDisputed() || core.isClosed()) {
       return;
     }
-    List<LocalSession.Pending> waiting = new ArrayList<>();
-    session.collect(waiting);
+    List<LocalSession.Pending> waiting = session.waiting();
     LocalSession.Pending first = waiting.get(0);
     LeaderTerm current = owner.term();
     if (current == null) {
@@ -357,8 +356,7 @@ public final class Appends {
         pushInOrder(session, lost);
         continue;
       }
-      List<LocalSession.Pending> waiting = new ArrayList<>();
-      session.collect(waiting);
+      List<LocalSession.Pending> waiting = session.waiting();
       if (owner.term() != null) {
         waiting.forEach(each -> push(session, each));
         continue;
@@ -415,9 +413,7 @@ public final class Appends {
         waiting.complete(local.id);
       }
       if (local.count() > 0) {
-        List<LocalSession.Pending> early = new ArrayList<>();
-        local.collect(early);
-        early.forEach(each -> push(local, each));
+        local.waiting().forEach(each -> push(local, each));
       }
     }
   }
@@ -469,9 +465,7 @@ public final class Appends {
         continue;
       }
       session.local = local;
-      List<LocalSession.Pending> waiting = new ArrayList<>();
-      local.collect(waiting);
-      for (LocalSession.Pending each : waiting) {
+      for (LocalSession.Pending each : local.waiting()) {
         if (session.isDone(each.sequence)) {
           local.answered(each.sequence, session);
         }

@@ -2,6 +2,7 @@ package org.remora.crash.log.client;
 
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Marker;
@@ -20,9 +21,6 @@ public final class Requests implements Appends.Owner, Reads.Owner {
   public interface Owner {
     /** The failure of requests after the replica has stopped, or while it is closing. */
     RuntimeException closedException();
-
-    /** The failure of a request for which there is no room. */
-    RuntimeException overloadedException(String why);
 
     /** As {@link Appends.Owner#sessionOpened}. */
     void ownSessionOpened();
@@ -145,7 +143,7 @@ public final class Requests implements Appends.Owner, Reads.Owner {
       core.listener().overloaded(refusals, why);
       refusals = 0;
     }
-    result.completeExceptionally(owner.overloadedException(why));
+    result.completeExceptionally(new OverloadedException(why));
   }
 
   /** Sends the present leader all pending requests that it may lack. */

@@ -3,6 +3,7 @@ package org.remora.crash.log.format;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -217,12 +218,7 @@ public sealed interface LogMessage {
           .putValue(m.batch)
           .toValue();
     } else if (this instanceof Fetch m) {
-      return new ValueWriter()
-          .putByte(4)
-          .putLong(m.next)
-          .putLong(m.snapshot)
-          .putLong(m.offset)
-          .toValue();
+      return header(4, m.next, m.snapshot, m.offset).toValue();
     } else if (this instanceof Entries m) {
       int bytes = 1 + 3 * Long.BYTES + Integer.BYTES;
       for (Value batch : m.batches) {
@@ -263,17 +259,8 @@ public sealed interface LogMessage {
       m.changes.forEach(c -> writer.putLong(c.position()).putLong(c.before()).putLong(c.after()));
       return writer.toValue();
     } else if (this instanceof History m) {
-      ValueWriter writer =
-          new ValueWriter()
-              .putByte(14)
-              .putLong(m.log)
-              .putLong(m.last)
-              .putLong(m.members)
-              .putLong(m.incarnations)
-              .putByte(m.asks ? 1 : 0)
-              .putInt(m.hashes.size());
-      m.hashes.forEach(writer::putLong);
-      return writer.toValue();
+      ValueWriter writer = header(14, m.log, m.last, m.members, m.incarnations);
+      return Membership.putLongs(writer.putByte(m.asks ? 1 : 0), m.hashes).toValue();
     } else if (this instanceof Results m) {
       return new ValueWriter().putByte(16).putLong(m.position).putValue(m.hashes).toValue();
     } else if (this instanceof Vote m) {
@@ -281,24 +268,13 @@ public sealed interface LogMessage {
     } else if (this instanceof Pausing) {
       return new ValueWriter(1).putByte(18).toValue();
     } else if (this instanceof Offer m) {
-      return new ValueWriter().putByte(15).putLong(m.decided).putLong(m.first).toValue();
+      return header(15, m.decided, m.first).toValue();
     } else if (this instanceof Refused m) {
       return new ValueWriter().putByte(10).putValue(Value.of(m.why)).toValue();
     } else if (this instanceof Gather m) {
-      return new ValueWriter()
-          .putByte(11)
-          .putLong(m.number)
-          .putLong(m.decided)
-          .putLong(m.members)
-          .toValue();
+      return header(11, m.number, m.decided, m.members).toValue();
     } else if (this instanceof Gathered m) {
-      return new ValueWriter()
-          .putByte(12)
-          .putLong(m.number)
-          .putLong(m.decided)
-          .putLong(m.members)
-          .putByte(m.whole ? 1 : 0)
-          .toValue();
+      return header(12, m.number, m.decided, m.members).putByte(m.whole ? 1 : 0).toValue();
     } else {
       ReadFrom m = (ReadFrom) this;
       return new ValueWriter(1 + 2 * Long.BYTES)
@@ -376,9 +352,8 @@ public sealed interface LogMessage {
   private static Value encodeVote(Vote vote) {
     ValueWriter writer =
         new ValueWriter().putByte(17).putByte(vote.subject.ordinal()).putLong(vote.position);
-    writer.putByte(vote.role.ordinal()).putLong(vote.hash).putInt(vote.voters.size());
-    vote.voters.forEach(writer::putLong);
-    return writer.putValue(vote.fields).toValue();
+    writer.putByte(vote.role.ordinal()).putLong(vote.hash);
+    return Membership.putLongs(writer, vote.voters).putValue(vote.fields).toValue();
   }
 
   private static <T> T takeOne(ValueReader reader, T[] choices) {
@@ -387,6 +362,13 @@ public sealed interface LogMessage {
       throw Format.unknownKind("a vote", code);
     }
     return choices[code];
+  }
+
+  /** Begins a rare message. The frequent ones state their size, which saves a copy. */
+  private static ValueWriter header(int kind, long... fields) {
+    ValueWriter writer = new ValueWriter().putByte(kind);
+    Arrays.stream(fields).forEach(writer::putLong);
+    return writer;
   }
 
   private static Entries takeEntries(ValueReader reader) {

@@ -116,25 +116,18 @@ public final class Membership {
       return before;
     }
     ProcessSet one = ProcessSet.of(change.number());
-    Configuration next =
-        switch (change.kind()) {
-          case ADD_REPLICA ->
-              new Configuration(
-                  at, before.replicas().union(one), before.memories(), before.incarnations());
-          case REMOVE_REPLICA ->
-              new Configuration(
-                  at, before.replicas().without(one), before.memories(), before.incarnations());
-          // The new memory does not decide before it answers and the leader names its incarnation.
-          case ADD_MEMORY ->
-              new Configuration(
-                  at, before.replicas(), before.memories().union(one), before.incarnations());
-          case REMOVE_MEMORY ->
-              new Configuration(
-                  at, before.replicas(), before.memories().without(one), before.incarnations());
-        };
-    boolean pointless =
-        next.replicas().equals(before.replicas()) && next.memories().equals(before.memories());
-    return pointless || next.replicas().isEmpty() || next.deciding().isEmpty() ? before : next;
+    ProcessSet replicas = before.replicas();
+    ProcessSet memories = before.memories();
+    switch (change.kind()) {
+      case ADD_REPLICA -> replicas = replicas.union(one);
+      case REMOVE_REPLICA -> replicas = replicas.without(one);
+      // The new memory does not decide before it answers and the leader names its incarnation.
+      case ADD_MEMORY -> memories = memories.union(one);
+      case REMOVE_MEMORY -> memories = memories.without(one);
+    }
+    Configuration next = new Configuration(at, replicas, memories, before.incarnations());
+    boolean pointless = replicas.equals(before.replicas()) && memories.equals(before.memories());
+    return pointless || replicas.isEmpty() || next.deciding().isEmpty() ? before : next;
   }
 
   /**
@@ -158,9 +151,7 @@ public final class Membership {
 
   /** The payload of {@link Command.Kind#MEMORIES}. */
   public static Value encodeIncarnations(List<Long> incarnations) {
-    ValueWriter writer = new ValueWriter();
-    encodeTo(writer, incarnations);
-    return writer.toValue();
+    return putLongs(new ValueWriter(), incarnations).toValue();
   }
 
   /** Reads the payload of {@link Command.Kind#MEMORIES}. */
@@ -171,9 +162,10 @@ public final class Membership {
     return incarnations;
   }
 
-  private static void encodeTo(ValueWriter writer, List<Long> incarnations) {
-    writer.putInt(incarnations.size());
-    incarnations.forEach(writer::putLong);
+  static ValueWriter putLongs(ValueWriter writer, List<Long> numbers) {
+    writer.putInt(numbers.size());
+    numbers.forEach(writer::putLong);
+    return writer;
   }
 
   static List<Long> takeLongs(ValueReader reader) {
@@ -192,7 +184,7 @@ public final class Membership {
     members.replicas().stream().forEach(writer::putInt);
     writer.putInt(members.memories().size());
     members.memories().stream().forEach(writer::putInt);
-    encodeTo(writer, members.incarnations());
+    putLongs(writer, members.incarnations());
   }
 
   /** Reads a configuration from a snapshot. */

@@ -1,7 +1,6 @@
 package org.remora.crash.log.state;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -193,14 +192,16 @@ public final class LocalSession {
     answeredBelow = next;
   }
 
-  /** Adds the pending commands to a list, in order. */
-  public void collect(List<Pending> into) {
+  /** A copy of the pending commands, in order. */
+  public List<Pending> waiting() {
+    List<Pending> all = new ArrayList<>();
     for (long sequence = answeredBelow; sequence < next; sequence++) {
       Pending waiting = pending[at(sequence)];
       if (waiting != null && waiting.sequence == sequence) {
-        into.add(waiting);
+        all.add(waiting);
       }
     }
+    return all;
   }
 
   private void forget(long sequence) {
@@ -217,12 +218,10 @@ public final class LocalSession {
   private void grow(long needed) {
     @Nullable Pending[] old = pending;
     pending = new Pending[Integer.highestOneBit((int) needed - 1) << 1];
-    Arrays.stream(old)
-        .forEach(
-            waiting -> {
-              if (waiting != null) {
-                pending[at(waiting.sequence)] = waiting;
-              }
-            });
+    for (Pending waiting : old) {
+      if (waiting != null) {
+        pending[at(waiting.sequence)] = waiting;
+      }
+    }
   }
 }

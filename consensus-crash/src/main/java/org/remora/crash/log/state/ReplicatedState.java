@@ -2,7 +2,6 @@ package org.remora.crash.log.state;
 
 import java.util.Iterator;
 import java.util.List;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogSettings;
@@ -79,7 +78,6 @@ public final class ReplicatedState implements StatePersister.Owner {
 
   private final LogContext core;
   private final Owner owner;
-  private final Function<String, RuntimeException> failure;
   private final UserMachine machine;
   private final LogRegion region;
   private final EntryCache cache;
@@ -104,27 +102,21 @@ public final class ReplicatedState implements StatePersister.Owner {
   private Addresses addresses = Addresses.NONE;
   private volatile FeatureTable features = FeatureTable.EMPTY;
 
-  /**
-   * The state before the first entry.
-   *
-   * @param failure makes the exception for the text of a failed command
-   */
+  /** The state before the first entry. */
   public ReplicatedState(
       LogContext core,
       Owner owner,
       StateMachine machine,
       LogSettings settings,
       Configuration configuration,
-      Archive archive,
-      Function<String, RuntimeException> failure) {
+      Archive archive) {
     this.core = core;
     this.owner = owner;
     this.configuration = configuration;
-    this.failure = failure;
     this.machine = new UserMachine(core, machine);
     region = new LogRegion(core, settings, owner::moved);
     cache = new EntryCache(settings.tailBytes(), archive::stage);
-    sessions = new Sessions(settings, failure);
+    sessions = new Sessions(settings);
     keeper = new StatePersister(core, this, archive);
     divergence = new DivergenceDetector(core, this, owner, this.machine.applier.checked);
     history = new History(settings.ring());
@@ -559,8 +551,7 @@ public final class ReplicatedState implements StatePersister.Owner {
    * @throws MalformedValueException if this release cannot read it
    */
   public SnapshotCodec.Decoded decode(Value snapshot) {
-    return SnapshotCodec.decode(
-        snapshot, new Sessions(region.settings(), failure), core.rules().release());
+    return SnapshotCodec.decode(snapshot, new Sessions(region.settings()), core.rules().release());
   }
 
   /**

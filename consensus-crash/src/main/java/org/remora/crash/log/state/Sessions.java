@@ -6,9 +6,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.SessionEndedException;
 import org.remora.crash.log.StateMachine;
@@ -41,7 +41,6 @@ public final class Sessions {
 
   private final int sessionsMax;
   private final int commandsMax;
-  private final Function<String, RuntimeException> failure;
 
   /** In the order of their last use, the one used last at the end. */
   private final Map<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
@@ -59,9 +58,8 @@ public final class Sessions {
    */
   private long resultBytes;
 
-  /** An empty table; {@code failure} makes the exception for the text of a failed command. */
-  public Sessions(LogSettings settings, Function<String, RuntimeException> failure) {
-    this.failure = failure;
+  /** An empty table. */
+  public Sessions(LogSettings settings) {
     sessionsMax = settings.sessions();
     commandsMax = settings.sessionCommands();
   }
@@ -121,7 +119,7 @@ public final class Sessions {
       if (result == null) {
         future.completeExceptionally(new SessionEndedException()); // the result is no longer kept
       } else if (hasFailed(sequence)) {
-        future.completeExceptionally(failure.apply(UserMachine.text(result)));
+        future.completeExceptionally(new CommandFailedException(result.asText()));
       } else {
         future.complete(result);
       }

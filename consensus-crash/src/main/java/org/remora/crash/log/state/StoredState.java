@@ -38,7 +38,7 @@ public final class StoredState implements Archive.Recovery {
   StoredState(StateMachine machine, LogSettings settings, LogRules rules) {
     this.rules = rules;
     this.machine = new Applier(machine);
-    sessions = new Sessions(settings, IllegalStateException::new);
+    sessions = new Sessions(settings);
   }
 
   @Override

@@ -1,7 +1,5 @@
 package org.remora.crash.log.state;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import org.remora.crash.log.Replica;
@@ -167,9 +165,5 @@ public final class UserMachine {
           thrown);
       return false;
     }
-  }
-
-  static String text(Value value) {
-    return new String(value.toBytes(), UTF_8);
   }
 }

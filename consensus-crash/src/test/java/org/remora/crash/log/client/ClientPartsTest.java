@@ -23,7 +23,7 @@ class ClientPartsTest {
   /** Replica 2 leads. */
   @Nested
   class OfRequests extends FakeReplica implements Appends.Owner, Reads.Owner {
-    private final Sessions sessions = new Sessions(settings(), IllegalStateException::new);
+    private final Sessions sessions = new Sessions(settings());
     private final CompletableFuture<Value> answer = new CompletableFuture<>();
 
     @Test

@@ -128,7 +128,7 @@ class LeaderPartsTest {
 
     @Override
     public Sessions sessions() {
-      return new Sessions(settings(), IllegalStateException::new);
+      return new Sessions(settings());
     }
 
     @Override

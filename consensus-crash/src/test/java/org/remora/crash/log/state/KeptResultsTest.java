@@ -14,7 +14,7 @@ import org.remora.memory.release.Release;
 class KeptResultsTest {
   private static final Value MEBIBYTE = Value.of(new byte[1 << 20]);
 
-  private final Sessions sessions = new Sessions(LogSettings.of(1), IllegalStateException::new);
+  private final Sessions sessions = new Sessions(LogSettings.of(1));
   private final List<Sessions.Session> ended = new ArrayList<>();
 
   private Sessions.Session withResults(long... sequences) {
