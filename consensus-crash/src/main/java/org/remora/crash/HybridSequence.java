@@ -1,5 +1,6 @@
 package org.remora.crash;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -8,7 +9,6 @@ import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.hybrid.HybridRules;
 import org.remora.crash.hybrid.Proposal;
-import org.remora.crash.hybrid.Proposals;
 import org.remora.crash.hybrid.SequenceProcess;
 import org.remora.crash.hybrid.VoteRegions;
 import org.remora.memory.ProcessContext;
@@ -50,7 +50,10 @@ public final class HybridSequence {
   private final Entry beginning;
   private final Store store;
   private final HybridRules rules;
-  private final Proposals proposals;
+
+  /** Waiting proposals outlive the event loop of one plan, and arrive while there is none. */
+  private final Queue<Proposal> proposals;
+
   private volatile @Nullable SequenceProcess part;
   private volatile @Nullable Throwable ended;
 
@@ -166,7 +169,7 @@ public final class HybridSequence {
     beginning = new Entry(0, firstPlan, 0, Value.BOTTOM);
     this.store = Objects.requireNonNull(store);
     this.rules = rules;
-    proposals = new Proposals(store.newQueue());
+    proposals = store.newQueue();
   }
 
   /**
@@ -221,7 +224,8 @@ public final class HybridSequence {
   }
 
   private CompletableFuture<Entry> submit(Proposal proposal) {
-    if (!proposals.add(proposal, WAITING_MAX)) {
+    // Concurrent calls may each add one more than the limit.
+    if (proposals.size() >= WAITING_MAX || !proposals.add(proposal)) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(WAITING_MAX + " proposals are waiting already"));
     }
@@ -249,6 +253,10 @@ public final class HybridSequence {
   /** Fails all proposals, now and later, because the process has stopped. They may be decided. */
   public void end(Throwable why) {
     ended = why;
-    proposals.drain().forEach(each -> each.decided().completeExceptionally(why));
+    List<Proposal> all = new ArrayList<>();
+    for (Proposal next = proposals.poll(); next != null; next = proposals.poll()) {
+      all.add(next);
+    }
+    all.forEach(each -> each.decided().completeExceptionally(why));
   }
 }

@@ -34,12 +34,8 @@ public final class Neighbourhoods {
       for (int i = 0; i < sorted.length; i++) {
         if (sorted[i] < 1 || sorted[i] > processes) {
           throw new IllegalArgumentException(
-              "process "
-                  + p
-                  + " of "
-                  + processes
-                  + " lists a neighbour that does not exist: "
-                  + sorted[i]);
+              "process %s of %s lists a neighbour that does not exist: %s"
+                  .formatted(p, processes, sorted[i]));
         } else if (i > 0 && sorted[i] == sorted[i - 1]) {
           throw new IllegalArgumentException(
               "process "

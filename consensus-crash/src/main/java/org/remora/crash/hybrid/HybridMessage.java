@@ -132,12 +132,8 @@ sealed interface HybridMessage {
   private static int process(int number, int min, int max) {
     if (number < min || number > max) {
       throw new MalformedValueException(
-          "a number in a Hybrid Ben-Or message is out of range: "
-              + number
-              + " is not in "
-              + min
-              + ".."
-              + max);
+          "a number in a Hybrid Ben-Or message is out of range: %s is not in %s..%s"
+              .formatted(number, min, max));
     }
     return number;
   }

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.HybridSequence.Entry;
 import org.remora.crash.HybridSequence.Plan;
@@ -84,7 +85,7 @@ public final class SequenceProcess {
   private final ProcessContext process;
   private final Plan plan;
   private final Store store;
-  private final Proposals proposals;
+  private final Queue<Proposal> proposals;
   private final Links links;
   private final DecisionExchange decisions;
   private final Relay relay;
@@ -99,7 +100,7 @@ public final class SequenceProcess {
       Plan plan,
       Entry beginning,
       Store store,
-      Proposals proposals,
+      Queue<Proposal> proposals,
       HybridRules rules) {
     this.process = process;
     this.plan = plan;
@@ -192,7 +193,7 @@ public final class SequenceProcess {
     List<Runnable> answers = new ArrayList<>();
     proposals.removeIf(proposal -> isSettled(proposal, answers));
     answers.forEach(Runnable::run);
-    Proposal next = proposals.first();
+    Proposal next = proposals.peek();
     if (next != null && next.since < 0 && isOwnPlan(decisions.last())) {
       next.since = decisions.last().index();
       if (next.id == 0) {
@@ -220,7 +221,7 @@ public final class SequenceProcess {
 
   /** The proposal of this subtree that is to be the next decision; null for none. */
   @Nullable Proposal oldestProposal() {
-    Proposal oldest = older(null, proposals.first());
+    Proposal oldest = older(null, proposals.peek());
     for (RelayTree.Child child : relay.tree.children.values()) {
       if (child.proposal != null && child.proposal.decisionIn(store) != null) {
         child.proposal = null;
@@ -247,7 +248,7 @@ public final class SequenceProcess {
       current = null;
       tally.clear();
     }
-    if (proposals.size() > 0) {
+    if (!proposals.isEmpty()) {
       wake();
     }
   }

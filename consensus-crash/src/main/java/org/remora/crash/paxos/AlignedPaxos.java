@@ -257,13 +257,5 @@ public final class AlignedPaxos extends SingleDecree {
       numbers.seen(minProposal);
       giveUp();
     }
-
-    private Runnable unlessOver(Runnable step) {
-      return () -> {
-        if (!isOver()) {
-          step.run();
-        }
-      };
-    }
   }
 }

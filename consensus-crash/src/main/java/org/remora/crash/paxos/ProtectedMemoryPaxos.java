@@ -183,13 +183,5 @@ public final class ProtectedMemoryPaxos extends SingleDecree {
       current = Value.BOTTOM;
       acks = 0;
     }
-
-    private Runnable unlessOver(Runnable step) {
-      return () -> {
-        if (!isOver()) {
-          step.run();
-        }
-      };
-    }
   }
 }

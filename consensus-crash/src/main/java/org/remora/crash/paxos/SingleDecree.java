@@ -392,6 +392,15 @@ public abstract class SingleDecree implements Consensus {
      */
     abstract void forget();
 
+    /** Wraps a step, so that it is skipped once this attempt has ended. */
+    final Runnable unlessOver(Runnable step) {
+      return () -> {
+        if (!over) {
+          step.run();
+        }
+      };
+    }
+
     /**
      * Takes the highest number that an earlier run of this process has used at an agent. Then runs
      * {@code then}, or gives up if the earlier run may have used this attempt's number.
