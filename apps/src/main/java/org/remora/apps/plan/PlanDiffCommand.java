@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.topology.GraphFiles;
 import org.remora.topology.PlanDiff;
 import picocli.CommandLine.Command;
@@ -54,11 +55,11 @@ final class PlanDiffCommand extends PlanTask {
       out.println(
           JsonText.object(
               generator -> {
-                PlanText.writeTexts(generator, "nodesAdded", diff.nodesAdded());
-                PlanText.writeTexts(generator, "nodesRemoved", diff.nodesRemoved());
+                JsonArrays.strings(generator, "nodesAdded", diff.nodesAdded());
+                JsonArrays.strings(generator, "nodesRemoved", diff.nodesRemoved());
                 PlanText.writeLinks(generator, "linksAdded", diff.linksAdded());
                 PlanText.writeLinks(generator, "linksRemoved", diff.linksRemoved());
-                PlanText.writeTexts(generator, "notes", notes);
+                JsonArrays.strings(generator, "notes", notes);
               }));
     } else {
       diff.nodesRemoved().forEach(node -> out.println("- node " + node));

@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OutputFile;
 import org.remora.socket.Endpoint;
 import org.remora.topology.BadGraphException;
@@ -165,7 +166,7 @@ final class PlanNetwork implements PlanText.Extra {
     json.writeNumberField("queuePairsAtOnePort", ports.neededFor(made.connections().busiestPort()));
     if (members != null) {
       json.writeObjectFieldStart("group");
-      PlanText.writeTexts(json, "hosts", members.hosts());
+      JsonArrays.strings(json, "hosts", members.hosts());
       PlanText.writeOutages(json, "devices", members.outages());
       json.writeEndObject();
     }

@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
 import org.remora.topology.BadGraphException;
@@ -232,7 +233,7 @@ final class PlanOutput {
                   extra.write(generator);
                 }
                 generator.writeNumberField("seconds", seconds);
-                PlanText.writeTexts(generator, "notes", notes);
+                JsonArrays.strings(generator, "notes", notes);
               }));
     } else {
       if (extra != null) {

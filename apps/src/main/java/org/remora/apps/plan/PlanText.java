@@ -6,9 +6,8 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.remora.admin.text.JsonText;
+import org.remora.apps.common.JsonArrays;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.topology.Certificate;
 import org.remora.topology.LossReport;
@@ -288,8 +287,8 @@ final class PlanText {
     json.writeObjectFieldStart("worstCrash");
     json.writeNumberField("reached", reached(plan, stuck));
     if (stuck.length <= NAMED_NODES_MAX) {
-      writeTexts(json, "stuck", names(plan, stuck, true));
-      writeTexts(json, "crashed", names(plan, stuck, false));
+      JsonArrays.strings(json, "stuck", names(plan, stuck, true));
+      JsonArrays.strings(json, "crashed", names(plan, stuck, false));
     }
     json.writeEndObject();
   }
@@ -325,12 +324,8 @@ final class PlanText {
     json.writeNumberField("lossesSurvived", outages.survived());
     json.writeBooleanField("exact", outages.isExact());
     json.writeNumberField("tried", outages.tried());
-    writeTexts(json, "fatal", outages.fatal());
+    JsonArrays.strings(json, "fatal", outages.fatal());
     json.writeEndObject();
-  }
-
-  static void writeTexts(JsonGenerator json, String name, List<String> texts) throws IOException {
-    JsonText.write(Map.of(name, texts), json);
   }
 
   private static String chance(Plan plan, Certificate.Kind kind) {

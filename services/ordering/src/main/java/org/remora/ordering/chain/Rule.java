@@ -1,6 +1,5 @@
 package org.remora.ordering.chain;
 
-
 /**
  * The rules on which the safety of the chains rests. The service keeps all of them. Tests leave out
  * one at a time, and must find the damage.
