@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.HybridWorld;
@@ -108,11 +109,13 @@ record ExploredWorld(
     int processes = processes(options.world(), 2);
     Set<Integer> crashed = crashed(options, processes);
     int memories = memories(options.world(), processes, algorithm.usesMemories() ? 1 : 0);
+    int firstLive =
+        IntStream.rangeClosed(1, processes).filter(p -> !crashed.contains(p)).min().orElseThrow();
     Supplier<Explorer> rivals =
         () -> {
           Explorer explorer = Rivals.explorer(algorithm, processes, memories, crashed, mutation);
           return mutation != null && RULES_OF_RESTARTS.contains(mutation)
-              ? explorer.restarts(crashed.contains(1) ? 2 : 1)
+              ? explorer.restarts(firstLive)
               : explorer;
         };
     return new ExploredWorld(algorithm.commandName(), processes, memories, 0, true, rivals);

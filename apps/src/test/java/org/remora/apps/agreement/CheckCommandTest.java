@@ -380,4 +380,11 @@ class CheckCommandTest {
         .isEqualTo(ExitCode.FAILS);
     assertThat(out.toString()).contains("no termination (LIMIT), decided {}");
   }
+
+  @Test
+  void aLiveProcessRestartsBesideCrashedOnes() {
+    String world = "paxos --exhaustive --processes 3 --crash-process 1@0 --mutation vote-again";
+    assertThat(check(world)).as("%s%s", out, err).isEqualTo(ExitCode.HOLDS);
+    assertThat(check(world + " --crash-process 2@0 --replay p3\tt3")).isEqualTo(ExitCode.HOLDS);
+  }
 }

@@ -166,7 +166,8 @@ public final class Explorer {
    * <p>If a process may decide several times, a new run may decide something else. Properties then
    * see the last decision of each run, as text, with {@link #NEXT_RUN} in between.
    *
-   * <p>Not together with an adversary, crash events or majority reads.
+   * <p>Not together with crash events, majority reads, or an adversary that has moves or controls
+   * this process.
    */
   public Explorer restarts(int process) {
     restarting = Objects.checkIndex(process - 1, processes) + 1;
@@ -367,7 +368,8 @@ public final class Explorer {
           "the explorer cannot combine Byzantine processes (an adversary) with crash events");
     }
     if (restarting > 0
-        && (!adversary.processes.isEmpty()
+        && (!adversary.moves.isEmpty()
+            || adversary.isByzantine(restarting)
             || processCrashesMax + memoryCrashesMax > 0
             || readsMajorities)) {
       throw new IllegalStateException(
