@@ -300,7 +300,8 @@ public final class Explorer {
 
   /**
    * Explores only the executions that begin with the given schedule. For states too deep for a
-   * search from the start. Such a search says nothing about the rest of the world.
+   * search from the start. Such a search says nothing about the rest of the world. A violation
+   * within the schedule is reported too.
    *
    * @param schedule the schedule of a {@link Counterexample}, or the beginning of one; empty by
    *     default, for the whole world
@@ -354,6 +355,9 @@ public final class Explorer {
 
   private static void happen(World world, Execution execution, String schedule) {
     for (String event : schedule.isEmpty() ? new String[0] : schedule.split("\\s+", -1)) {
+      if (execution.broken() != null) {
+        return; // An execution ends with its first violation.
+      }
       int parsed = ScheduleText.parse(world, execution.state(), event);
       if (parsed < 0 || !execution.happen(parsed)) {
         throw new IllegalArgumentException(

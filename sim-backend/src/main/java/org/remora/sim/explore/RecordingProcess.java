@@ -199,6 +199,12 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     int bits = 0;
     for (int slot = 0; slot < alarms.size(); slot++) {
       if (alarms.get(slot) != null) {
+        // Not checked in after(): an exception there would count as a violation by the program.
+        if (slot >= Integer.SIZE) {
+          throw new IllegalStateException(
+              "the model checker supports at most 32 timers for each process;"
+                  + " a timer reuses a free slot only if the class of its callback is the same");
+        }
         bits |= 1 << slot;
       }
     }

@@ -111,7 +111,9 @@ final class ScheduleText {
     }
     if (matcher.group("timer") != null) {
       int process = number(matcher, "timer");
-      return isProcess(world, process) ? Events.of(Events.EXPIRY, process, minor) : -1;
+      return isProcess(world, process) && minor < Integer.SIZE
+          ? Events.of(Events.EXPIRY, process, minor)
+          : -1;
     }
     if (matcher.group("memory") != null) {
       int memory = number(matcher, "memory");

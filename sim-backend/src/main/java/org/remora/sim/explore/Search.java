@@ -110,6 +110,12 @@ final class Search {
     seen.add(symmetry.fingerprint(root.state, symmetry.scratch()), events.length);
     states.increment();
     shared.add(root);
+    // The workers check only the states that follow the root.
+    begun.end();
+    String broken = begun.broken();
+    if (broken != null) {
+      violated(new Found(broken, events));
+    }
     List<Thread> threads = new ArrayList<>();
     for (int i = 1; i < limits.workers(); i++) {
       Thread thread = new Thread(this::work, "remora-explorer-" + i);

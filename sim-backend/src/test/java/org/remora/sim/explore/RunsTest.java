@@ -1,6 +1,7 @@
 package org.remora.sim.explore;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -135,5 +136,41 @@ class RunsTest {
     assertThat(decisions(echoes(), 1)).containsOnly("old");
     assertThat(decisions(echoes(), 3)).containsOnly("old", "new", "old new");
     assertThat(decisions(echoes().unfenced(), 1)).containsOnly("old", "new", "old new", "new old");
+  }
+
+  @Test
+  void aViolationInThePrefixIsReported() {
+    for (Property property :
+        List.of(Property.agreement(), Property.leadsTo("never", all -> true, all -> false))) {
+      Explorer explorer =
+          Explorer.of(2, 0, (process, decide) -> decide.accept(Value.of("v" + process.self())))
+              .properties(List.of(property))
+              .workers(1);
+      Report report = explorer.after("p1 p2").run();
+      assertThat(report.violation().map(Counterexample::schedule)).hasValue("p1 p2");
+      assertThat(report.exhausted()).isFalse();
+    }
+    Explorer longer =
+        Explorer.of(3, 0, (process, decide) -> decide.accept(Value.of("v" + process.self())));
+    assertThat(longer.properties(List.of(Property.agreement())).after("p1 p2 p3").run().violation())
+        .isPresent();
+  }
+
+  @Test
+  void timersBeyondTheLimitAreRefused() {
+    assertThatThrownBy(() -> withTimers(33).run()).hasMessageContaining("at most 32 timers");
+    assertThat(withTimers(32).replay("p1 t1.31").property()).isEmpty();
+    assertThatThrownBy(() -> withTimers(32).replay("p1 t1.32"))
+        .hasMessageContaining("cannot happen");
+  }
+
+  private static Explorer withTimers(int count) {
+    Program program =
+        (process, decide) -> {
+          for (int i = 0; i < count; i++) {
+            process.clock().after(1, () -> {});
+          }
+        };
+    return Explorer.of(1, 0, program).expiriesMax(1).workers(1);
   }
 }
