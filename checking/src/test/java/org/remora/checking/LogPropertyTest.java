@@ -2,6 +2,9 @@ package org.remora.checking;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.remora.checking.plan.LogPlans;
 import org.remora.checking.plan.LogPlans.Kind;
@@ -20,5 +23,17 @@ class LogPropertyTest extends LogProperties {
     Plan plan = new LogPlans().random(Kind.REBORN, -9_026_581, Given.nothing());
     assertThat(plan.toString()).contains("members=1.3", "reborn:m1", "reborn:m3");
     check(plan);
+  }
+
+  @Test
+  void aRebornMemoryMayCrash() {
+    Pattern both = Pattern.compile("[=,](m\\d)[@#].*reborn:\\1@");
+    List<Plan> plans =
+        LongStream.range(0, 5_000)
+            .mapToObj(seed -> new LogPlans().random(Kind.REBORN, seed, Given.nothing()))
+            .filter(plan -> both.matcher(plan.toString()).find())
+            .limit(5)
+            .toList();
+    assertThat(plans).isNotEmpty().allSatisfy(plan -> check(plan));
   }
 }

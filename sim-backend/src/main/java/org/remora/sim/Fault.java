@@ -109,7 +109,7 @@ public sealed interface Fault {
   /**
    * A memory crashes at a time and answers nothing any more, not even operations that have taken
    * effect already. Answers in flight at that moment are lost, too. A run in which such an answer
-   * arrives is the same as one with a later crash.
+   * arrives is the same as one with a later crash. All incarnations that exist at that time crash.
    *
    * @param memory the memory
    * @param nanos the time of the crash
@@ -123,7 +123,8 @@ public sealed interface Fault {
 
   /**
    * A memory crashes right after a number of operations have taken effect or been refused there.
-   * The answer to the last one is lost.
+   * The answer to the last one is lost. If the memory restarts before that, the new incarnation
+   * continues the count.
    *
    * @param memory the memory
    * @param effects the number of operations

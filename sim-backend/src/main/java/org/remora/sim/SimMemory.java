@@ -81,6 +81,13 @@ final class SimMemory {
     }
   }
 
+  /** Crashes this incarnation, which unaware processes may still use, and all later ones. */
+  void crashWithSuccessors() {
+    for (SimMemory each = this; each != null; each = each.next) {
+      each.crash();
+    }
+  }
+
   /**
    * Records the run of an operation's process. Returns whether the operation must be refused,
    * because one of a later run has arrived before.
@@ -123,6 +130,9 @@ final class SimMemory {
     reborn.regions.addAll(regions);
     reborn.table = copyOf(source == null ? new RegionTable() : source.table);
     reborn.log = source == null ? 0 : source.log;
+    if (effectsLeft > 0) {
+      reborn.effectsLeft = effectsLeft;
+    }
     next = reborn;
     onPage(registers -> registers.replace(number, reborn.table));
   }

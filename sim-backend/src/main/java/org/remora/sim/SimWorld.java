@@ -466,7 +466,7 @@ public final class SimWorld implements Machine {
       after(restart.nanos(), () -> restart(restart));
     } else if (fault instanceof Fault.MemoryCrash crash) {
       SimMemory memory = memory(crash.memory());
-      after(crash.nanos(), memory::crash);
+      after(crash.nanos(), memory::crashWithSuccessors);
     } else if (fault instanceof Fault.MemoryRebirth rebirth) {
       memory(rebirth.memory());
       after(rebirth.nanos(), () -> memory(rebirth.memory()).comeBack(rebirth.unaware()));

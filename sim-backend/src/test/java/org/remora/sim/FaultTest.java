@@ -353,4 +353,20 @@ class FaultTest {
     assertThatThrownBy(() -> new Fault.SlowLink(1, 2, 0, 1, -1))
         .isInstanceOf(IllegalArgumentException.class);
   }
+
+  @Test
+  void aMemoryCrashesAfterItsRebirthToo() {
+    for (String crash : List.of("m1@500", "m1#1")) {
+      SimWorld world = build(SimWorld.of(1, 1), Fault.parse("reborn:m1@100:"), Fault.parse(crash));
+      world.after(
+          200, () -> world.process(1).memory(1, 2).write(OPEN, 0, RED, outcome -> log.add(crash)));
+      runOut(world);
+      assertThat(world.memoryCrashed(1)).as(crash).isTrue();
+    }
+    SimWorld unaware =
+        build(SimWorld.of(1, 1), Fault.parse("reborn:m1@100:1"), Fault.parse("m1@500"));
+    writeEverywhere(unaware);
+    runOut(unaware);
+    assertThat(log).isEmpty();
+  }
 }
