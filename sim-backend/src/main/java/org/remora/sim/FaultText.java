@@ -129,7 +129,7 @@ final class FaultText {
           (int) numbers[0], (int) numbers[1], numbers[3], numbers[4], numbers[2]);
     }
     if (text.startsWith("cut:")) {
-      long[] numbers = numbers("cut:[\\d.]+:" + NUMBER + "-" + NUMBER, text);
+      long[] numbers = numbers("cut:[\\d.]*:" + NUMBER + "-" + NUMBER, text);
       return new Fault.Partition(parseSet(text.split(":", -1)[1]), numbers[0], numbers[1]);
     }
     if (text.startsWith("restart:")) {

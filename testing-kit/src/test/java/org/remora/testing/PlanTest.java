@@ -251,4 +251,11 @@ class PlanTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message);
   }
+
+  @Test
+  void aPartitionThatLostItsOnlyProcessIsParsed() {
+    Plan plan = Plan.of(3, 1, 0).withFaults(List.of(Fault.parse("cut:2:0-5")));
+    Fault cut = Removal.ofProcess(plan, 2).faults().get(0);
+    assertThat(Fault.parse(cut.text())).isEqualTo(cut);
+  }
 }
