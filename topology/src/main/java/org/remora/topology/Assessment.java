@@ -177,7 +177,7 @@ public record Assessment(
     found.add(Certificate.sure(Certificate.Kind.MAJORITY, half - 1));
     found.add(Certificate.sure(Certificate.Kind.CONNECTIVITY, Connectivity.tolerance(graph)));
     found.add(Certificate.sure(Certificate.Kind.DEGREE, Connectivity.degreeTolerance(graph)));
-    if (origin instanceof Construction.RandomLayers layers && layers.seed().carriesCertificate()) {
+    if (origin instanceof Construction.RandomLayers layers && layers.carriesCertificate()) {
       found.add(
           new Certificate(
               Certificate.Kind.SEED,

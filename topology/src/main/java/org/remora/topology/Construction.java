@@ -98,6 +98,14 @@ public sealed interface Construction {
           + ")";
     }
 
+    /** Whether the first seed and that of each growth are long enough for the seed certificate. */
+    boolean carriesCertificate() {
+      return seed.carriesCertificate()
+          && changes.stream()
+              .noneMatch(
+                  change -> change instanceof Grow grow && !grow.seed().carriesCertificate());
+    }
+
     /** The bits that the choices cost the certificate: log2(i(i+1)) for candidate i of a layer. */
     double choiceBits() {
       double bits = 0;

@@ -123,12 +123,15 @@ public record Plan(
     }
     if (construction instanceof Construction.RandomLayers layers) {
       notes.add(
-          layers.seed().carriesCertificate()
+          layers.carriesCertificate()
               ? "the proof of crash tolerance for random graphs (named 'seed' in the plan) holds"
                   + " only if the seed was chosen at random: do not try several seeds and keep"
                   + " the best"
               : "the proof of crash tolerance for random graphs does not apply: it needs a random"
-                  + " seed of at least 128 bits, and this seed is shorter");
+                  + " seed of at least 128 bits, and "
+                  + (layers.seed().carriesCertificate()
+                      ? "the plan was grown with a shorter one"
+                      : "this seed is shorter"));
     }
     if (queuePairs.perLink() < QueuePairs.PER_LINK) {
       notes.add(

@@ -428,4 +428,16 @@ class PlannerTest {
       assertThat(graph.nodes() - best).isGreaterThan(Graphs.tolerance(graph));
     }
   }
+
+  @Test
+  void growthWithAShortSeedLosesTheSeedCertificate() {
+    Effort quick = new Effort(0, (visited, below) -> true, 100, 0, line -> {});
+    Plan before = Planner.plan(request(101, 5, 2).withEffort(quick));
+    Plan random = PlanChange.grow(before, List.of("x"), null, Graphs.seed(3), quick);
+    assertThat(random.assessment().certificates()).anyMatch(c -> c.kind() == Certificate.Kind.SEED);
+    Plan picked = PlanChange.grow(random, List.of("y"), null, Seed.parse("1"), quick);
+    assertThat(picked.assessment().certificates())
+        .noneMatch(c -> c.kind() == Certificate.Kind.SEED);
+    assertThat(picked.notes()).anyMatch(note -> note.contains("grown with a shorter one"));
+  }
 }
