@@ -495,4 +495,11 @@ class ReadingTest {
     assertThat(GraphFiles.read(file).labels()).isEqualTo(labels);
     assertThat(GraphFiles.read(file).graph()).isEqualTo(ring);
   }
+
+  @Test
+  void gmlKeepsAMalformedEntityAsText() throws IOException {
+    String nodes = "node [ id 0 label \"a&#ab;\" ] node [ id 1 label \"b&#x6a;&#0000107;\" ]";
+    assertThat(links("a.gml", "graph [ " + nodes + " edge [ source 0 target 1 ] ]"))
+        .isEqualTo("a&#ab;-bjk");
+  }
 }

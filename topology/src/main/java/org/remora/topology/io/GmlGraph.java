@@ -23,7 +23,7 @@ public final class GmlGraph {
 
   /** Characters that GML writes as in HTML, since its texts have no other escape. */
   private static final Pattern ENTITY =
-      Pattern.compile("&(#x?[0-9A-Fa-f]{1,6}|quot|amp|lt|gt|apos);");
+      Pattern.compile("&(#[0-9]{1,7}|#x[0-9A-Fa-f]{1,6}|quot|amp|lt|gt|apos);");
 
   /** A list in brackets: the last value of each key, and all lists. */
   private record Entry(int line, Map<String, String> values, Map<String, List<Entry>> lists) {
