@@ -284,6 +284,9 @@ public final class PlanJson {
 
   private static CompactGraph graph(JsonTree tree, int nodes) {
     int[] ends = tree.wholes("links", 1);
+    if (ends.length % 2 != 0) {
+      throw new BadGraphException("plan file: 'links' must have two node numbers for each link");
+    }
     int[] from = new int[ends.length / 2];
     int[] to = new int[ends.length / 2];
     for (int i = 0; i < from.length; i++) {

@@ -146,4 +146,10 @@ class GraphFilesTest {
     assertThat(Files.readString(file))
         .contains("surviving nodes: ", " (they cannot reach consensus)", ">rack ");
   }
+
+  @Test
+  void aLinkWithOneEndIsRefused() throws IOException {
+    String plan = "{\"schema\": \"remora-plan/1\", \"nodes\": 3, \"links\": [1, 2, 3]}";
+    assertThat(reading("a.json", plan)).hasMessageContaining("two node numbers for each link");
+  }
 }
