@@ -74,6 +74,11 @@ public final class LyingProcess extends ForwardingProcess {
   }
 
   @Override
+  public Memory memory(int number, long incarnation) {
+    return new LyingMemory(process.memory(number, incarnation));
+  }
+
+  @Override
   public Links links(int channel, Function<Value, String> notation) {
     return channels.computeIfAbsent(
         channel, c -> new LyingLinks(channel, process.links(channel, notation)));
@@ -117,6 +122,12 @@ public final class LyingProcess extends ForwardingProcess {
     @Override
     public Memory at(long epoch) {
       return new LyingMemory(super.at(epoch));
+    }
+
+    @Override
+    public @Nullable Memory successor() {
+      Memory next = super.successor();
+      return next == null ? null : new LyingMemory(next);
     }
 
     @Override

@@ -46,6 +46,11 @@ public final class TamperedProcess extends ForwardingProcess {
   }
 
   @Override
+  public Memory memory(int number, long incarnation) {
+    return new TamperedMemory(process.memory(number, incarnation));
+  }
+
+  @Override
   public Signer signer() {
     return tampering.signer(process.signer());
   }
@@ -53,6 +58,17 @@ public final class TamperedProcess extends ForwardingProcess {
   private final class TamperedMemory extends ForwardingMemory {
     TamperedMemory(Memory memory) {
       super(memory);
+    }
+
+    @Override
+    public Memory at(long epoch) {
+      return new TamperedMemory(super.at(epoch));
+    }
+
+    @Override
+    public @Nullable Memory successor() {
+      Memory next = super.successor();
+      return next == null ? null : new TamperedMemory(next);
     }
 
     @Override

@@ -7,24 +7,31 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.Statement;
+import org.remora.byzantine.adversary.TamperedProcess;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.liars.MessageInterceptor;
+import org.remora.byzantine.log.liars.SkippedWrites;
+import org.remora.byzantine.log.liars.Twin;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Clock;
+import org.remora.memory.Memory;
+import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
+import org.remora.testing.LyingProcess;
 
 /** Memories restart without their contents. Each rule of the roster is shown to be needed. */
 class EmptiedMemoriesTest {
@@ -312,5 +319,23 @@ class EmptiedMemoriesTest {
   void aRestartedReplicaDoesNotBelieveTheEpochOfAnEmptiedMemory() {
     assertThat(maySignAgain(KEPT)).isFalse();
     assertThat(maySignAgain(BrokenRule.BELIEVE_AN_EMPTIED_EPOCH.rules())).isTrue();
+  }
+
+  @Test
+  void liarsLieToARestartedMemoryToo() {
+    SimWorld world = SimWorld.of(1, 1).firstIncarnation(1).build();
+    ProcessContext process = world.process(1);
+    List<Memory> lying =
+        Stream.of(
+                new SkippedWrites(process, memory -> true),
+                new Twin(process, new Twin.Shared()),
+                new TamperedProcess(process, new TamperedProcess.Tampering() {}),
+                new LyingProcess(process, new LyingProcess.Lie() {}))
+            .map(liar -> liar.memory(1))
+            .toList();
+    assertThat(lying).allMatch(memory -> memory.successor() == null);
+    world.emptyMemory(1);
+    assertThat(lying)
+        .allSatisfy(memory -> assertThat(memory.at(1).successor()).hasSameClassAs(memory));
   }
 }

@@ -234,6 +234,12 @@ final class Copy extends ForwardingProcess {
       return new View(super.at(epoch));
     }
 
+    @Override
+    public @Nullable Memory successor() {
+      Memory next = super.successor();
+      return next == null ? null : new View(next);
+    }
+
     private Value seen(Outcome outcome, Region region, int register, Value real) {
       liar.remember(real);
       return outcome == Outcome.ACK ? stories.seen(side, number(), region, register, real) : real;

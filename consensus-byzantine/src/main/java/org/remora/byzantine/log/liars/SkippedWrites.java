@@ -1,6 +1,7 @@
 package org.remora.byzantine.log.liars;
 
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Memory;
@@ -35,6 +36,12 @@ public final class SkippedWrites extends ForwardingProcess {
     @Override
     public Memory at(long epoch) {
       return new Skipping(super.at(epoch));
+    }
+
+    @Override
+    public @Nullable Memory successor() {
+      Memory next = super.successor();
+      return next == null ? null : new Skipping(next);
     }
 
     @Override

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.Coin;
 import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
@@ -137,6 +138,12 @@ public final class Twin extends ForwardingProcess {
     @Override
     public Memory at(long epoch) {
       return new LyingMemory(super.at(epoch), epoch);
+    }
+
+    @Override
+    public @Nullable Memory successor() {
+      Memory next = super.successor();
+      return next == null ? null : new LyingMemory(next, epoch);
     }
 
     @Override
