@@ -73,13 +73,20 @@ final class StateImport {
     pieces.clear();
   }
 
+  void encode(RecordWriter head) {
+    head.putText(origin).putLong(zxid).putLong(series).putInt(pieces.size());
+  }
+
   /**
-   * Writes nothing if there was never an import, unless {@code always}. So earlier releases can
-   * read the snapshot.
+   * Writes nothing without a running or complete import, unless further fields follow. So earlier
+   * releases can read the snapshot.
    */
-  void encode(RecordWriter head, boolean always) {
-    if (always || !pieces.isEmpty() || !origin.isEmpty()) {
-      head.putText(origin).putLong(zxid).putLong(series).putInt(pieces.size());
+  void encodeIfNeeded(RecordWriter head, boolean moreFollows) {
+    if (!pieces.isEmpty() || !origin.isEmpty()) {
+      encode(head);
+    } else if (moreFollows) {
+      // A replica that was restored from a snapshot lacks the series of a dropped import.
+      new StateImport().encode(head);
     }
   }
 

@@ -50,7 +50,7 @@ record TrustedSenders(ReplicatedState state) implements Senders {
     head.putInt(state.sessions().size());
     state.sessions().forEach(session -> session.encode(head));
     state.partial.encode(head, /* padded= */ true);
-    state.stateImport.encode(head, /* always= */ state.reconfig() != null);
+    state.stateImport.encodeIfNeeded(head, /* moreFollows= */ state.reconfig() != null);
   }
 
   @Override

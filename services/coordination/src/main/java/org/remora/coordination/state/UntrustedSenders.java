@@ -109,7 +109,7 @@ record UntrustedSenders(ReplicatedState state) implements Senders {
     head.putInt(state.sessions().size());
     state.sessions().forEach(session -> session.encode(head).putInt(Trust.code(session.owner)));
     state.partial.encode(head, /* padded= */ false);
-    state.stateImport.encode(head, /* always= */ true);
+    state.stateImport.encode(head);
   }
 
   @Override

@@ -175,4 +175,24 @@ class ReplicatedStateTest {
     assertThat(one.nodes()).as("seed " + seed).isEqualTo((int) sums[0]);
     assertThat(one.root().children().bytes()).as("seed " + seed).isEqualTo(sums[1]);
   }
+
+  @Test
+  void aDroppedImportLeavesNoTraceDuringAReconfig() {
+    ReplicatedState one = new ReplicatedState();
+    apply(one, new Command.ImportPiece(7, 0, false, "source", Value.EMPTY));
+    apply(one, new Command.Open(Value.of("secret"), 1_000, 0));
+    apply(one, new Command.ImportPiece(7, 1, false, "source", Value.EMPTY));
+    ReplicatedState restored = new ReplicatedState();
+    restored.restore(one.snapshot());
+    for (ReplicatedState each : List.of(one, restored)) {
+      apply(each, new Command.BeginReconfig(1, 0, Value.EMPTY));
+      assertThat(each.reconfig()).isNotNull();
+    }
+    assertThat(restored.snapshot()).isEqualTo(one.snapshot());
+  }
+
+  private static void apply(ReplicatedState state, Command command) {
+    Fragment.split(1, 0, new Batch(7, 0, List.of(command)).encode(), COMMAND_BYTES)
+        .forEach(part -> state.apply(0, part));
+  }
 }
