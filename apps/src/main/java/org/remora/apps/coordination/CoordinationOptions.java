@@ -56,14 +56,16 @@ final class CoordinationOptions {
       names = "--session-millis-min",
       paramLabel = "N",
       description =
-          "The shortest session time-out, in milliseconds; by default 2 times --tick-millis.")
+          "The shortest session time-out, in milliseconds; by default 2 times --tick-millis,"
+              + " but at most the longest.")
   private @Nullable Integer sessionMillisMin;
 
   @Option(
       names = "--session-millis-max",
       paramLabel = "N",
       description =
-          "The longest session time-out, in milliseconds; by default 20 times --tick-millis.")
+          "The longest session time-out, in milliseconds; by default 20 times --tick-millis,"
+              + " but at least the shortest.")
   private @Nullable Integer sessionMillisMax;
 
   @Option(

@@ -95,8 +95,8 @@ public final class CoordinationSettings {
   /**
    * These settings with bounds for the time-outs that clients get.
    *
-   * @param min in milliseconds; 0 for 2 ticks
-   * @param max in milliseconds; 0 for 20 ticks
+   * @param min in milliseconds; 0 for 2 ticks, but at most {@code max}
+   * @param max in milliseconds; 0 for 20 ticks, but at least {@code min}
    * @throws IllegalArgumentException if one is negative, or they are in the wrong order
    */
   public CoordinationSettings withSessionMillis(int min, int max) {
@@ -353,10 +353,11 @@ public final class CoordinationSettings {
   }
 
   ServerSettings forServer() {
+    int max = sessionMillisMax > 0 ? sessionMillisMax : Math.max(20 * tickMillis, sessionMillisMin);
     return new ServerSettings(
         tickMillis,
-        sessionMillisMin > 0 ? sessionMillisMin : 2 * tickMillis,
-        sessionMillisMax > 0 ? sessionMillisMax : 20 * tickMillis,
+        sessionMillisMin > 0 ? sessionMillisMin : Math.min(2 * tickMillis, max),
+        max,
         connectionsPerAddress,
         superDigest,
         sweepMillis,

@@ -184,4 +184,13 @@ class SessionTrackerTest {
     states.add(referee.state);
     assertThat(end(1, 1) - TIMEOUT - number * 1_500L).isBetween(0L, 700L);
   }
+
+  @Test
+  void aDefaultBoundYieldsToTheGivenOne() {
+    CoordinationSettings defaults = CoordinationSettings.DEFAULT;
+    assertThat(TestSettings.of(defaults.withSessionMillis(0, 1_000)).timeoutMillis(30_000))
+        .isEqualTo(1_000);
+    assertThat(TestSettings.of(defaults.withSessionMillis(90_000, 0)).timeoutMillis(30_000))
+        .isEqualTo(90_000);
+  }
 }
