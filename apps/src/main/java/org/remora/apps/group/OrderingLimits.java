@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.remora.admin.AdminClient;
 import org.remora.admin.signed.Succession;
@@ -113,15 +114,16 @@ final class OrderingLimits {
    * A statement counts if a quorum makes it, so liars can neither block a change nor hide a need.
    */
   static void judge(List<Optional<String>> statuses, int number, int quorum) {
-    Map<String, Integer> needs = new TreeMap<>();
+    // Each replica names one of the channels that it keeps, so correct replicas may differ.
+    List<String> needs = new ArrayList<>();
     List<Integer> lacking = new ArrayList<>();
     int complete = 0;
     for (int replica = 1; replica <= statuses.size(); replica++) {
       Map<String, String> status = fields(statuses.get(replica - 1).orElse("{}"));
       Stream.of(status.getOrDefault("neededOrderers", "").split(" ", -1))
-          .filter(need -> need.startsWith(number + ":"))
+          .filter(need -> need.matches(number + ":[a-z0-9.-]{1,249}"))
           .findFirst()
-          .ifPresent(need -> needs.merge(need.substring(need.indexOf(':') + 1), 1, Integer::sum));
+          .ifPresent(need -> needs.add(need.substring(need.indexOf(':') + 1)));
       String hasAll = replica == number ? "" : status.getOrDefault("hasAllBlocks", "");
       if (hasAll.equals("true")) {
         complete++;
@@ -129,13 +131,12 @@ final class OrderingLimits {
         lacking.add(replica);
       }
     }
-    needs.values().removeIf(votes -> votes < quorum);
-    if (!needs.isEmpty()) {
+    if (needs.size() >= quorum) {
       throw new BadInputException(
           ("channel %s could not sign blocks or take updates without orderer %d, so nothing was"
                   + " changed. Update the channel first; or use 'machine move', which keeps the"
                   + " orderer's signing key")
-              .formatted(needs.keySet().iterator().next(), number));
+              .formatted(String.join(" or ", new TreeSet<>(needs)), number));
     } else if (complete < quorum && !lacking.isEmpty()) {
       throw new BadInputException(
           ("the orderers %s lack blocks that perhaps only orderer %d has, so nothing was changed."

@@ -128,4 +128,11 @@ class OrderingLimitsTest {
         .isInstanceOf(GeneralSecurityException.class)
         .hasMessageContaining("forged.crt");
   }
+
+  @Test
+  void replicasMayNeedAnOrdererForDifferentChannels() {
+    var statuses = List.of(status("4:a", true), status("4:b", true), status("", true));
+    assertThatThrownBy(() -> OrderingLimits.judge(statuses, 4, 2))
+        .hasMessageStartingWith("channel a or b could not sign");
+  }
 }
