@@ -415,6 +415,7 @@ public final class Chains implements AutoCloseable {
         settings.trust().leftBehind(remaining, replicas).stream()
             .map(removed -> new Stamp(removed, clock.millis(), false))
             .map(stamp -> log.append(Commands.frames(stamp, Lane.run(0), 0, false, leave)))
+            .map(sender::watch)
             .toArray(CompletableFuture<?>[]::new));
   }
 

@@ -10,8 +10,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,8 +41,8 @@ import org.slf4j.LoggerFactory;
  * items that have taken effect are always a prefix. After a refusal the sender waits for the
  * answers to all commands in flight, and sends the remaining items in a new run.
  *
- * <p>{@link #submit} and {@link #applied} may be called on any thread. All else runs on the clock's
- * worker.
+ * <p>{@link #submit}, {@link #watch} and {@link #applied} may be called on any thread. All else
+ * runs on the clock's worker.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // the tasks only wake the worker
 final class Sender {
@@ -70,6 +72,9 @@ final class Sender {
   private final Queue<Submission> arrivals = new ConcurrentLinkedQueue<>();
   private final AtomicLong arrivedBytes = new AtomicLong();
   private final AtomicBoolean isWoken = new AtomicBoolean();
+
+  /** The unanswered calls of {@link #watch}. */
+  private final Set<Submission> watched = ConcurrentHashMap.newKeySet();
 
   /** Arrivals wake the worker from this size on. It is 0 unless an answer will wake it anyway. */
   private volatile long wakeBytes;
@@ -131,6 +136,31 @@ final class Sender {
     } else if (arrivedBytes.addAndGet(bytes) >= wakeBytes || yields) {
       wake();
     }
+  }
+
+  /**
+   * Gives a command that was appended outside this orderer's runs the timeout and the failures of
+   * an item.
+   */
+  CompletableFuture<?> watch(CompletableFuture<Value> appended) {
+    CompletableFuture<Code> answer = new CompletableFuture<>();
+    Submission item = new Submission.Single(ByteString.EMPTY, answer);
+    watched.add(item);
+    answer.whenComplete((code, failure) -> watched.remove(item));
+    if (isClosed) {
+      item.failed(STOPPED);
+    }
+    clock.after(timeoutNanos, () -> item.failed(stalled()));
+    appended.whenCompleteAsync(
+        (result, failure) -> {
+          if (failure == null) {
+            item.applied();
+          } else {
+            item.failed("the log has failed: " + failure);
+          }
+        },
+        clock);
+    return answer;
   }
 
   /** This replica has applied a command, perhaps with an envelope that yields here. */
@@ -322,10 +352,14 @@ final class Sender {
     isStalled = !flight.isEmpty();
     failAll(
         isStalled || log == null
-            ? "the log has decided nothing for "
-                + seconds
-                + " s: it has no leader, or this orderer reaches too few of the others"
+            ? stalled()
             : "the disk has not caught up with the blocks for " + seconds + " s");
+  }
+
+  private String stalled() {
+    return "the log has decided nothing for "
+        + TimeUnit.NANOSECONDS.toSeconds(timeoutNanos)
+        + " s: it has no leader, or this orderer reaches too few of the others";
   }
 
   private void failAll(String cause) {
@@ -350,6 +384,7 @@ final class Sender {
     failAll(STOPPED);
     yielding.values().forEach(each -> each.submission().failed(STOPPED));
     yielding.clear();
+    watched.forEach(item -> item.failed(STOPPED));
     failArrivals();
   }
 }

@@ -417,4 +417,25 @@ class ChainsTest {
     chains.close();
     assertThatThrownBy(parts::next).hasMessageContaining("blocks are not on disk yet");
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"decided nothing", "has failed", "is stopping"})
+  void aLeaveForRemovedMachinesFailsLikeAnyRequest(String cause) {
+    clock = new TestClock();
+    timeoutNanos = TimeUnit.SECONDS.toNanos(1);
+    Chains first = startJoined(2, Samples.RAFT);
+    first.introduce(Set.of(1), List.of());
+    CompletableFuture<?> left = first.leave(NAME);
+    while (first.channel(NAME).isPresent()) {
+      clock.advance(TestLog.ROUND_NANOS);
+    }
+    switch (cause) {
+      case "decided nothing" -> log.isHeld = true;
+      case "has failed" -> log.failure = new IllegalStateException();
+      default -> first.close();
+    }
+    assertThatThrownBy(() -> result(left))
+        .hasCauseInstanceOf(ChainException.class)
+        .hasMessageContaining(cause);
+  }
 }
