@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.hyperledger.fabric.protos.common.Block;
 import org.remora.group.Group;
 import org.remora.log.Log;
@@ -26,8 +25,7 @@ public final class FirstBlocks {
     Chains.Settings settings = Chains.Settings.ofAny(group);
     ChannelConfig config = Directory.configOfFirst(block, settings, Chains.RULES);
     PeerRules.checkJoin(config);
-    int replicas = Chains.Settings.replicasOf(group).size();
-    List<Integer> members = IntStream.rangeClosed(1, replicas).boxed().toList();
+    List<Integer> members = Chains.Settings.replicasOf(group).stream().boxed().toList();
     new ChannelSigners(config, members, Map.of(), settings, Chains.RULES).requirePossible();
   }
 

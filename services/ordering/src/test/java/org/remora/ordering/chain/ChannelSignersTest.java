@@ -11,6 +11,7 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
@@ -20,6 +21,11 @@ import java.util.stream.IntStream;
 import org.hyperledger.fabric.protos.common.ConfigGroup;
 import org.hyperledger.fabric.protos.common.Status;
 import org.junit.jupiter.api.Test;
+import org.remora.group.Group;
+import org.remora.group.GroupBuilder;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.MachineList;
+import org.remora.group.config.Seat;
 import org.remora.memory.Value;
 import org.remora.ordering.Updates;
 import org.remora.ordering.chain.Outcome.Code;
@@ -27,6 +33,7 @@ import org.remora.ordering.config.Admission;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.Refusal;
 import org.remora.ordering.msp.SigningIdentity;
+import org.remora.socket.Endpoint;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
@@ -259,5 +266,19 @@ class ChannelSignersTest {
     replica.introduce(2, X, X);
     assertThat(replica.machine.crew(replica.config(), ALL, Set.of()).needed())
         .containsExactly(1, 3);
+  }
+
+  @Test
+  void theCheckOfAMoveNamesTheRemainingOrderers() {
+    GroupBuilder two = Group.builder().key(new byte[32]);
+    for (int i = 1; i <= 2; i++) {
+      two.member(Endpoint.tcp("127.0.0.1", 7200 + i), Endpoint.tcp("127.0.0.1", 7100 + i));
+    }
+    GroupFile file = GroupFile.of(two.build());
+    Seat removed =
+        new Seat(
+            1, 0, 0, true, Map.of("listen", "tcp:127.0.0.1:7201", "memory", "tcp:127.0.0.1:7101"));
+    Group rest = file.with(new MachineList(file.machineList().group(), 1, null, List.of(removed)));
+    assertThatThrownBy(() -> FirstBlocks.check(BFT, rest)).hasMessageContaining("perhaps of [2]");
   }
 }
