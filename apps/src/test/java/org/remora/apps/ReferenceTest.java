@@ -182,6 +182,9 @@ class ReferenceTest {
         "[METRICS.md](../METRICS.md) explains the ports, labels and alerts.");
     Map<String, String> crash = served("store --members 1");
     Map<String, String> byzantine = served("store --byzantine");
+    Map<String, String> rdma = new TreeMap<>(crash);
+    rdma.keySet().removeIf(name -> !name.startsWith("remora_rdma_"));
+    List.of(crash, byzantine).forEach(rows -> rows.keySet().removeAll(rdma.keySet()));
     Map<String, String> both = new TreeMap<>(crash);
     both.keySet().retainAll(byzantine.keySet());
 
@@ -189,6 +192,7 @@ class ReferenceTest {
     sections.put("Both logs", both);
     sections.put("The crash log", crash);
     sections.put("The Byzantine log", byzantine);
+    sections.put("Over RDMA", rdma);
     sections.put("A typed service", families(ofTypedService()));
     sections.put("The coordination service", served("coordination --members 3"));
     sections.put("The ordering service", served("ordering --members 1"));
@@ -202,6 +206,12 @@ class ReferenceTest {
           table("metric | type | meaning", List.copyOf(rows.values()));
         });
     check("metrics.md");
+  }
+
+  @Integration
+  @Test
+  void theMetricsOfRdmaAreListedWithoutACard() throws IOException, InterruptedException {
+    assertThat(families(ofTypedService())).containsKey("remora_rdma_errors_total");
   }
 
   private static String ofTypedService() throws IOException, InterruptedException {

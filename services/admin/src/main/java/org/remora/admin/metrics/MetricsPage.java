@@ -263,10 +263,12 @@ public final class MetricsPage {
           validities,
           validity -> validity.until().getEpochSecond());
     }
-    Map<String, Long> ofCard = new TreeMap<>(cardErrors.get());
-    if (!ofCard.isEmpty()) {
-      all.counters("rdma_errors_total", "Errors on the way to the memories", "kind", ofCard);
-    }
+    // Without a card it has no samples. The reference is generated from such pages.
+    all.counters(
+        "rdma_errors_total",
+        "Errors of the RDMA connections to the memories",
+        "kind",
+        new TreeMap<>(cardErrors.get()));
     if (log != null) {
       log.addTimes(all);
     }
