@@ -133,9 +133,12 @@ final class AdminCalls {
     }
   }
 
-  CompletableFuture<HttpResponse<InputStream>> stream(int replica, String path)
-      throws UnknownHostException {
-    return http.get(replica - 1).sendAsync(get(replica, path), BodyHandlers.ofInputStream());
+  CompletableFuture<HttpResponse<InputStream>> stream(int replica, String path) {
+    try {
+      return http.get(replica - 1).sendAsync(get(replica, path), BodyHandlers.ofInputStream());
+    } catch (UnknownHostException e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   /** As {@link AdminClient#send}. */

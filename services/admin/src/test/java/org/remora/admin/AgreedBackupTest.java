@@ -38,7 +38,8 @@ class AgreedBackupTest {
     ENDS_EARLY,
     NEVER_ENDS,
     STALLS,
-    REFUSES
+    REFUSES,
+    HAS_UNKNOWN_HOST
   }
 
   AgreedBackupTest() {
@@ -101,8 +102,13 @@ class AgreedBackupTest {
                   Route.of("GET", "/backup", backup))));
     }
     Path file = folder.resolve("backup");
-    new AdminClient(ports.stream().map(HttpPort::address).toList(), 1, patience, KEY, true)
-        .backup(file, bytes -> {});
+    List<InetSocketAddress> addresses = new ArrayList<>();
+    ports.forEach(port -> addresses.add(port.address()));
+    if (senders[0] == Sender.HAS_UNKNOWN_HOST) {
+      // With the brackets, the look-up fails without asking a name server.
+      addresses.set(0, InetSocketAddress.createUnresolved("[no_host]", 1));
+    }
+    new AdminClient(addresses, 1, patience, KEY, true).backup(file, bytes -> {});
     return file;
   }
 
