@@ -114,6 +114,11 @@ final class ByzantineMachineSteps extends MachineSteps {
   }
 
   @Override
+  int liars() {
+    return Succession.faults(group);
+  }
+
+  @Override
   Map<String, String> authorize(String path, int replica) {
     return Map.of(
         RestoreRoute.SIGNATURE,

@@ -56,6 +56,11 @@ final class CrashMachineSteps extends MachineSteps {
   }
 
   @Override
+  int liars() {
+    return 0;
+  }
+
+  @Override
   Map<String, String> authorize(String path, int replica) {
     return Map.of();
   }

@@ -46,6 +46,9 @@ abstract class MachineSteps {
 
   abstract boolean lead(int replica) throws AdminException, InterruptedException;
 
+  /** The most replicas that may lie. */
+  abstract int liars();
+
   /** The headers with which a replica accepts the order at a path of {@link ServiceRoutes}. */
   abstract Map<String, String> authorize(String path, int replica);
 

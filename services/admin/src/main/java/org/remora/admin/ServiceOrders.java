@@ -2,6 +2,7 @@ package org.remora.admin;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -91,6 +92,7 @@ final class ServiceOrders {
           "the order is not confirmed, and may still take effect; see 'status'. "
               + String.join("; ", failures));
     }
-    return answers.contains("changed");
+    // A correct replica must be among them, unless the operator has left out too many for that.
+    return Collections.frequency(answers, "changed") >= Math.min(steps.liars() + 1, needed);
   }
 }

@@ -1,5 +1,6 @@
 package org.remora.admin;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -9,7 +10,9 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -48,7 +51,9 @@ class TypedServicePortTest {
 
   @AfterEach
   void close() {
-    port.close();
+    if (port != null) {
+      port.close();
+    }
   }
 
   private String call(String method, String path, String... headers) {
@@ -107,6 +112,32 @@ class TypedServicePortTest {
       assertThat(call("POST", "/upgrade-service/two")).startsWith("400");
       assertThat(call("POST", "/upgrade-service/2")).startsWith("200 no change");
       assertThat(call("POST", "/reset-time/1000")).startsWith("409 its clock differs");
+    }
+  }
+
+  private static HttpPort answering(Access access, boolean changed) throws IOException {
+    return HttpPort.start(
+        "a replica",
+        List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
+        access,
+        List.of(
+            Route.of("POST", "/reset-time/*", any -> completedFuture(LogRoutes.changed(changed)))));
+  }
+
+  @Test
+  void oneLiarDoesNotDecideWhetherAnOrderHasChangedAnything() throws Exception {
+    try (var group =
+        TestGroup.of(3, SERVICE).byzantine().set("byzantine.administrator", 1).start()) {
+      Access key = Access.ofKey(new byte[32]);
+      for (boolean changed : List.of(false, true)) {
+        try (HttpPort liar = answering(key, !changed);
+            HttpPort correct = answering(key, changed)) {
+          var addresses = List.of(liar.address(), correct.address(), correct.address());
+          var admin = new AdminClient(addresses, 1, Duration.ofMinutes(1), key, true);
+          assertThat(new ServiceOrders(MachineSteps.of(group.any().group(), admin)).resetTime())
+              .isEqualTo(changed);
+        }
+      }
     }
   }
 
