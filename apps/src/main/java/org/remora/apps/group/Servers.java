@@ -110,7 +110,7 @@ public final class Servers {
 
     Origin origin(String server) {
       if (server.matches("replica-[0-9]{1,9}")) {
-        Group file = parent.group();
+        Group file = parent.newest();
         int number = Integer.parseInt(server.substring("replica-".length()));
         return Origin.replica(file.number("N in replica-N", number, file.replicas().size()));
       }
@@ -347,7 +347,7 @@ public final class Servers {
       Map<Origin, List<String>> named =
           ServerRights.parse(administrator.read(ServerRights.QUESTION));
       Map<String, List<String>> all = new LinkedHashMap<>();
-      for (int replica : keys.log().replicas().stream().toArray()) {
+      for (int replica : ByzantineGroup.of(parent.newest()).log().replicas().stream().toArray()) {
         all.put("replica-" + replica, named.getOrDefault(Origin.replica(replica), List.of()));
       }
       Map<Integer, String> names = new LinkedHashMap<>();

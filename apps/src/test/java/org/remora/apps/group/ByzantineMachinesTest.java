@@ -117,6 +117,17 @@ class ByzantineMachinesTest {
   }
 
   @Test
+  void aServersNumberIsCheckedAgainstTheNewestGroup() throws Exception {
+    startAll(first);
+    assertThat(client("machine add " + net + "5 --wait 0").out()).contains("as member 5");
+    // The files of an operator who has missed that. The refusal does not reach the service.
+    Files.move(directory.resolve("successions"), directory.resolve("missed"));
+    Files.writeString(
+        file(), Files.readString(file()).replace("service: sums", "service: coordination"));
+    refused("deny replica-6", 2, "allows only 1..5");
+  }
+
+  @Test
   void aNumberInTheMiddleIsRemovedAndGivenOutAgain() throws Exception {
     startAll(first);
     try (Client<Sum> client = first.client(SUM, 2)) {
