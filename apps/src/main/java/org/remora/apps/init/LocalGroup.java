@@ -13,9 +13,12 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -81,15 +84,16 @@ final class LocalGroup implements AutoCloseable {
     for (InetSocketAddress address : addresses) {
       checkLocal(address);
     }
-    List<OrderingModule.Config> configs = new ArrayList<>();
+    Map<Integer, OrderingModule.Config> configs = new HashMap<>();
     List<OrderingModule.Block> blocks = new ArrayList<>();
     if (isOrdering()) {
       OrderingModule module = OrderingLoader.load();
-      for (int number = 1; number <= file.replicas().size(); number++) {
+      for (int number : replicas()) {
         // Variables of the environment would give all orderers the same identity or port.
         Path own = directory.resolve(OrderingModule.configName(number));
-        configs.add(module.configure(file, number, own, Map.of()));
-        addresses.addAll(configs.get(number - 1).check());
+        OrderingModule.Config config = module.configure(file, number, own, Map.of());
+        configs.put(number, config);
+        addresses.addAll(config.check());
       }
       if (channelBlock().isPresent()) {
         blocks.add(module.readBlock(channelBlock().get()));
@@ -101,7 +105,7 @@ final class LocalGroup implements AutoCloseable {
     for (int memory : present(file.memories(), file.removedMemories())) {
       hosts.add(ServiceHost.start(file, memory, newest -> newest.startMemory(memory)));
     }
-    for (int number : present(file.replicas(), file.removed())) {
+    for (int number : replicas()) {
       // All replicas share this JVM, and a learner may join them.
       long heap = Runtime.getRuntime().maxMemory() / (file.replicas().size() + 1);
       MemberStarter starter = file.member(number).withMemory(false).heapBytes(heap);
@@ -111,8 +115,8 @@ final class LocalGroup implements AutoCloseable {
         // A spare cannot append its join.
         List<OrderingModule.Block> joins =
             file.members().replicas().contains(number) ? blocks : List.of();
-        hosts.add(
-            configs.get(number - 1).start(starter, false, List.of(), joins, block -> {}).host());
+        OrderingModule.Config config = Objects.requireNonNull(configs.get(number));
+        hosts.add(config.start(starter, false, List.of(), joins, block -> {}).host());
       } else {
         hosts.add(LocalLearners.service(err).start(starter, true));
       }
@@ -123,10 +127,10 @@ final class LocalGroup implements AutoCloseable {
   private Set<InetSocketAddress> addresses() {
     List<Endpoint> sockets = new ArrayList<>();
     if (!file.isOverRdma()) {
-      sockets.addAll(file.memories());
-      sockets.addAll(file.replicas());
+      sockets.addAll(without(file.memories(), file.removedMemories()));
+      sockets.addAll(without(file.replicas(), file.removed()));
     }
-    for (int number = 1; number <= file.replicas().size(); number++) {
+    for (int number : replicas()) {
       file.learners(number).ifPresent(sockets::add);
     }
     Set<InetSocketAddress> all = new LinkedHashSet<>();
@@ -135,9 +139,9 @@ final class LocalGroup implements AutoCloseable {
         all.add(new InetSocketAddress(at.host(), at.port()));
       }
     }
-    all.addAll(file.clients());
+    all.addAll(clients());
     all.addAll(learners.read(directory.resolve(NewGroup.FILE)));
-    for (int number = 1; number <= file.replicas().size(); number++) {
+    for (int number : replicas()) {
       file.admin(number).ifPresent(all::add);
     }
     return all;
@@ -189,10 +193,25 @@ final class LocalGroup implements AutoCloseable {
         file.tls("memory-" + number);
       }
     }
-    for (int number : present(file.replicas(), file.removed())) {
+    for (int number : replicas()) {
       file.tls("process-" + number);
       byzantine.ofReplica(number);
     }
+  }
+
+  /** The addresses for clients, without those of removed replicas. */
+  List<InetSocketAddress> clients() {
+    return without(file.clients(), file.removed());
+  }
+
+  private int[] replicas() {
+    return present(file.replicas(), file.removed());
+  }
+
+  private static <T> List<T> without(List<T> members, ProcessSet removed) {
+    return Arrays.stream(present(members, removed))
+        .mapToObj(number -> members.get(number - 1))
+        .toList();
   }
 
   /** The numbers of these members, without the removed ones. */

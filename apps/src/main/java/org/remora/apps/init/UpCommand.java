@@ -168,7 +168,7 @@ public final class UpCommand extends Subcommand {
 
   private String announcement(Group file, LocalGroup group) {
     boolean isStore = group.isStore();
-    List<String> clients = file.clients().stream().map(StoreClient::authority).toList();
+    List<String> clients = group.clients().stream().map(StoreClient::authority).toList();
     String request = InitCommand.firstRequest(file.toString(), isStore);
     if (json) {
       return JsonText.object(

@@ -40,6 +40,8 @@ import org.remora.apps.Main;
 import org.remora.apps.Ran;
 import org.remora.apps.group.LearnerFile;
 import org.remora.group.Group;
+import org.remora.group.config.MachineList;
+import org.remora.group.config.MachineListFiles;
 import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
@@ -73,6 +75,23 @@ class UpCommandTest {
     // Addresses for documentation. The command only compares them with those of this machine.
     remora("init --hosts 192.0.2.1,192.0.2.2,192.0.2.3");
     assertRefused(remora("up"), "192.0.2.1 is not this machine");
+  }
+
+  @Test
+  void thePortOfARemovedMemberMayBeInUse() throws IOException {
+    remora("init");
+    MachineList list = MachineList.of(group());
+    MachineListFiles.save(
+        list.with(list.seats(group()).get(0).removed()),
+        MachineListFiles.beside(group()).orElseThrow());
+    InetSocketAddress removed = group().clients(1).orElseThrow();
+    InetSocketAddress last = group().clients(3).orElseThrow();
+    try (ServerSocket reused = new ServerSocket(removed.getPort(), 1, removed.getAddress());
+        ServerSocket taken = new ServerSocket(last.getPort(), 1, last.getAddress())) {
+      assertThat(remora("up").err())
+          .contains("port " + taken.getLocalPort())
+          .doesNotContain("port " + reused.getLocalPort());
+    }
   }
 
   @Test
