@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,13 +86,14 @@ public final class IssueCommand extends Subcommand {
     if (!tls && (days != null || authority != null)) {
       throw new BadInputException("--days and --authority need TLS; a token does not expire");
     }
+    Duration lifetime = InitCommand.lifetime(days);
     Holder holder = Holder.of(client);
     try (NewFiles files = new NewFiles(directory)) {
       Authority issuer = tls ? CertificatesCommand.authority(directory, authority) : null;
       byte[] key = tls ? null : group.key().orElseThrow();
       removeRevoked(group, holder.files(tls));
       if (issuer != null) {
-        holder.writeCertificate(files, issuer, Instant.now(), InitCommand.lifetime(days));
+        holder.writeCertificate(files, issuer, Instant.now(), lifetime);
       } else if (key != null) {
         holder.writeToken(files, key);
       }

@@ -148,6 +148,17 @@ class RevocationTest {
   }
 
   @Test
+  void aBadLifetimeLeavesTheRevokedFiles() throws Exception {
+    succeeds("init --tls " + top);
+    Path old = top.resolve("clients/app.crt");
+    Revocations list = new Revocations();
+    list.add(new Revocations.Entry(TlsSecurity.keyHash(Revocation.read(old)), "app", "-"));
+    list.save(top.resolve("group.revoked"));
+    assertThat(Ran.remora("issue " + top + " app --role reader --days 0").err()).contains("--days");
+    assertThat(old).exists();
+  }
+
+  @Test
   void aNewAuthorityCertifiesNoOldKey() throws Exception {
     Path home = top.resolve("home");
     succeeds("init --tls " + home);
