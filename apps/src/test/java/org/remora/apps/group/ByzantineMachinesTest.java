@@ -27,6 +27,7 @@ import org.remora.group.Machines;
 import org.remora.group.OfflineBackup;
 import org.remora.group.Replicated;
 import org.remora.group.Service;
+import org.remora.group.decisions.ExitBarrier;
 import org.remora.log.LogStatus;
 import org.remora.memory.ProcessSet;
 import org.remora.tests.support.Integration;
@@ -166,6 +167,16 @@ class ByzantineMachinesTest {
       add(net + 6, 2);
       assertThat(client.submit(new Add(1)).get()).isEqualTo(6);
     }
+  }
+
+  @Test
+  void aRemovedReplicaIsNotAwaitedAtTheExit() throws Exception {
+    startAll(first);
+    add(net + 5, 5);
+    succeed("machine remove 5");
+    succeed("status --wait-ready");
+    assertThat(ExitBarrier.say(hosts.get(1).awaitReady(WAIT), 0).get())
+        .isEqualTo(ProcessSet.of(2, 3, 4));
   }
 
   @Test

@@ -2,7 +2,9 @@ package org.remora.group.decisions;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.remora.crash.log.Configuration;
 import org.remora.crash.log.Reconfigurable;
+import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.memory.Links;
 import org.remora.memory.LoopFuture;
@@ -59,18 +61,21 @@ public final class ExitBarrier {
         member
             .log()
             .feature(Reconfigurable.class)
-            .map(changing -> changing.members())
-            .orElseGet(() -> CompletableFuture.completedFuture(member.group().members()))
+            .map(changing -> changing.members().thenApply(Configuration::replicas))
+            .orElseGet(() -> CompletableFuture.completedFuture(present(member.group())))
             .whenComplete(
                 (now, thrown) -> {
                   if (thrown == null) {
-                    node.execute(
-                        () -> new ExitBarrier(node, now.replicas(), missing).start(nanosMax));
+                    node.execute(() -> new ExitBarrier(node, now, missing).start(nanosMax));
                   } else {
                     missing.completeExceptionally(thrown);
                   }
                 });
     return missing;
+  }
+
+  private static ProcessSet present(Group group) {
+    return group.members().replicas().without(group.removed());
   }
 
   private void start(long nanosMax) {
