@@ -157,7 +157,7 @@ public final class Dispatcher implements AutoCloseable {
   /** The session goes on with a command that it has got. Later ones could overtake it otherwise. */
   private void expire(Request request, long timeoutNanos) {
     boolean wasSent = !request.queue().remove(request) && request.isCommand;
-    List<String> troubles = session.replicas().troubles();
+    List<String> troubles = session.replicas().troubles(request.arrivedAt);
     String text =
         "no answer within %d ms, %s. %s"
             .formatted(

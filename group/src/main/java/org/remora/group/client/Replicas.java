@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -25,6 +26,11 @@ final class Replicas implements AutoCloseable {
 
   private static final int DENIAL_BYTES_MAX = 200;
 
+  /** A refusal counts for requests that begin within this time. A repeated call renews it. */
+  private static final long DENIAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private record Denial(String text, long at) {}
+
   /** How many replicas must say the same, so that one of them is correct. */
   final int needed;
 
@@ -35,7 +41,7 @@ final class Replicas implements AutoCloseable {
   int log;
 
   private volatile List<String> troubles = List.of();
-  private final Map<Integer, String> denials = new ConcurrentSkipListMap<>();
+  private final Map<Integer, Denial> denials = new ConcurrentSkipListMap<>();
   private volatile boolean isClosed;
 
   /** Gets the unchecked body of each {@link Calls#MOVED}, and a task that repeats its call. */
@@ -63,9 +69,16 @@ final class Replicas implements AutoCloseable {
     guest.clock().after(Reception.AWAIT_NANOS / 4, this::noteTroubles);
   }
 
-  /** Says for each replica that cannot be reached why that is so. */
-  List<String> troubles() {
-    return Stream.concat(denials.values().stream(), troubles.stream()).toList();
+  /**
+   * Says why replicas cannot be reached, or have refused a call since about this time. An answer
+   * does not clear a refusal, because a role may permit only some calls.
+   */
+  List<String> troubles(long since) {
+    Stream<String> recent =
+        denials.values().stream()
+            .filter(denial -> since - denial.at < DENIAL_NANOS)
+            .map(Denial::text);
+    return Stream.concat(recent, troubles.stream()).toList();
   }
 
   /** Calls a replica. {@code answer} gets the body later, or never. */
@@ -91,7 +104,8 @@ final class Replicas implements AutoCloseable {
     Value denial = Calls.body(Calls.DENIED, bytes);
     if (denial != null) {
       String why = denial.slice(0, Math.min(denial.length(), DENIAL_BYTES_MAX)).asText();
-      denials.put(replica, "replica " + replica + " refuses: " + why.replaceAll("\\p{C}", "?"));
+      String text = "replica " + replica + " refuses: " + why.replaceAll("\\p{C}", "?");
+      denials.put(replica, new Denial(text, loop.clock().now()));
     }
     Value body = Calls.body(Calls.ANSWER, bytes);
     Value note = Calls.body(Calls.MOVED, bytes);

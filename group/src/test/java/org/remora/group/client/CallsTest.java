@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -115,6 +116,33 @@ class CallsTest {
     guest.execute(() -> guest.ask(to, Calls.call(kind, 0, body), answer::complete));
     group.await("an answer", answer::isDone);
     return new ValueReader(Calls.body(Calls.ANSWER, answer.join()));
+  }
+
+  @Test
+  void aDeadlineDoesNotBlameAnOldRefusal() throws Exception {
+    try (var group = TestGroup.of(3, SERVICE).seed(Seeds.SEED).byzantine().start()) {
+      Group file = group.member(3).group();
+      Client<Sum> client = group.client(SERVICE).withTimeout(Duration.ofSeconds(2));
+      client.submit(new Add()).get();
+      group.kill(2);
+      group.kill(3);
+      var keys = PreSharedKeys.ofGroup(file.key().orElseThrow());
+      var settings = SocketProcess.of(3, GroupFile.of(file).group(), keys);
+      SocketProcess third = group.simulation().machine(3).run(settings::start);
+      AtomicBoolean refuses = new AtomicBoolean(true);
+      Value denial = Calls.answer(Calls.DENIED, Value.of("not now"));
+      third.serveGuests(
+          1 << 20,
+          call -> refuses.get() ? CompletableFuture.completedFuture(denial) : Reception.noAnswer());
+      for (int i = 0; i < 10; i++) {
+        assertThatThrownBy(client.submit(new Add())::get).hasMessageContaining("not now");
+      }
+      refuses.set(false);
+      group.simulation().runFor(Duration.ofSeconds(6));
+      assertThatThrownBy(client.submit(new Add())::get)
+          .hasMessageContaining("no answer within")
+          .hasMessageNotContaining("not now");
+    }
   }
 
   @Test
