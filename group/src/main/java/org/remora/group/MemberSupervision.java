@@ -56,6 +56,11 @@ final class MemberSupervision extends Supervision {
   }
 
   @Override
+  public boolean mayWaitForClose() {
+    return parts.mayWaitForClose();
+  }
+
+  @Override
   public SignedRights signedRights() {
     return new SignedRights(GroupFile.of(parts.group), parts.node.self(), parts.machine);
   }

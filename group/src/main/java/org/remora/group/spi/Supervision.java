@@ -62,6 +62,9 @@ public abstract class Supervision {
    */
   public abstract CompletableFuture<@Nullable Void> revoke(Revocations.Entry entry);
 
+  /** False on the threads that closing the member waits for. */
+  public abstract boolean mayWaitForClose();
+
   /** For a replica of the Byzantine log. */
   public abstract SignedRights signedRights();
 

@@ -20,6 +20,7 @@ import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.Service;
 import org.remora.group.config.Successions;
+import org.remora.group.spi.Supervision;
 import org.remora.log.internal.LogEnd;
 import org.remora.memory.Host;
 import org.remora.memory.platform.Platform;
@@ -239,14 +240,14 @@ public final class ServiceHost implements AutoCloseable {
 
   /**
    * Stops in good order, and returns when all is released. It never throws, and may be repeated. On
-   * the member's event loop and on the host's thread it returns at once.
+   * the host's thread it returns at once, and also wherever {@link Member#close} does.
    */
   @Override
   public void close() {
     closing.complete(true);
     Member member = run.member;
     if (!Thread.currentThread().equals(thread)
-        && (member == null || !member.node().isEventLoop())) {
+        && (member == null || Supervision.of(member).mayWaitForClose())) {
       platform.join(ended.handle((none, why) -> true));
     }
   }

@@ -20,6 +20,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,6 +31,7 @@ import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Command;
 import org.remora.group.Group;
+import org.remora.group.GroupBuilder;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.Replicated;
@@ -251,6 +253,23 @@ class ServiceHostTest {
       thread.join();
       assertReleased(0);
     }
+  }
+
+  @Test
+  void closesInTheCallbackOfAHeldRequest() throws Exception {
+    GroupBuilder group = Group.builder().key(new byte[16]).directory(directory);
+    for (int number = 1; number <= 3; number++) {
+      group.member(
+          Endpoint.tcp("127.0.0.1", Ports.reserve()), Endpoint.tcp("127.0.0.1", Ports.reserve()));
+      group.admin(number, new InetSocketAddress(admin.getAddress(), Ports.reserve()));
+    }
+    ServiceHost host = ServiceHost.start(group.build().member(1), SUM);
+    CompletableFuture<Long> held =
+        Replicated.of(host.member().orElseThrow(), SUM)
+            .submit(new Add(1))
+            .whenComplete((sum, why) -> host.close());
+    CompletableFuture.runAsync(host::abort).get(10, TimeUnit.SECONDS);
+    assertThatThrownBy(held::join).hasCauseInstanceOf(ClosedReplicaException.class);
   }
 
   /** Runs in a class loader that lacks the Byzantine module. */
