@@ -33,6 +33,7 @@ import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Ownership;
 import org.remora.group.config.Revocations;
 import org.remora.group.config.Starts;
+import org.remora.group.config.Successions;
 import org.remora.group.config.Trust;
 import org.remora.group.database.DatabaseMachine;
 import org.remora.group.member.FaultLogger;
@@ -72,6 +73,7 @@ public final class MemberStarter {
   private boolean callerRuns;
   private boolean forTests;
   private boolean restores;
+  private boolean hasStarted;
   private @Nullable Path backup;
   private @Nullable ReplicaListener listener;
   private long heartbeatNanos;
@@ -96,13 +98,17 @@ public final class MemberStarter {
     heartbeatNanos = group.heartbeats().periodNanos();
   }
 
-  /** A starter with the same options, for this member in a successor of its {@link #group}. */
+  /**
+   * A starter with the same options, for this member in a successor of its {@link #group}. It gets
+   * the backup of {@link #restoreFrom} only if this starter has not started a member.
+   */
   public MemberStarter in(Group successor) {
     MemberStarter next = successor.member(self);
     next.withMemory = withMemory;
     next.callerRuns = callerRuns;
     next.forTests = forTests;
     next.restores = restores;
+    next.backup = hasStarted ? null : backup;
     next.listener = listener;
     next.heartbeatNanos = heartbeatNanos;
     next.liar = liar;
@@ -333,6 +339,7 @@ public final class MemberStarter {
     HostedLifetime member =
         group.toleratesLies() ? new SuccessiveLifetime(next) : new HostedLifetime(next);
     member.start(provider, copy, shared);
+    hasStarted = true;
     return member;
   }
 
@@ -363,6 +370,7 @@ public final class MemberStarter {
         parts.log.feature(ReleaseExchange.class).ifPresent(each -> parts.node.execute(each::start));
       }
       started = true;
+      hasStarted = true;
       return parts;
     } finally {
       if (!started) {
@@ -381,7 +389,9 @@ public final class MemberStarter {
     }
     // A liar's command may overtake the backup in the log, and must then be applied to the backup.
     // A database cannot begin with the backup, so its restore fails then.
-    return typed.readBackup(backup, group.toleratesLies());
+    // Nor can a successor, which begins with the final state of the former log.
+    return typed.readBackup(
+        backup, group.toleratesLies() && Successions.predecessor(group).isEmpty());
   }
 
   private MemberParts startCrash(StateMachine machine, Resources held) throws IOException {

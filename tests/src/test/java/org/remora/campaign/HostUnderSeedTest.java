@@ -5,23 +5,35 @@ import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.remora.campaign.Feature.STOP;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.group.Member;
+import org.remora.group.MemberStarter;
+import org.remora.group.Replicated;
+import org.remora.group.TestGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.release.Release;
+import org.remora.sim.cluster.SimMachine;
 import org.remora.tests.support.Seeds;
 
 /** The entrance of a program, with its admin port and its successors, in the simulator. */
 class HostUnderSeedTest {
+  private static final Jobs.Submit JOB = new Jobs.Submit("job", Instant.EPOCH);
+
   private static CampaignRun begin(Layout layout) throws IOException {
     return new CampaignRun(
         Subjects.fixed(Seeds.SEED, Subjects.LEDGER, layout, Feature.BRISK), file -> file);
@@ -91,6 +103,69 @@ class HostUnderSeedTest {
       names = {"ONE", "BYZANTINE_SIX", "BYZANTINE_SEVEN", "BYZANTINE_FIVE_OF_SEVEN"})
   void aMemberOutlivesAReplacementAndEachRunIsTheSame(Layout layout) throws IOException {
     assertIterableEquals(play(layout), play(layout));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBackupFillsASuccessorOnlyIfItIsEmpty(boolean wasRestored, @TempDir Path folder)
+      throws Exception {
+    Path backup = folder.resolve("backup");
+    try (var old = TestGroup.of(1, Jobs.SERVICE).seed(Seeds.SEED).start()) {
+      old.member(1).submit(JOB).get();
+      old.member(1).backup(backup);
+    }
+    CampaignRun run = begin(Layout.BYZANTINE_FOUR);
+    try (Deployment group = run.group) {
+      List<Replicated<Jobs>> members =
+          restart(group, Optional.of(backup).filter(file -> wasRestored));
+      int jobs = 1;
+      if (wasRestored) {
+        assertThat(get(group, members.get(0).submit(JOB))).isEqualTo(++jobs);
+      }
+      replaceLast(run);
+      members = restart(group, Optional.of(backup));
+      for (Replicated<Jobs> member : members) {
+        assertThat(get(group, member.submit(JOB))).isEqualTo(++jobs);
+      }
+      Files.delete(backup);
+      replaceLast(run);
+      assertThat(get(group, members.get(0).submit(JOB))).isEqualTo(jobs + 1);
+    }
+  }
+
+  private static List<Replicated<Jobs>> restart(Deployment group, Optional<Path> backup) {
+    group.machines.forEach(machine -> machine.host.kill());
+    List<CompletableFuture<Replicated<Jobs>>> starts = new ArrayList<>();
+    for (Machine machine : group.machines) {
+      starts.add(
+          Deployment.spawn(
+              machine.host,
+              () -> {
+                MemberStarter starter = Deployment.groupAt(machine.host).member(machine.number);
+                Replicated<Jobs> member =
+                    backup.map(starter::restoreFrom).orElse(starter).start(Jobs.SERVICE);
+                member.awaitReady(Duration.ofMinutes(1));
+                return member;
+              }));
+    }
+    return starts.stream().map(start -> get(group, start)).toList();
+  }
+
+  private static void replaceLast(CampaignRun run) throws IOException {
+    Machine last = run.group.machines.get(3);
+    SimMachine former = last.host;
+    run.operator.replace(last, false);
+    for (int seconds = 0; run.operator.isBusy(); seconds++) {
+      assertThat(seconds).isLessThan(60);
+      run.group.cluster.runFor(Duration.ofSeconds(1));
+      run.operator.poll();
+    }
+    former.kill();
+  }
+
+  private static <T> T get(Deployment group, CompletableFuture<T> future) {
+    assertThat(group.cluster.runUntil(future::isDone, Duration.ofMinutes(2))).isTrue();
+    return future.join();
   }
 
   @Test

@@ -173,10 +173,15 @@ abstract class Role {
     private List<InetSocketAddress> addresses = List.of();
     private boolean hasRun;
 
+    /** The starter of the latest run. It passes no backup on once it has started a member. */
+    private MemberStarter latest;
+
     OfReplica(MemberStarter starter, HostedService service) {
       super("replica " + starter.number(), starter.group(), Objects.requireNonNull(service));
       this.starter = starter.byzantineMachines(SignedMachines::of);
       self = starter.number();
+      // A copy, so that the caller's starter keeps its backup for another host.
+      latest = starter.group().toleratesLies() ? starter.in(starter.group()) : starter;
     }
 
     @Override
@@ -251,8 +256,10 @@ abstract class Role {
       if (starter.hostsMemory() && GroupFile.of(group()).memoryMetrics(self).isPresent()) {
         say("ignores 'metrics' of the memory that it hosts: its admin port has those metrics");
       }
-      MemberStarter newest = succeeds() ? starter.in(group()).withMemory(false) : starter;
-      return newest.start(hosted.machine(group()));
+      if (succeeds()) {
+        latest = latest.in(group()).withMemory(false);
+      }
+      return latest.start(hosted.machine(group()));
     }
 
     @Override
