@@ -246,8 +246,10 @@ public class Member implements AutoCloseable {
    * The other members go on.
    *
    * <p>It may be called at any time, more than once, and from any thread. It does not throw, and an
-   * interrupt is kept but does not shorten it. It returns when all is released; on the event loop
-   * and in a {@link LeaderTask} it returns at once, and the member stops soon after.
+   * interrupt is kept but does not shorten it. It returns when all is released. It returns at once
+   * on the event loop, in a {@link LeaderTask}, in a crash log's listener of {@link
+   * Machines#watch}, and in the callback of a request that closing has failed. The member then
+   * stops soon after.
    */
   @Override
   public final void close() {

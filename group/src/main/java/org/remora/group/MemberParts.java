@@ -16,6 +16,7 @@ import org.remora.crash.log.ReplicaMetrics;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.GroupFile;
 import org.remora.group.member.LeaderThread;
+import org.remora.group.member.MachineChanges;
 import org.remora.group.member.Resources;
 import org.remora.group.member.RevocationExchange;
 import org.remora.group.service.ServiceBackup;
@@ -222,7 +223,11 @@ final class MemberParts implements Lifetime {
 
   /** False on the threads that closing waits for. */
   boolean mayWaitForClose() {
-    return !node.isEventLoop() && !LeaderThread.isCurrent(log) && !resources.isCloser();
+    return !node.isEventLoop()
+        && !LeaderThread.isCurrent(log)
+        && !resources.isCloser()
+        && !resources.isOffloaded()
+        && !(machines instanceof MachineChanges changes && changes.isInListener());
   }
 
   /** What a typed service waits for before it takes requests; empty for nothing. */

@@ -69,6 +69,40 @@ class MemberTest {
   }
 
   @Test
+  void closesInAListenerOfTheMachines() throws Exception {
+    Group group = group(3);
+    start(group.member(1));
+    start(group.member(3));
+    Member member = group.member(2).start(new Sum());
+    member
+        .machines()
+        .watch(
+            now -> {
+              if (now.removed().contains(3)) {
+                member.close();
+              }
+            });
+    member.awaitReady(LONG);
+    var unused = member.machines().remove(3);
+    member.ended().get(10, SECONDS);
+  }
+
+  @Test
+  void closesInTheFirstCallOfAListenerWhileAChangeWaitsForIt() throws Exception {
+    Member member = group(1).member(1).start(new Sum());
+    Machines machines = member.machines();
+    Runnable watch =
+        () ->
+            machines.watch(
+                now -> {
+                  // This task needs the listeners' lock, as that of a change does.
+                  member.parts().resources.offload(() -> machines.watch(same -> {}));
+                  member.abort();
+                });
+    CompletableFuture.runAsync(watch).thenCompose(none -> member.ended()).get(10, SECONDS);
+  }
+
+  @Test
   void aByzantineTrialRunsInOneProgramButNotFromAFile() throws Exception {
     GroupBuilder builder = Group.builder().directory(folder.resolve("data"));
     for (int i = 0; i < 3; i++) {

@@ -97,6 +97,11 @@ public final class MachineChanges implements Machines {
     keeper.watch(Objects.requireNonNull(listener));
   }
 
+  /** Whether the calling thread runs a listener. The task that saves a change waits for it. */
+  public boolean isInListener() {
+    return Thread.holdsLock(keeper);
+  }
+
   @Override
   public CompletableFuture<Integer> add(Location location) {
     return add(location, false);

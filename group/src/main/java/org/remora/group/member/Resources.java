@@ -34,6 +34,9 @@ public final class Resources {
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
   private volatile @Nullable Thread closer;
 
+  /** The thread of each running task. Under a seed, tasks share one. */
+  private final List<Thread> offloaded = new CopyOnWriteArrayList<>();
+
   /** No parts yet, for the member with this number, and this name in messages. */
   public Resources(int member, String name) {
     this.member = member;
@@ -54,17 +57,30 @@ public final class Resources {
    * that is the member's {@link #failure}.
    */
   public void offload(Runnable task) {
-    Worker worker = platform.start("remora-files-" + member, Worker.once(() -> runWatched(task)));
-    parts.addLast(() -> worker.awaitEnd(Long.MAX_VALUE));
+    CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+    Worker worker =
+        platform.start("remora-files-" + member, Worker.once(() -> runWatched(task, done)));
+    AutoCloseable part = () -> worker.awaitEnd(Long.MAX_VALUE);
+    parts.addLast(part);
+    var unused = done.thenRun(() -> parts.remove(part));
   }
 
-  private void runWatched(Runnable task) {
+  private void runWatched(Runnable task, CompletableFuture<@Nullable Void> done) {
+    offloaded.add(Thread.currentThread());
     try {
       task.run();
     } catch (RuntimeException | Error e) {
       watch(() -> Optional.of("a background task has failed: " + e));
       throw e;
+    } finally {
+      offloaded.remove(Thread.currentThread());
+      done.complete(null);
     }
+  }
+
+  /** Whether the calling thread runs a task of {@link #offload}. */
+  public boolean isOffloaded() {
+    return offloaded.contains(Thread.currentThread());
   }
 
   /** Adds a source of the reason why a part has stopped by itself. */
