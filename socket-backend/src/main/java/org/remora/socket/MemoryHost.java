@@ -20,6 +20,7 @@ import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.disk.IncarnationFile;
+import org.remora.memory.files.FinalWrites;
 import org.remora.memory.files.KeptNotes;
 import org.remora.memory.metrics.DiskMetrics;
 import org.remora.memory.platform.Platform;
@@ -230,14 +231,15 @@ public final class MemoryHost implements Host {
   }
 
   /**
-   * Ends the host: it answers nothing any more, and its contents are lost unless it is durable.
-   * Without effect the second time.
+   * Ends the host: it answers nothing any more, and its contents are lost unless it is durable. A
+   * durable host waits without a time limit until its journal is closed. Without effect the second
+   * time.
    */
   @Override
   public void close() {
     closing = true;
     selector.wakeup();
-    worker.awaitEnd(TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS_MAX));
+    worker.awaitEnd(durable ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS_MAX));
   }
 
   private long step() {
@@ -262,7 +264,7 @@ public final class MemoryHost implements Host {
     state.closeAll(CLOSE_MILLIS_MAX / 2);
     threads.shutdown();
     notes.close();
-    memory.close();
+    FinalWrites.run(memory::close);
     try {
       listener.close();
       selector.close();

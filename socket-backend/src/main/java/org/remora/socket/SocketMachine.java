@@ -102,7 +102,10 @@ public final class SocketMachine implements RunningMachine {
     return hosts.get(number - 1);
   }
 
-  /** Stops every process and every host, and waits a bounded time for the threads to end. */
+  /**
+   * Stops every process and every host. The wait for the threads is bounded, except for durable
+   * hosts.
+   */
   @Override
   public void close() {
     processes.forEach(SocketProcess::crash);

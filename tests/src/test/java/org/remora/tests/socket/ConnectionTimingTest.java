@@ -19,6 +19,7 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.files.FinalWrites;
 import org.remora.socket.Durability;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
@@ -123,6 +124,20 @@ class ConnectionTimingTest {
   private MemoryHost startDurable(Region region) throws IOException {
     var journal = new Durability(sim.memory(1).disk().path("/journal"), Durability.Policy.EACH);
     return sim.startMemory(1, host -> host.regions(List.of(region)).durable(journal));
+  }
+
+  @Test
+  void closingWaitsForASlowJournal() throws Exception {
+    MemoryHost host = startDurable(SLOTS);
+    List<Boolean> areFinal = new ArrayList<>();
+    sim.memory(1).hangDisk(LONG);
+    sim.memory(1)
+        .pause(LONG.dividedBy(2)); // A simulated thread never waits for the journal's lock.
+    sim.memory(1).onDisk((operation, path) -> areFinal.add(FinalWrites.areRunning()));
+    host.close();
+
+    assertThat(areFinal).contains(true);
+    assertThat(startDurable(SLOTS).incarnation()).isEqualTo(host.incarnation());
   }
 
   /** The socket accepts the further requests. That must not count as a sign of life. */
