@@ -381,15 +381,18 @@ final class RecordWriter {
   }
 
   /** Called when a snapshot of everything up to {@code number} is complete. */
-  synchronized void coveredUpTo(long number, FileStamp snapshot) {
-    covered = number;
-    needed.snapshot(number, snapshot);
-    deferral.snapshotEnded();
-    if (!dropped && number + 1 >= resumesAt) {
-      gap = false;
-      loss = "";
+  void coveredUpTo(long number, FileStamp snapshot) {
+    synchronized (this) {
+      covered = number;
+      needed.snapshot(number, snapshot);
+      deferral.snapshotEnded();
+      if (!dropped && number + 1 >= resumesAt) {
+        gap = false;
+        loss = "";
+      }
+      keep(gap ? number : Math.max(number, written));
     }
-    keep(gap ? number : Math.max(number, written));
+    // Outside the lock: the listener may run the event loop, which may wait for the StoreGuard.
     keptListener.run();
   }
 

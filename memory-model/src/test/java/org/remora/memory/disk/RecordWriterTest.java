@@ -2,13 +2,17 @@ package org.remora.memory.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.memory.Value;
 import org.remora.memory.files.DiskWatch;
+import org.remora.memory.files.FileStamp;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 
@@ -106,6 +110,18 @@ class RecordWriterTest {
     add(4, 4);
     assertKept(4);
     assertThat(writer.trouble()).isEmpty();
+  }
+
+  /** A listener may run the event loop, which takes the guard's lock before the writer's. */
+  @Test
+  void theListenerRunsWithoutTheLock(@TempDir Path folder) throws Exception {
+    List<Boolean> locked = new ArrayList<>();
+    writer.onKept(() -> locked.add(Thread.holdsLock(writer)));
+    add(1, 2);
+    writer.hurry();
+    assertKept(2);
+    writer.coveredUpTo(2, FileStamp.of(Files.createFile(folder.resolve("snapshot"))));
+    assertThat(locked).containsExactly(false, false);
   }
 
   @Test
