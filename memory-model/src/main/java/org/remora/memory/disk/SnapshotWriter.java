@@ -204,7 +204,7 @@ final class SnapshotWriter {
       why =
           why.isEmpty() ? "reserving room in " + directory + " failed: " + IoErrors.reason(e) : why;
     }
-    if (!isWritten) {
+    if (!isWritten || !why.isEmpty()) {
       delete(unfinished);
     }
     trouble = isCancelled ? trouble : why;

@@ -105,6 +105,19 @@ class FileArchiveTest {
     }
   }
 
+  @Test
+  void aSnapshotThatCannotBeRenamedLeavesNoDraft() throws Exception {
+    Path file = ArchiveFiles.file(folder, ArchiveFiles.Kind.SNAPSHOT, 1);
+    try (FileArchive archive = FileArchive.open(folder, false)) {
+      contents(archive);
+      append(archive, 1, 1);
+      Files.createDirectory(file);
+      archive.snapshot(1, parts("state"));
+      Await.await("the failure").until(() -> archive.trouble().contains("writing a snapshot"));
+      assertThat(ArchiveFiles.unfinished(file)).doesNotExist();
+    }
+  }
+
   /** They are no contents of the archive, and leave nothing behind. */
   @Test
   void stagedPartsComeBackOnce() throws Exception {
