@@ -58,6 +58,11 @@ final class HostRequests {
     return inFlight.isEmpty();
   }
 
+  /** Whether the host has yet to answer a request or a definition. */
+  boolean awaitsAnswer() {
+    return !inFlight.isEmpty() || !definitions.isEmpty();
+  }
+
   void define(VerbsOperation definition) {
     definitions.add(definition);
     out.clear().put(HostMessages.DEFINE).putInt(regionOf(definition));

@@ -108,6 +108,9 @@ final class VerbsConnection implements RemoteConnection {
   /** Marks the work requests on the queue pair for reads and writes since it was connected. */
   private int generation;
 
+  /** Whether an answer was awaited at the last {@link #keepAlive}, and no message came since. */
+  private boolean unanswered;
+
   private int sequence;
   private long messages;
 
@@ -304,7 +307,9 @@ final class VerbsConnection implements RemoteConnection {
       broke(work.removeAll(), CompletionQueue.RETRIES_EXCEEDED);
     }
     // A card notices that a host's machine is gone only while it has work for it.
-    if (isOpen() && storage.isEach() && way.mailbox().isIdle() && client.awaited() != null) {
+    boolean waitsForHost = unanswered || (storage.isEach() && client.awaited() != null);
+    unanswered = !open || requests.awaitsAnswer();
+    if (isOpen() && waitsForHost && way.mailbox().isIdle()) {
       send(out.clear().put(HostMessages.ASK).putInt(0).putInt(-1).flip());
     }
     // The same holds for a broken queue pair, over which no answer would ever arrive.
@@ -594,6 +599,7 @@ final class VerbsConnection implements RemoteConnection {
 
   /** Reads a message of the host; returns what follows from it. */
   private Runnable received(ByteBuffer in) throws IOException {
+    unanswered = false;
     byte kind = in.get();
     if (kind == HostMessages.OPENED) {
       int pairNumber = in.getInt();

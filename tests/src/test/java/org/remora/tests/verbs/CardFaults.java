@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -377,6 +378,59 @@ class CardFaults {
       await("the end of the connection").until(() -> node.cardErrors().get("disconnected") > 0);
     } finally {
       host.close();
+    }
+  }
+
+  /** The host's card has taken the request, so the process's card has no work left. */
+  @ParameterizedTest
+  @ValueSource(strings = {"queue pair", "permission", "definition"})
+  void aProcessThatWaitsForAnAnswerNoticesALostMachine(String request) throws Exception {
+    CompletableFuture<Boolean> hangs = new CompletableFuture<>();
+    CompletableFuture<Boolean> returns = new CompletableFuture<>();
+    PeerAuthentication hangsAtSecond =
+        new PeerAuthentication() {
+          @Override
+          public Value prove(Value transcript) {
+            return Value.EMPTY;
+          }
+
+          @Override
+          public boolean verify(int peer, Value transcript, Value proof) {
+            return peer == 1 || (hangs.complete(true) && returns.join());
+          }
+        };
+    try (MemoryHost host =
+            host(new InetSocketAddress(Pair.address(2), 0))
+                .authentication(hangsAtSecond)
+                .regions(List.of(OWNED))
+                .start();
+        VerbsNode node = node(1, host)) {
+      get(node.defineAt(1, OWNED));
+      try (VerbsNode second = node(2, host)) {
+        get(hangs);
+        assertThat(second.failure()).isEmpty();
+        long before = PlayedCard.deliveries();
+        switch (request) {
+          case "queue pair" -> {
+            PlayedCard.failNext(CompletionQueue.REMOTE_ACCESS, false);
+            node.execute(() -> node.memory(1).write(OWNED, 0, Value.EMPTY, outcome -> {}));
+          }
+          case "permission" ->
+              node.execute(
+                  () ->
+                      node.memory(1)
+                          .changePermission(OWNED, Permission.soleWriter(1, 2), outcome -> {}));
+          default -> assertThat(node.defineAt(1, SLOTS)).isNotDone();
+        }
+        await("the request at the host").until(() -> PlayedCard.deliveries() > before);
+        PlayedCard.plug(2, false);
+        await("the end of the connection")
+            .within(Duration.ofSeconds(20))
+            .until(() -> node.cardErrors().get("disconnected") > 0);
+      } finally {
+        PlayedCard.plug(2, true);
+        returns.complete(true);
+      }
     }
   }
 
