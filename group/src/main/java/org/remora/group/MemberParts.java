@@ -226,7 +226,6 @@ final class MemberParts implements Lifetime {
     return !node.isEventLoop()
         && !LeaderThread.isCurrent(log)
         && !resources.isCloser()
-        && !resources.isOffloaded()
         && !(machines instanceof MachineChanges changes && changes.isInListener());
   }
 

@@ -28,6 +28,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.release.Release;
 import org.remora.sim.cluster.SimMachine;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** The entrance of a program, with its admin port and its successors, in the simulator. */
@@ -105,6 +106,7 @@ class HostUnderSeedTest {
     assertIterableEquals(play(layout), play(layout));
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aBackupFillsASuccessorOnlyIfItIsEmpty(boolean wasRestored, @TempDir Path folder)

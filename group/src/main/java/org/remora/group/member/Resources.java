@@ -34,9 +34,6 @@ public final class Resources {
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
   private volatile @Nullable Thread closer;
 
-  /** The thread of each running task. Under a seed, tasks share one. */
-  private final List<Thread> offloaded = new CopyOnWriteArrayList<>();
-
   /** No parts yet, for the member with this number, and this name in messages. */
   public Resources(int member, String name) {
     this.member = member;
@@ -66,21 +63,15 @@ public final class Resources {
   }
 
   private void runWatched(Runnable task, CompletableFuture<@Nullable Void> done) {
-    offloaded.add(Thread.currentThread());
+
     try {
       task.run();
     } catch (RuntimeException | Error e) {
       watch(() -> Optional.of("a background task has failed: " + e));
       throw e;
     } finally {
-      offloaded.remove(Thread.currentThread());
       done.complete(null);
     }
-  }
-
-  /** Whether the calling thread runs a task of {@link #offload}. */
-  public boolean isOffloaded() {
-    return offloaded.contains(Thread.currentThread());
   }
 
   /** Adds a source of the reason why a part has stopped by itself. */
