@@ -124,8 +124,9 @@ class ReplacedKeysTest {
     edit(file, "lying-memories: 0", "lying-memories: 1");
     assertThat(Ran.remora("certificates " + file.getParent()).code()).isZero();
     GroupFile stolen = copy("stolen");
+    // With the operator's files, it would go on as the new memory if their renewal came first.
+    ServiceHost fourth = own(ServiceHost.start(copy("fourth"), 4, newest -> newest.startMemory(4)));
     startReplicas();
-    own(ServiceHost.start(Group.read(file), 4, newest -> newest.startMemory(4)));
     SSLContext toMemory = stolen.tls("process-3", "memory-1").orElseThrow();
     SSLContext toReplica = stolen.tls("process-3", "process-1").orElseThrow();
     assertThat(admits(stolen.memories().get(0), toMemory)).isTrue();
@@ -144,6 +145,8 @@ class ReplacedKeysTest {
     assertThat(client(0, move)).contains("Memory 4 is replaced", "memory-4.crt");
     Files.createFile(file.resolveSibling("keys/memory-4.2.pem.pending")); // as after a timeout
     assertThat(client(0, move)).contains("has changed nothing");
+    fourth.ended().get();
+    own(ServiceHost.start(Group.read(file), 4, newest -> newest.startMemory(4)));
     client(0, "status --wait-ready");
     GroupFile now = GroupFile.read(file);
     assertThat(now.revoked()).hasSize(3);
