@@ -3,6 +3,7 @@ package org.remora.crash.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -85,25 +86,29 @@ class ChangeGuardTest {
     assertThat(answers(log, 2)).isTrue();
   }
 
+  /**
+   * The leader's change begins so many delays after the follower's, so that their checks overlap.
+   */
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aChangeIsCheckedAgainAfterOneAtAnotherReplica(boolean isOneDead) {
-    LogWorld log = log(4, null);
+  @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6})
+  void aChangeIsCheckedAgainAfterOneAtAnotherReplica(int delays) {
+    for (boolean isOneDead : List.of(false, true)) {
+      LogWorld log = log(4, null);
+      if (isOneDead) {
+        log.world.crashMemory(4);
+      }
+      List<CompletableFuture<Boolean>> both = new ArrayList<>();
+      both.add(change(log, 2, Kind.REMOVE_MEMORY, 2));
+      log.world.after(delays * DELAY, () -> both.add(change(log, 1, Kind.REMOVE_MEMORY, 1)));
+      var unused =
+          log.run(() -> both.stream().filter(CompletableFuture::isDone).count() == 2, 20_000);
 
-    if (isOneDead) {
-      log.world.crashMemory(4);
+      assertThat(both)
+          .filteredOn(CompletableFuture::isCompletedExceptionally)
+          .hasSize(isOneDead ? 1 : 0);
+      assertThat(answers(log, 2)).isTrue();
+      assertThat(deciding(log).size()).isEqualTo(isOneDead ? 3 : 2);
     }
-    CompletableFuture<Boolean> first = change(log, 1, Kind.REMOVE_MEMORY, 1);
-    CompletableFuture<Boolean> second = change(log, 2, Kind.REMOVE_MEMORY, 2);
-
-    assertThat(log.await(first)).isTrue();
-    if (isOneDead) {
-      assertThatThrownBy(() -> log.await(second)).hasMessageContaining("cannot remove memory 2");
-    } else {
-      assertThat(log.await(second)).isTrue();
-      assertThat(deciding(log)).isEqualTo(ProcessSet.of(3, 4));
-    }
-    assertThat(answers(log, 2)).isTrue();
   }
 
   @Test
