@@ -26,6 +26,7 @@
  *   races=1     compare-and-swap is a read and, later, a write
  *   connects=0  queue pairs can be created, but not connected
  */
+#include <assert.h>
 #include <errno.h>
 #include <infiniband/verbs.h>
 #include <jni.h>
@@ -1198,7 +1199,13 @@ struct rdma_event_channel *rdma_create_event_channel(void) {
   return &channel->channel;
 }
 
+/* Verbs demand that all ids of the channel are destroyed first. */
 void rdma_destroy_event_channel(struct rdma_event_channel *channel) {
+  pthread_mutex_lock(&lock);
+  for (const struct id *id = ids; id != NULL; id = id->next) {
+    assert(id->id.channel != channel);
+  }
+  pthread_mutex_unlock(&lock);
   close(channel->fd);
   free(channel);
 }
@@ -1240,21 +1247,19 @@ static void part(struct id *id, const void *data, size_t bytes) {
   }
 }
 
-int rdma_destroy_id(struct rdma_cm_id *cm_id) {
-  struct id *id = (struct id *)cm_id;
-  pthread_mutex_lock(&lock);
+/* As in the kernel, the requests that a listener has not read are destroyed with it; with the lock. */
+static void destroy(struct id *id) {
   part(id, NULL, 0);
   if (between != NULL && id->state == LISTENING) {
     between->deafen(id);
   }
-  for (struct event **at = &((struct channel *)cm_id->channel)->events; *at != NULL;) {
+  for (struct event **at = &((struct channel *)id->id.channel)->events; *at != NULL;) {
     struct event *event = *at;
     eventfd_t count;
-    if (event->event.id == cm_id || event->event.listen_id == cm_id) {
-      if (event->event.listen_id == cm_id) {
-        part((struct id *)event->event.id, NULL, 0);
-      }
-      eventfd_read(cm_id->channel->fd, &count);
+    if (event->event.listen_id == &id->id) {
+      destroy((struct id *)event->event.id); /* removes this event, the first of that id */
+    } else if (event->event.id == &id->id) {
+      eventfd_read(id->id.channel->fd, &count);
       *at = event->next;
       free(event);
     } else {
@@ -1266,8 +1271,13 @@ int rdma_destroy_id(struct rdma_cm_id *cm_id) {
     at = &(*at)->next;
   }
   *at = id->next;
-  pthread_mutex_unlock(&lock);
   free(id);
+}
+
+int rdma_destroy_id(struct rdma_cm_id *id) {
+  pthread_mutex_lock(&lock);
+  destroy((struct id *)id);
+  pthread_mutex_unlock(&lock);
   return 0;
 }
 
