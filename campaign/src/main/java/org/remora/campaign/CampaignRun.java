@@ -76,7 +76,7 @@ final class CampaignRun {
   @Nullable Path lastWrite;
 
   /** The first violation, which ends the run. */
-  private Oracle.@Nullable Violation violation;
+  Oracle.@Nullable Violation violation;
 
   /** When the group was last whole. */
   private Duration wholeAt = Duration.ofNanos(-1);

@@ -56,7 +56,7 @@ final class LedgerApplication extends Application {
   private final Map<Long, Ledger.Noted> events = new HashMap<>();
 
   /** By caller, the position of its last event. It outlives a restart. */
-  private final Map<Caller, Long> heard = new HashMap<>();
+  final Map<Caller, Long> heard = new HashMap<>();
 
   private long lastId;
 
