@@ -1,16 +1,14 @@
-package org.remora.tests.members;
+package org.remora.campaign;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,7 +17,6 @@ import org.remora.admin.ServiceHost;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
-import org.remora.group.config.ByzantineGroup;
 import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 import org.remora.sim.cluster.SimCluster;
@@ -35,8 +32,8 @@ class SlowLearnersTest {
   private static final int REPLICAS = 4;
   private static final int LEARNERS = 3;
 
-  private final SimCluster cluster = new SimCluster(Seeds.SEED);
-  private final List<Member> replicas = new ArrayList<>();
+  private final CampaignRun run;
+  private final SimCluster cluster;
   private final List<ServiceHost> learners = new ArrayList<>();
   private final List<String> said = new ArrayList<>();
 
@@ -52,48 +49,19 @@ class SlowLearnersTest {
     }
   }
 
-  private Path install(SimMachine machine) throws IOException {
-    StringBuilder memories = new StringBuilder("memories:\n");
-    StringBuilder processes = new StringBuilder("replicas:\n");
-    for (int number = 1; number <= REPLICAS; number++) {
-      String host = cluster.machine(number).host();
-      memories.append("  - listen: tcp:" + host + ":7100\n");
-      processes.append("  - listen: tcp:" + host + ":7200\n");
-    }
-    ByzantineGroup.createKeys(machine.disk().path("/keys"), REPLICAS, LEARNERS, new Random(1));
-    Files.writeString(machine.disk().path("/group.key"), "5e".repeat(32));
-    return Files.writeString(
-        machine.disk().path("/group.yaml"),
-        """
-        directory: data
-        key-file: group.key
-        byzantine: {members: keys/members, keys: keys, run: first, lying-memories: 1}
-        """
-            + memories
-            + processes);
+  SlowLearnersTest() throws IOException {
+    Plan plan = Subjects.fixed(Seeds.SEED, Subjects.STORE, Layout.BYZANTINE_FOUR, Feature.BRISK);
+    run = new CampaignRun(plan, file -> file);
+    cluster = run.group.cluster;
   }
 
-  private void startReplicas() throws IOException {
-    for (int number = 1; number <= REPLICAS; number++) {
-      int self = number;
-      Path file = install(cluster.machine(self));
-      replicas.add(
-          cluster
-              .machine(self)
-              .run(() -> Group.read(file).member(self).start(new KeyValueStore())));
-    }
-  }
-
-  /** All learners share one machine. */
+  /** All learners share one machine. Key 1 is the administrator's. */
   private SimMachine startLearners() throws IOException {
-    SimMachine machine = cluster.machine(REPLICAS + 1);
-    Path file = install(machine);
-    for (int number = 1; number <= LEARNERS; number++) {
-      int client = number;
+    SimMachine machine = run.group.spare();
+    for (int key : List.of(2, 3, 4)) {
+      Group group = Deployment.groupAt(machine);
       learners.add(
-          machine.run(
-              () ->
-                  ServiceHost.start(Group.read(file).learner(client), "l" + client, new Store())));
+          machine.run(() -> ServiceHost.start(group.learner(key), "l" + key, new Store())));
     }
     return machine;
   }
@@ -102,8 +70,13 @@ class SlowLearnersTest {
     return learners.stream().allMatch(ServiceHost::isServing);
   }
 
-  private long applied() throws Exception {
-    return replicas.get(0).log().summary().get(1, TimeUnit.MINUTES).applied();
+  private <T> T get(CompletableFuture<T> answer) {
+    assertThat(cluster.runUntil(answer::isDone, Duration.ofMinutes(1))).isTrue();
+    return answer.join();
+  }
+
+  private long applied() {
+    return get(run.group.machines.get(0).member().orElseThrow().log().summary()).applied();
   }
 
   /**
@@ -111,10 +84,13 @@ class SlowLearnersTest {
    */
   @ParameterizedTest(name = "latency {0} ms, pauses of {1} ms, also at the replicas: {2}")
   @CsvSource({"500, 0, false", "1500, 0, false", "1, 1500, false", "1, 700, true"})
-  void theyOpenOnASlowMachine(int latency, int pause, boolean everywhere) throws Exception {
-    startReplicas();
+  void theyOpenOnASlowMachine(int latency, int pause, boolean everywhere) {
+    assertThat(run.play(() -> open(latency, pause, everywhere))).isEmpty();
+  }
+
+  private void open(int latency, int pause, boolean everywhere) throws IOException {
     Value put = StoreCommand.set("k", Value.of("v")).encode();
-    replicas.get(0).log().append(put).get(1, TimeUnit.MINUTES);
+    get(run.group.machines.get(0).member().orElseThrow().log().append(put));
     long before = applied();
     SimMachine slow = startLearners();
     slow.links(2_500_000, Duration.ofMillis(latency));
@@ -132,9 +108,8 @@ class SlowLearnersTest {
     assertThat(applied() - before).isLessThan(20L * LEARNERS);
     for (ServiceHost learner : learners) {
       Member member = learner.member().orElseThrow();
-      assertThat(member.log().readStale(Value.of("k")).get(1, TimeUnit.MINUTES).asText())
-          .endsWith("v");
-      LogStatus status = member.log().summary().get(1, TimeUnit.MINUTES);
+      assertThat(get(member.log().readStale(Value.of("k"))).asText()).endsWith("v");
+      LogStatus status = get(member.log().summary());
       assertThat(status.health().serves()).as("%s", status).isTrue();
     }
 
@@ -155,21 +130,20 @@ class SlowLearnersTest {
     assertThat(said.stream().filter(line -> line.startsWith("learner l2 ")))
         .hasSize(2) // after five seconds, and then once a minute
         .allMatch(line -> line.contains("has not opened") && line.contains("replica 4 does not"));
-    assertThatThrownBy(() -> learners.get(1).awaitReady(Duration.ZERO))
+    assertThatThrownBy(() -> learners.get(0).awaitReady(Duration.ZERO))
         .hasMessageContainingAll("learner l2 is not ready", "replica 4 does not answer");
 
-    startReplicas();
+    run.group.machines.forEach(Machine::start); // The learners must open without any command.
     assertThat(cluster.runUntil(this::allServe, Duration.ofMinutes(1))).isTrue();
     assertThat(said).filteredOn(line -> line.contains("has caught up")).hasSize(LEARNERS);
+    assertThat(run.play()).isEmpty();
   }
 
   @Test
   void theyAreNotCalledReplicas() throws Exception {
-    Path file = install(cluster.machine(REPLICAS + 1));
-    Member learner =
-        cluster
-            .machine(REPLICAS + 1)
-            .run(() -> Group.read(file).learner(3).start(new KeyValueStore()));
+    SimMachine host = run.group.spare();
+    Group group = Deployment.groupAt(host);
+    Member learner = host.run(() -> group.learner(3).start(new KeyValueStore()));
 
     assertThatThrownBy(() -> learner.awaitReady(Duration.ofSeconds(3)))
         .hasMessageStartingWith("learner 3 is not ready");
