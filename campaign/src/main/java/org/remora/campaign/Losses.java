@@ -206,17 +206,18 @@ final class Losses {
           victim,
           "move that file away",
           () -> group.byHand(victim.host, () -> Files.delete(victim.data().resolve(name))));
-    } else if (name.endsWith(".machines")) {
+    } else if (name.endsWith(".machines") || name.endsWith(".revoked")) {
+      String list = "/group" + name.substring(name.lastIndexOf('.'));
       faults.expectStop(
           victim,
           "by the copy of another machine",
           () ->
               group.byHand(
                   victim.host,
-                  () ->
-                      Deployment.copy(
-                          victim.host.disk().path("/group.machines"),
-                          victim.data().resolve(name))));
+                  () -> {
+                    Files.delete(victim.data().resolve(name));
+                    Deployment.copy(victim.host.disk().path(list), victim.data().resolve(name));
+                  }));
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -80,6 +81,29 @@ final class DamagedFilesTest {
               .contains("is an older copy", "replica/.memory");
         };
     assertThat(play(Seeds.SEED, byzantine, Feature.POWER_CUT, scene)).contains("memory.damaged-1");
+  }
+
+  /** Only a revocation and a change of machines make these files. */
+  @Search
+  @ParameterizedTest
+  @ValueSource(strings = {"replica.revoked", "replica/.machines"})
+  void aDamagedListIsRepairedOrItsMessageGivesTheRemedy(String file) throws Exception {
+    Plan plan = Subjects.fixed(Seeds.SEED, Subjects.STORE, Layout.THREE, Feature.BRISK);
+    CampaignRun run = new CampaignRun(plan, text -> text);
+    Deployment.Edit steps =
+        () -> {
+          new Steps(run).take(Feature.REPLACE, run.random);
+          run.recover();
+          run.tokens.revoke(run.random);
+          run.work(Duration.ofSeconds(1));
+          for (Damage damage : Damage.values()) {
+            run.losses.damage(
+                Feature.KILL,
+                run.random,
+                (victim, older) -> run.losses.inflict(victim, file, damage, older, run.random));
+          }
+        };
+    assertThat(run.play(steps)).isEmpty();
   }
 
   @Search

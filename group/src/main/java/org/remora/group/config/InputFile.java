@@ -27,6 +27,11 @@ public final class InputFile {
    *     {@code bytesMax} bytes, or is no text
    */
   public static String read(Path file, int bytesMax) {
+    return read(file, bytesMax, "");
+  }
+
+  /** The same; {@code remedy} ends the message if the file is no text. */
+  static String read(Path file, int bytesMax, String remedy) {
     byte[] bytes;
     try (InputStream in = Files.newInputStream(file)) {
       bytes = in.readNBytes(bytesMax + 1);
@@ -45,10 +50,12 @@ public final class InputFile {
       text = charset(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     } catch (CharacterCodingException e) {
       throw new GroupException(
-          file + ": the file is not UTF-8, and its encoding is uncertain: save it as UTF-8");
+          file
+              + ": the file is not UTF-8, and its encoding is uncertain: save it as UTF-8"
+              + remedy);
     }
     if (text.indexOf('\0') >= 0) {
-      throw new GroupException(file + ": the file is not text");
+      throw new GroupException(file + ": the file is not text" + remedy);
     }
     return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }

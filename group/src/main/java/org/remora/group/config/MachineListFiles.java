@@ -57,8 +57,8 @@ public final class MachineListFiles {
     if (group.toleratesLies() || file.isEmpty() || !Files.exists(file.get())) {
       return group;
     }
-    String text = InputFile.read(file.get(), BYTES_MAX);
     String cure = ". Replace it by the copy of another machine";
+    String text = InputFile.read(file.get(), BYTES_MAX, cure);
     try {
       MachineList machineList = MachineList.parse(text);
       cure = "";

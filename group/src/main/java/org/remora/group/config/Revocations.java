@@ -134,13 +134,13 @@ public final class Revocations implements Predicate<String> {
    * @throws GroupException if it cannot be read. To go on would admit revoked credentials
    */
   public void load(Path file) {
+    String remedy = ". Replace it by the copy of another machine";
     try {
       if (Files.exists(file)) {
-        parse(InputFile.read(file, BYTES_MAX)).forEach(this::add);
+        parse(InputFile.read(file, BYTES_MAX, remedy)).forEach(this::add);
       }
     } catch (IllegalArgumentException e) {
-      throw new GroupException(
-          file + ": " + e.getMessage() + ". Replace it by the copy of another machine");
+      throw new GroupException(file + ": " + e.getMessage() + remedy);
     }
   }
 
