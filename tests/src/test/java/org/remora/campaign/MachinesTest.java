@@ -167,11 +167,18 @@ class MachinesTest extends FixedRun {
     assertThat(second.addresses()).isEqualTo(first.addresses()).containsOnlyKeys("listen");
   }
 
-  @Test
-  void writesDoNotWaitForAMachineThatHasLeft() throws Exception {
-    begin(Seeds.SEED, Layout.THREE);
-    retire(3);
-    get(at(1).replace(3, next()));
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void writesDoNotWaitForAMachineThatHasLeft(long seed) throws Exception {
+    begin(seed, Layout.THREE);
+    // Under load, its last report then arrives after the change.
+    retire(3).host.links(1_000_000_000, Duration.ofMillis(2));
+    Caller caller = run.callerAmong(List.of(machine(1)));
+    var change = at(1).replace(3, next());
+    for (int sent = 0; sent < 1_000 && !change.isDone(); sent++) {
+      cluster.runUntil(caller.command()::isDone, LIMIT);
+    }
+    get(change);
     write(50);
     assertThat(Collections.max(run.latencies)).isLessThan(Duration.ofMillis(10));
     install(3, 1);

@@ -31,6 +31,9 @@ public final class FollowerProgress {
   /** Whether the ring is no longer kept for a replica. */
   private boolean[] dropped;
 
+  /** The entry that last changed the machines; 0 for none. */
+  private long changedAt;
+
   private long lowest;
   private long toldLast;
   private boolean waitsForDisk;
@@ -85,7 +88,8 @@ public final class FollowerProgress {
   void received(int from, LogMessage.Report report) {
     stored[from] = Math.min(report.applied(), Long.MAX_VALUE / 2);
     reported[from] = Math.max(reported[from], stored[from]);
-    if (reported[from] >= core.decided() - core.settings().ring()) {
+    // A report from before a change may be the last one of a machine that has left.
+    if (reported[from] >= Math.max(changedAt, core.decided() - core.settings().ring())) {
       dropped[from] = false;
     }
     judge();
@@ -154,9 +158,10 @@ public final class FollowerProgress {
     reported = Arrays.copyOf(reported, core.process().processes() + 1);
     stored = new long[reported.length]; // An empty machine may have taken an old number.
     dropped = Arrays.copyOf(dropped, core.process().processes() + 1);
-    // Appends must not wait for a machine that is new, or has just stopped. The others report at
-    // the beginning of the next term, and the ring is then kept for them again.
+    // Appends must not wait for a machine that is new, or has just stopped. The ring is kept
+    // for the others again once they report this entry.
     Arrays.fill(dropped, true);
+    changedAt = core.decided();
     judge();
   }
 }
