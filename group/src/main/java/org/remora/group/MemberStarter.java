@@ -44,6 +44,7 @@ import org.remora.group.member.RevocationExchange;
 import org.remora.group.member.Wrappers;
 import org.remora.group.service.ServiceBackup;
 import org.remora.group.service.ServiceCore;
+import org.remora.group.service.ServiceDriver;
 import org.remora.group.spi.HostProvider;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
@@ -73,8 +74,11 @@ public final class MemberStarter {
   private boolean callerRuns;
   private boolean forTests;
   private boolean restores;
-  private boolean hasStarted;
   private @Nullable Path backup;
+
+  /** The latest member that was started with a backup. */
+  private @Nullable Lifetime restorer;
+
   private @Nullable ReplicaListener listener;
   private long heartbeatNanos;
   private long heapBytes = Runtime.getRuntime().maxMemory();
@@ -100,7 +104,7 @@ public final class MemberStarter {
 
   /**
    * A starter with the same options, for this member in a successor of its {@link #group}. It gets
-   * the backup of {@link #restoreFrom} only if this starter has not started a member.
+   * the backup of {@link #restoreFrom} unless this starter's member has restored it.
    */
   public MemberStarter in(Group successor) {
     MemberStarter next = successor.member(self);
@@ -108,7 +112,8 @@ public final class MemberStarter {
     next.callerRuns = callerRuns;
     next.forTests = forTests;
     next.restores = restores;
-    next.backup = hasStarted ? null : backup;
+    ServiceDriver driver = restorer == null ? null : restorer.parts().keeper;
+    next.backup = driver == null || driver.needsBackup() ? backup : null;
     next.listener = listener;
     next.heartbeatNanos = heartbeatNanos;
     next.liar = liar;
@@ -339,7 +344,7 @@ public final class MemberStarter {
     HostedLifetime member =
         group.toleratesLies() ? new SuccessiveLifetime(next) : new HostedLifetime(next);
     member.start(provider, copy, shared);
-    hasStarted = true;
+    restorer = backup == null ? null : member;
     return member;
   }
 
@@ -370,7 +375,7 @@ public final class MemberStarter {
         parts.log.feature(ReleaseExchange.class).ifPresent(each -> parts.node.execute(each::start));
       }
       started = true;
-      hasStarted = true;
+      restorer = backup == null ? null : parts;
       return parts;
     } finally {
       if (!started) {

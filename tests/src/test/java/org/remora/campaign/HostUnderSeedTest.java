@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.admin.signed.Succession;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.Replicated;
@@ -111,11 +112,7 @@ class HostUnderSeedTest {
   @ValueSource(booleans = {false, true})
   void aBackupFillsASuccessorOnlyIfItIsEmpty(boolean wasRestored, @TempDir Path folder)
       throws Exception {
-    Path backup = folder.resolve("backup");
-    try (var old = TestGroup.of(1, Jobs.SERVICE).seed(Seeds.SEED).start()) {
-      old.member(1).submit(JOB).get();
-      old.member(1).backup(backup);
-    }
+    Path backup = backupOfOneJob(folder);
     CampaignRun run = begin(Layout.BYZANTINE_FOUR);
     try (Deployment group = run.group) {
       List<Replicated<Jobs>> members =
@@ -133,6 +130,51 @@ class HostUnderSeedTest {
       replaceLast(run);
       assertThat(get(group, members.get(0).submit(JOB))).isEqualTo(jobs + 1);
     }
+  }
+
+  @Search
+  @Test
+  void anUnfinishedRestoreContinuesInASuccessor(@TempDir Path folder) throws Exception {
+    Path backup = backupOfOneJob(folder);
+    CampaignRun run = begin(Layout.BYZANTINE_FOUR);
+    try (Deployment group = run.group) {
+      restart(group, Optional.empty());
+      replaceLast(run);
+      restart(group, Optional.empty());
+      Replicated<Jobs> first = offer(group, 1, backup); // The restore needs a second vote.
+      // 'machine replace' would wait until member 1 serves, because this group cannot spare it.
+      var place = group.locationOf(group.spare());
+      get(
+          group,
+          group.operate(
+              (client, admin) ->
+                  Succession.end(
+                      client.group(),
+                      Succession.replacement(client.group(), "4", place).orElseThrow(),
+                      Duration.ofMinutes(1))));
+      group.cluster.runFor(Duration.ofSeconds(2));
+      offer(group, 2, backup);
+      assertThat(get(group, first.submit(JOB))).isEqualTo(2);
+    }
+  }
+
+  private static Replicated<Jobs> offer(Deployment group, int number, Path backup) {
+    SimMachine host = group.machines.get(number - 1).host;
+    host.kill();
+    return get(
+        group,
+        Deployment.spawn(
+            host,
+            () -> Deployment.groupAt(host).member(number).restoreFrom(backup).start(Jobs.SERVICE)));
+  }
+
+  private static Path backupOfOneJob(Path folder) throws Exception {
+    Path backup = folder.resolve("backup");
+    try (var old = TestGroup.of(1, Jobs.SERVICE).seed(Seeds.SEED).start()) {
+      old.member(1).submit(JOB).get();
+      old.member(1).backup(backup);
+    }
+    return backup;
   }
 
   private static List<Replicated<Jobs>> restart(Deployment group, Optional<Path> backup) {

@@ -69,6 +69,8 @@ public final class ServiceDriver implements AutoCloseable {
   /** That of the backup with which this member was started. */
   private volatile CompletableFuture<?> firstRestore = CompletableFuture.completedFuture(true);
 
+  private volatile boolean beganWithBackup;
+
   private enum Phase {
     /** The replica may lag, so it must not vote. */
     BEHIND,
@@ -135,6 +137,7 @@ public final class ServiceDriver implements AutoCloseable {
   public void start(@Nullable ServiceBackup backup) throws IOException {
     core.program.lostField().ifPresent(LOG::warn);
     if (backup != null) {
+      beganWithBackup = backup.hash().equals(core.backup);
       firstRestore = voter().offer(backup).whenComplete((none, thrown) -> failUnless(thrown));
     }
     node.onEnd(why -> close());
@@ -147,6 +150,14 @@ public final class ServiceDriver implements AutoCloseable {
           }
           tick();
         });
+  }
+
+  /**
+   * Whether a successor of this log needs the backup of {@link #start}. It does not if the state
+   * began with that backup, because it inherits the state.
+   */
+  public boolean needsBackup() {
+    return !beganWithBackup && (!firstRestore.isDone() || firstRestore.isCompletedExceptionally());
   }
 
   private void failUnless(@Nullable Throwable notRestored) {

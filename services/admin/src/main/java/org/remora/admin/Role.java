@@ -173,7 +173,7 @@ abstract class Role {
     private List<InetSocketAddress> addresses = List.of();
     private boolean hasRun;
 
-    /** The starter of the latest run. It passes no backup on once it has started a member. */
+    /** The starter of the latest run. It passes no backup on once its member has restored it. */
     private MemberStarter latest;
 
     OfReplica(MemberStarter starter, HostedService service) {
