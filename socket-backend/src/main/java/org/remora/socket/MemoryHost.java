@@ -142,6 +142,10 @@ public final class MemoryHost implements Host {
     notes = KeptNotes.watch(settings.incarnationFile, settings.firstStartFile);
     threads = Threads.pool("remora-memory-" + number + "-connection");
     worker = platform.start("remora-memory-" + number, this::step);
+    // A simulated host that is killed is never closed, so it would stay registered.
+    if (durable && !platform.isSimulated()) {
+      FinalWrites.add(this);
+    }
   }
 
   /** The memory, with the contents of its journal if it has one. */
@@ -240,6 +244,7 @@ public final class MemoryHost implements Host {
     closing = true;
     selector.wakeup();
     worker.awaitEnd(durable ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS_MAX));
+    FinalWrites.remove(this);
   }
 
   private long step() {

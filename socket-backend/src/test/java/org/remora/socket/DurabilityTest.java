@@ -29,10 +29,12 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
+import org.remora.memory.files.FinalWrites;
 import org.remora.socket.host.HostMemory;
 import org.remora.socket.journal.Journal;
 import org.remora.socket.journal.JournalFile;
 import org.remora.socket.wire.Wire;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Seeds;
 
@@ -375,5 +377,18 @@ final class DurabilityTest {
         .isInstanceOf(IOException.class)
         .hasMessageContaining("not a journal");
     assertThat(Files.readString(text)).hasSize(200);
+  }
+
+  @Test
+  void aStopThatHangsElsewhereClosesTheJournal() throws Exception {
+    Path file = directory.resolve("journal");
+    try (MemoryHost host = host(file, Durability.Policy.NONE)) {
+      host.define(SLOTS);
+      assertThat(FinalWrites.closeHosts()).isTrue();
+      Await.await("closed hosts").until(() -> !FinalWrites.closeHosts());
+      try (MemoryHost next = host(file, Durability.Policy.NONE)) {
+        assertThat(next.incarnation()).isEqualTo(host.incarnation());
+      }
+    }
   }
 }
