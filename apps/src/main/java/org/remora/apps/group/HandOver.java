@@ -18,6 +18,7 @@ import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.Successions;
 import org.remora.log.Origin;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
 /**
@@ -40,8 +41,8 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
     ByzantineGroup from = ClientKeys.administered(file);
     Group successor = Group.readAsWritten(next, null);
     ByzantineGroup to = successor.toleratesLies() ? ByzantineGroup.of(successor) : null;
-    if (successor.replicas().size() != file.replicas().size()) {
-      OrderingLimits.refuseSuccessor(file); // The channels' block policies count these orderers.
+    if (!replicasOf(successor).equals(replicasOf(file))) {
+      OrderingLimits.refuseSuccessor(file); // The channels know their orderers by number.
     }
     if (to == null || !to.succeeds(from)) {
       throw new BadInputException(
@@ -60,6 +61,10 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
     }
     return new HandOver(
         from, to, String.valueOf(next.getFileName()), new OutputFile("state", to.stateFile()));
+  }
+
+  private static ProcessSet replicasOf(Group group) {
+    return ProcessSet.all(group.replicas().size()).without(group.removed());
   }
 
   /**

@@ -19,6 +19,7 @@ import org.remora.admin.signed.Succession;
 import org.remora.apps.Ran;
 import org.remora.group.Group;
 import org.remora.group.config.Seat;
+import org.remora.group.config.Successions;
 import org.remora.socket.TlsSecurity;
 import org.remora.tests.support.Integration;
 
@@ -134,5 +135,22 @@ class OrderingLimitsTest {
     var statuses = List.of(status("4:a", true), status("4:b", true), status("", true));
     assertThatThrownBy(() -> OrderingLimits.judge(statuses, 4, 2))
         .hasMessageStartingWith("channel a or b could not sign");
+  }
+
+  @Integration
+  @Test
+  void aHandOverKeepsTheNumbersOfThePresentOrderers() {
+    Ran.remora("init --service ordering --byzantine --members 5", directory + "/five");
+    Ran.remora("init --byzantine --members 4", directory + "/four");
+    Path five = directory.resolve("five/group.yaml");
+    Path four = directory.resolve("four/group.yaml");
+    Group all = Group.read(five);
+    Group withoutLast = Successions.after(all, Succession.removal(all, "5"));
+    Group withGap = Successions.after(all, Succession.removal(all, "2"));
+    assertThatThrownBy(() -> HandOver.of(withoutLast, four))
+        .as("the next check")
+        .hasMessageContaining("is not configured as the successor");
+    assertThatThrownBy(() -> HandOver.of(withoutLast, five)).hasMessageContaining("one at a time");
+    assertThatThrownBy(() -> HandOver.of(withGap, four)).hasMessageContaining("one at a time");
   }
 }
