@@ -70,7 +70,8 @@ public sealed interface Fault {
   /**
    * A process crashes in the middle of a step, right after it has submitted a number of operations
    * and messages. Messages to itself count. So it may write to some memories only, or send only the
-   * first copies of a broadcast.
+   * first copies of a broadcast. If the process restarts before that, the new run continues the
+   * count.
    *
    * @param process the process
    * @param submissions how many operations and messages it submits; 0 if it never does anything

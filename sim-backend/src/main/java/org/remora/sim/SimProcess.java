@@ -60,6 +60,9 @@ public final class SimProcess implements ProcessContext {
     this.self = self;
     this.earlier = earlier;
     run = earlier == null ? 1 : earlier.run + 1;
+    if (earlier != null && earlier.submissionsLeft > 0) {
+      submissionsLeft = earlier.submissionsLeft;
+    }
     coin = new SimCoin(random);
     signer = new IdealSigner(self, world.settings().seed, costs, world.signatures());
   }

@@ -76,6 +76,23 @@ class FaultTest {
   }
 
   @Test
+  void aRestartedProcessContinuesTheCountUntilItsCrash() {
+    for (int submissions = 0; submissions <= 6; submissions++) {
+      SimWorld world =
+          build(
+              SimWorld.of(1, 3),
+              new Fault.ProcessCrashAfter(1, submissions),
+              new Fault.ProcessRestart(1, 5_000, 0));
+      world.onRestart(next -> writeEverywhere(world));
+      writeEverywhere(world);
+      runOut(world);
+      boolean isInSecondRun = submissions > 3;
+      assertThat(world.process(1).crashed()).isEqualTo(isInSecondRun);
+      assertThat(world.costs().memoryWrites()).isEqualTo(submissions + (isInSecondRun ? 0 : 3));
+    }
+  }
+
+  @Test
   void aProcessCrashesInTheMiddleOfABroadcast() {
     SimWorld world = build(SimWorld.of(3, 0), new Fault.ProcessCrashAfter(1, 2));
     logged(world, 2);
