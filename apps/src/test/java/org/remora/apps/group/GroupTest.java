@@ -76,9 +76,7 @@ class GroupTest {
       Ran refused = client(group, action);
       assertThat(refused.code()).as(action).isEqualTo(1);
       assertThat(refused.err())
-          .contains(
-              "replica 1 refuses: the token of the group is missing or wrong; client and replica"
-                  + " must")
+          .contains("replica 1 refuses: the token is missing or wrong; client and replica must")
           .hasLineCount(1);
     }
   }

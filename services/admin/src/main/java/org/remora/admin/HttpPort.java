@@ -475,13 +475,13 @@ public final class HttpPort implements AutoCloseable {
           "{} has refused {} requests that lacked {}; the latest request came from {}",
           name,
           refused,
-          tls == null ? "the group's token" : access.isForeign ? "a client certificate" : "TLS",
+          tls == null ? "a valid token" : access.isForeign ? "a client certificate" : "TLS",
           from);
     }
     return new HttpException(
         401,
         tls == null
-            ? "the token of the group is missing or wrong"
+            ? "the token is missing or wrong"
             : access.isForeign
                 ? "this request needs https and a client certificate from a trusted authority"
                 : "this group uses TLS: connect with https and the client's certificate");

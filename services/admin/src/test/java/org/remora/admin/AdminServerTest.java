@@ -265,7 +265,7 @@ class AdminServerTest {
             client.send("POST", "/sessions", new byte[0], Map.of(), code -> code == 200).replica())
         .isEqualTo(2);
     assertThat(client.statuses()).map(Optional::isPresent).containsExactly(false, true);
-    assertThat(client.silence(1)).contains("the token of the group is missing or wrong");
+    assertThat(client.silence(1)).contains("the token is missing or wrong");
     AdminClient refused = new AdminClient(List.of(refusing, refusing), 1, LONG, KEY, false);
     assertThatThrownBy(() -> refused.change("add-replica", 1))
         .hasMessageStartingWith("replica 2 refuses: the token");

@@ -383,7 +383,7 @@ class StoreServerTest {
             StoreSecurity.ofGroup("another secret ..".getBytes(StandardCharsets.UTF_8)));
     assertThatThrownBy(() -> other.set("k", "2"))
         .isInstanceOf(StoreClient.NoAnswerException.class)
-        .hasMessageContaining("the token of the group is missing or wrong");
+        .hasMessageContaining("the token is missing or wrong");
     assertThatThrownBy(() -> other.status(0)).isInstanceOf(StoreClient.NoAnswerException.class);
     assertThat(client(0).get("k")).contains("1");
   }
