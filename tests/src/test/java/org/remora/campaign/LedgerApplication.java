@@ -151,8 +151,8 @@ final class LedgerApplication extends Application {
     private final ServiceAccess<Ledger> service;
     private final int version;
 
-    /** When this subscriber began, or got its last event. */
-    private Duration heardAt = run.now();
+    /** When this subscriber got its last event. It was absent until its member had started. */
+    private Duration heardAt = run.faults.changedAt;
 
     Session(Caller caller, ServiceAccess<Ledger> service, int version) {
       this.caller = caller;
