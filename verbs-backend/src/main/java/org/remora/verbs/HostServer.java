@@ -4,6 +4,7 @@ import static org.remora.verbs.MemoryHost.PENDING_MAX;
 import static org.remora.verbs.MemoryHost.PROCESSES_MAX;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +26,7 @@ import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.disk.MemoryStore;
+import org.remora.memory.platform.PortBudget;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LogThrottle;
@@ -109,7 +112,9 @@ final class HostServer {
   private long log;
 
   private final LogThrottle throttle = new LogThrottle();
-  private final PendingHandshakes<HostPeer> pending = new PendingHandshakes<>(PENDING_MAX);
+
+  /** The unauthenticated connections with their remote addresses, the oldest first. */
+  private final Map<HostPeer, InetAddress> pending = new LinkedHashMap<>();
 
   /** All connections, authenticated or not, by connection id and by generation. */
   private final Map<Long, HostPeer> peersById = new HashMap<>();
@@ -349,12 +354,15 @@ final class HostServer {
       peer = unproven;
       peersById.put(peer.id, peer);
       peersByGeneration.put(peer.generation, peer);
-      HostPeer leaving = pending.admit(peer, connections.remoteAddress(peer.id).getAddress());
-      if (leaving != null) {
+      InetAddress origin = connections.remoteAddress(peer.id).getAddress();
+      if (pending.size() >= PENDING_MAX) {
         LOG.info(
             "memory {} has too many unauthenticated connections and drops one of them", number);
-        drop(leaving);
+        // An address that floods the host evicts its own connections.
+        PortBudget.greediest(pending.entrySet(), Map.Entry::getValue, each -> 1)
+            .ifPresent(oldest -> drop(oldest.getKey()));
       }
+      pending.put(peer, origin);
       peer.accept(loop.after(PROOF_NANOS_MAX, () -> attempt(unproven, HostServer::late)));
     } catch (IOException e) {
       // This also happens if the process has given up its attempt meanwhile.

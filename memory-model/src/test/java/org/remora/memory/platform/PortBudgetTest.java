@@ -43,6 +43,18 @@ class PortBudgetTest {
   }
 
   @Test
+  void theHostWithTheMostConnectionsLosesItsOldest() {
+    assertThat(evicted("a1", "b1", "b2", "b3")).isEqualTo("b1");
+    assertThat(evicted("a1", "a2")).isEqualTo("a1");
+    assertThat(evicted("b1", "a1", "a2", "b2")).isEqualTo("b1");
+  }
+
+  private static String evicted(String... connections) {
+    return PortBudget.greediest(List.of(connections), each -> each.charAt(0), each -> 1)
+        .orElseThrow();
+  }
+
+  @Test
   void manySmallConnectionsOfAHostOutweighALargeOne() {
     List<String> connections = List.of("a----", "b-", "b--", "b++");
     assertThat(PortBudget.greediest(connections, each -> each.charAt(0), String::length))
