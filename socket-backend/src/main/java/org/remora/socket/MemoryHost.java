@@ -60,10 +60,6 @@ public final class MemoryHost implements Host {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
   private static final long CLOSE_MILLIS_MAX = 5_000;
   private static final long SWEEP_MILLIS = 500;
-  private static final int ACCEPTS_AT_ONCE_MAX = 64;
-
-  /** How long the host accepts no connection after accepting one has failed. */
-  private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** How many bytes one connection reads or writes in one system call, at most. */
   private static final int SCRATCH_BYTES = 64 * 1024;
@@ -77,6 +73,7 @@ public final class MemoryHost implements Host {
   private final HostState state;
   private final Endpoint endpoint;
   private final ServerSocketChannel listener;
+  private final Acceptor acceptor;
   private final Selector selector;
   private final Platform platform = Platform.current();
   private final Worker worker;
@@ -141,6 +138,7 @@ public final class MemoryHost implements Host {
 
     notes = KeptNotes.watch(settings.incarnationFile, settings.firstStartFile);
     threads = Threads.pool("remora-memory-" + number + "-connection");
+    acceptor = new Acceptor(listener, this::serve, "memory " + number, LOG);
     worker = platform.start("remora-memory-" + number, this::step);
     // A simulated host that is killed is never closed, so it would stay registered.
     if (durable && !platform.isSimulated()) {
@@ -252,7 +250,9 @@ public final class MemoryHost implements Host {
       if (!closing) {
         selector.selectedKeys().clear();
         memory.inspect();
-        accept();
+        if (!acceptor.acceptWhile(() -> !closing)) {
+          LockSupport.parkNanos(Acceptor.REST_NANOS);
+        }
         selector.select(state.sweep() || durable ? SWEEP_MILLIS : 0);
         return 0;
       }
@@ -279,41 +279,8 @@ public final class MemoryHost implements Host {
     }
   }
 
-  private void accept() {
-    for (int i = 0; i < ACCEPTS_AT_ONCE_MAX && !closing; i++) {
-      SocketChannel channel;
-      try {
-        channel = listener.accept();
-      } catch (IOException e) {
-        // Usually the file descriptors have run out. The connection still waits, and the selector
-        // would report it again at once.
-        LOG.warn("memory {}: accepting a connection failed: {}", number, e.toString());
-        LockSupport.parkNanos(REST_NANOS);
-        return;
-      }
-      if (channel == null) {
-        return;
-      }
-      state.accepted();
-      try {
-        serve(channel);
-      } catch (IOException e) {
-        LOG.warn(
-            "memory {}: a connection failed right after it was accepted: {}", number, e.toString());
-        closeBroken(channel);
-      }
-    }
-  }
-
-  private static void closeBroken(SocketChannel channel) {
-    try {
-      channel.close();
-    } catch (IOException e) {
-      LOG.debug("closing a socket failed", e); // the descriptor is closed all the same
-    }
-  }
-
   private void serve(SocketChannel channel) throws IOException {
+    state.accepted();
     channel.configureBlocking(true);
     Endpoint.tune(channel);
     Worker.Steps connection =

@@ -31,11 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Network implements Waiter {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);
-  private static final int ACCEPTS_AT_ONCE_MAX = 64;
   private static final int UNPROVEN_MAX = 1_024;
-
-  /** How long the process accepts no connection after accepting one has failed. */
-  private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** How often deadlines are checked. */
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -93,7 +89,10 @@ final class Network implements Waiter {
   /** Accepts connections from {@code listener}. Called before the loop starts. */
   void listen(ServerSocketChannel listener, SocketProcess process) throws IOException {
     address = listener.getLocalAddress() instanceof InetSocketAddress at ? at.getAddress() : null;
-    sockets.register(listener, SelectionKey.OP_ACCEPT, key -> accept(key, listener, process));
+    Acceptor acceptor =
+        new Acceptor(listener, channel -> serve(channel, process), "process " + self, LOG);
+    sockets.register(
+        listener, SelectionKey.OP_ACCEPT, key -> accept(key, acceptor, process.loop()));
   }
 
   /** Starts to check something regularly. Called on the event loop. */
@@ -135,29 +134,10 @@ final class Network implements Waiter {
     loop.after(TICK_NANOS, () -> tick(loop));
   }
 
-  private void accept(SelectionKey key, ServerSocketChannel listener, SocketProcess process) {
-    for (int i = 0; i < ACCEPTS_AT_ONCE_MAX; i++) {
-      SocketChannel channel;
-      try {
-        channel = listener.accept();
-      } catch (IOException e) {
-        // Usually the file descriptors have run out. The connection still waits, and the selector
-        // would report it again at once.
-        LOG.warn("process {}: accepting a connection failed: {}", self, e.toString());
-        key.interestOps(0);
-        process.loop().after(REST_NANOS, () -> key.interestOps(SelectionKey.OP_ACCEPT));
-        return;
-      }
-      if (channel == null) {
-        return;
-      }
-      try {
-        serve(channel, process);
-      } catch (IOException e) {
-        LOG.warn(
-            "process {}: a connection failed right after it was accepted: {}", self, e.toString());
-        closeBroken(channel);
-      }
+  private static void accept(SelectionKey key, Acceptor acceptor, EventLoop loop) {
+    if (!acceptor.acceptWhile(() -> true)) {
+      key.interestOps(0);
+      loop.after(Acceptor.REST_NANOS, () -> key.interestOps(SelectionKey.OP_ACCEPT));
     }
   }
 
@@ -174,14 +154,6 @@ final class Network implements Waiter {
     accepted.add(receiver);
     unproven.put(receiver, host);
     unprovenBudget.count(unproven.size());
-  }
-
-  private static void closeBroken(SocketChannel channel) {
-    try {
-      channel.close();
-    } catch (IOException e) {
-      LOG.debug("closing a socket failed", e); // the descriptor is closed all the same
-    }
   }
 
   @Override
