@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
@@ -249,17 +250,16 @@ public final class CardProbe {
                         PLAIN,
                         APART,
                         (outcome, second) ->
-                            memory(2)
-                                .read(
-                                    PLAIN,
-                                    0,
-                                    (also, first) -> {
-                                      if (outcome == Outcome.ACK && also == Outcome.ACK) {
-                                        pairs.incrementAndGet();
-                                        violations.addAndGet(first.word() < second.word() ? 1 : 0);
-                                      }
-                                      next.run();
-                                    }))));
+                            sample(
+                                PLAIN,
+                                0,
+                                first -> {
+                                  if (outcome == Outcome.ACK) {
+                                    pairs.incrementAndGet();
+                                    violations.addAndGet(first < second.word() ? 1 : 0);
+                                  }
+                                },
+                                next))));
     await(all);
     return seen("writes land in the order in which they were posted", pairs, violations, "");
   }
@@ -289,22 +289,12 @@ public final class CardProbe {
                               next.run();
                               return;
                             }
-                            machine
-                                .process(2)
-                                .execute(
-                                    () ->
-                                        memory(2)
-                                            .read(
-                                                PLAIN,
-                                                1,
-                                                (also, seen) -> {
-                                                  if (also == Outcome.ACK) {
-                                                    reads.incrementAndGet();
-                                                    violations.addAndGet(
-                                                        seen.word() < value ? 1 : 0);
-                                                  }
-                                                  machine.process(1).execute(next);
-                                                }));
+                            LongConsumer check =
+                                seen -> {
+                                  reads.incrementAndGet();
+                                  violations.addAndGet(seen < value ? 1 : 0);
+                                };
+                            execute(2, () -> sample(PLAIN, 1, check, () -> execute(1, next)));
                           });
                 })));
     return seen(
@@ -340,16 +330,7 @@ public final class CardProbe {
                           look(values.get(i).word(), before, i, words, violations);
                         }
                       });
-              memory(2)
-                  .read(
-                      SWAPPED,
-                      1,
-                      (outcome, value) -> {
-                        if (outcome == Outcome.ACK) {
-                          look(value.word(), before, PATTERNS, words, violations);
-                        }
-                        next.run();
-                      });
+              sample(SWAPPED, 1, word -> look(word, before, PATTERNS, words, violations), next);
             }));
     await(all);
     return seen(WHOLE_WORDS, words, violations, "");
@@ -560,6 +541,18 @@ public final class CardProbe {
   /** Whether a check ends: after its time, or some time later if it has too few samples. */
   private static boolean isOver(long end, boolean enough) {
     return System.nanoTime() - end >= (enough ? 0 : EXTRA_NANOS_MAX);
+  }
+
+  /** Reads a word on the loop of process 2, checks it if the read succeeds, and then continues. */
+  private void sample(Region region, int register, LongConsumer check, Runnable next) {
+    Memory.ReadCompletion completion =
+        (outcome, value) -> {
+          if (outcome == Outcome.ACK) {
+            check.accept(value.word());
+          }
+          next.run();
+        };
+    memory(2).read(region, register, completion);
   }
 
   private Value read(int process, Region region, int register) throws IOException {
