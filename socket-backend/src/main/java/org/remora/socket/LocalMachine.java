@@ -14,6 +14,7 @@ import org.remora.memory.Region;
 import org.remora.memory.RunningMachine;
 import org.remora.memory.Signer;
 import org.remora.memory.remote.LocalLinks;
+import org.remora.memory.remote.ProcessEnd;
 import org.remora.socket.local.LocalMemory;
 import org.remora.socket.local.LocalProcess;
 import org.slf4j.Logger;
@@ -138,12 +139,7 @@ public final class LocalMachine implements RunningMachine {
     processes.forEach(process -> process.loop.stop());
     long deadline = System.nanoTime() + CLOSE_NANOS_MAX;
     for (LocalProcess process : processes) {
-      if (!process.loop.awaitEnd(deadline - System.nanoTime())) {
-        LOG.warn(
-            "process {} is still in a callback at shutdown; interrupting the" + " process's thread",
-            process.self());
-        process.loop.interrupt();
-      }
+      ProcessEnd.await(process.self(), process.loop, deadline - System.nanoTime(), LOG::warn);
     }
   }
 

@@ -42,6 +42,7 @@ import org.remora.memory.remote.LinkChannels;
 import org.remora.memory.remote.LinkRefusals;
 import org.remora.memory.remote.LocalCoin;
 import org.remora.memory.remote.LogThrottle;
+import org.remora.memory.remote.ProcessEnd;
 import org.remora.memory.remote.RemoteMemories;
 import org.remora.socket.wire.Handshake;
 import org.remora.socket.wire.Wire;
@@ -91,7 +92,6 @@ public final class SocketProcess implements Node {
   private final Coin coin;
   private final @Nullable Signer signer;
   private final AtomicLong malformed = new AtomicLong();
-  private volatile @Nullable Throwable failure;
 
   /** Null unless this process serves guests. */
   volatile @Nullable Guests guests;
@@ -285,17 +285,7 @@ public final class SocketProcess implements Node {
    */
   @Override
   public void onEnd(Consumer<Throwable> listener) {
-    Objects.requireNonNull(listener);
-    loop.onEnd(
-        () -> listener.accept(reason()),
-        bug -> LOG.error("process {}: an onEnd listener threw an exception", self, bug));
-  }
-
-  private Throwable reason() {
-    Throwable known = failure;
-    return known == null
-        ? new IllegalStateException("process " + self + " was closed or crashed")
-        : known;
+    ProcessEnd.listen(self, loop, listener, LOG::error);
   }
 
   /**
@@ -366,7 +356,7 @@ public final class SocketProcess implements Node {
    */
   @Override
   public Optional<Throwable> failure() {
-    return Optional.ofNullable(failure);
+    return loop.failure();
   }
 
   /** Crashes this process now: it takes no step after its current callback. */
@@ -381,12 +371,7 @@ public final class SocketProcess implements Node {
   @Override
   public void close() {
     loop.stop();
-    if (!loop.awaitEnd(CLOSE_NANOS_MAX)) {
-      LOG.warn(
-          "process {} is still in a callback at shutdown; interrupting the" + " process's thread",
-          self);
-      loop.interrupt();
-    }
+    ProcessEnd.await(self, loop, CLOSE_NANOS_MAX, LOG::warn);
     network.closeSockets();
     if (closed.getAndSet(true)) {
       return; // a newer run may listen there by now
@@ -461,9 +446,8 @@ public final class SocketProcess implements Node {
       return;
     }
     String why = "process " + self + " was replaced by a newer run";
-    failure = new IllegalStateException(why);
     LOG.error("{}: another instance was started with the same number, so this instance stops", why);
-    loop.stop();
+    loop.fail(new IllegalStateException(why));
     // Frees the address and the connections. That needs another thread, because it waits for this
     // one.
     platform.start("remora-process-" + self + "-end", Worker.once(this::close));
@@ -533,7 +517,6 @@ public final class SocketProcess implements Node {
   }
 
   private void failed(Throwable bug) {
-    failure = bug;
     LOG.error("process {} stops as if crashed: its program threw an exception", self, bug);
   }
 

@@ -271,6 +271,7 @@ final class CardWaiter implements Waiter {
     try (wakeup) {
       events.close(); // before the service closes the connections
     } catch (IOException e) {
+      loop.fail(e);
       service.failed(e);
     }
     service.ended();

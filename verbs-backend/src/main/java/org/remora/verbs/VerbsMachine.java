@@ -24,6 +24,7 @@ import org.remora.memory.RunningMachine;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.remote.LocalLinks;
+import org.remora.memory.remote.ProcessEnd;
 import org.remora.memory.remote.RemoteMemories;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.slf4j.Logger;
@@ -203,12 +204,7 @@ public final class VerbsMachine implements RunningMachine {
     processes.forEach(process -> process.loop().stop());
     long deadline = System.nanoTime() + CLOSE_NANOS_MAX;
     for (VerbsProcess process : processes) {
-      if (!process.loop().awaitEnd(deadline - System.nanoTime())) {
-        LOG.warn(
-            "process {} is still in a callback at shutdown; interrupting the" + " process's thread",
-            process.self());
-        process.loop().interrupt();
-      }
+      ProcessEnd.await(process.self(), process.loop(), deadline - System.nanoTime(), LOG::warn);
     }
     hosts.forEach(MemoryHost::close);
   }

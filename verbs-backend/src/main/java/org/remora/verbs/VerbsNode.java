@@ -27,6 +27,7 @@ import org.remora.memory.Signer;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.remote.LinkOwner;
 import org.remora.memory.remote.NamedAddress;
+import org.remora.memory.remote.ProcessEnd;
 import org.remora.memory.remote.RemoteMemories;
 import org.remora.verbs.channel.ChannelLinks;
 import org.remora.verbs.channel.PeerAuthentication;
@@ -462,12 +463,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
   @Override
   public void close() {
     own.loop().stop();
-    if (!own.loop().awaitEnd(CLOSE_NANOS_MAX)) {
-      LOG.warn(
-          "process {} is still in a callback at shutdown; interrupting the" + " process's thread",
-          self());
-      own.loop().interrupt();
-    }
+    ProcessEnd.await(self(), own.loop(), CLOSE_NANOS_MAX, LOG::warn);
     links.close();
   }
 }

@@ -37,6 +37,7 @@ import org.remora.memory.remote.CountingSigner;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LocalCoin;
 import org.remora.memory.remote.NamedAddress;
+import org.remora.memory.remote.ProcessEnd;
 import org.remora.memory.remote.RemoteMemories;
 import org.remora.verbs.access.OperationBuffers;
 import org.remora.verbs.access.WorkId;
@@ -115,8 +116,6 @@ final class VerbsProcess implements ProcessContext {
 
   /** Used on the event loop. */
   private Consumer<Run> whenBegun = settled -> {};
-
-  private volatile @Nullable Throwable failure;
 
   /**
    * Creates a process that connects from {@link #start} on.
@@ -304,11 +303,10 @@ final class VerbsProcess implements ProcessContext {
       return;
     }
     String why = "process " + self + " was replaced by a newer run";
-    failure = new IllegalStateException(why);
     LOG.error(
         "{}: another instance was started with the same process number, so this instance stops",
         why);
-    loop.stop();
+    loop.fail(new IllegalStateException(why));
   }
 
   EventLoop loop() {
@@ -362,20 +360,11 @@ final class VerbsProcess implements ProcessContext {
 
   @Override
   public void onEnd(Consumer<Throwable> listener) {
-    Objects.requireNonNull(listener);
-    loop.onEnd(
-        () -> {
-          Throwable bug = failure;
-          listener.accept(
-              bug == null
-                  ? new IllegalStateException("process " + self + " was closed or crashed")
-                  : bug);
-        },
-        bug -> LOG.error("process {}: an onEnd listener threw an exception", self, bug));
+    ProcessEnd.listen(self, loop, listener, LOG::error);
   }
 
   Optional<Throwable> failure() {
-    return Optional.ofNullable(failure);
+    return loop.failure();
   }
 
   Map<String, Long> cardErrors() {
@@ -468,7 +457,6 @@ final class VerbsProcess implements ProcessContext {
   private final class Serving implements CardWaiter.Service {
     @Override
     public void failed(Throwable bug) {
-      failure = bug;
       if (bug instanceof CardFailedException) {
         LOG.error("process {} stops as if crashed: {}", self, bug.getMessage());
       } else {

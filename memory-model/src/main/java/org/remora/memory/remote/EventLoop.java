@@ -3,6 +3,7 @@ package org.remora.memory.remote;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -132,6 +133,7 @@ public final class EventLoop implements Clock {
   private volatile boolean wanted;
 
   private volatile boolean stopped;
+  private volatile @Nullable Throwable failure;
 
   /** Completes after the last callback. */
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -195,6 +197,17 @@ public final class EventLoop implements Clock {
     stopped = true;
     wakeWatcher();
     LockSupport.unpark(thread);
+  }
+
+  /** As {@link #stop}, with a reason for {@link #failure()}. */
+  public void fail(Throwable reason) {
+    failure = reason;
+    stop();
+  }
+
+  /** The exception that has stopped the loop, or that {@link #fail} was given; from any thread. */
+  public Optional<Throwable> failure() {
+    return Optional.ofNullable(failure);
   }
 
   /** Wakes the thread that waits in {@link #waiter}. */
@@ -670,6 +683,7 @@ public final class EventLoop implements Clock {
 
   private void broken(Throwable bug) {
     stop();
+    failure = bug;
     failed.accept(bug);
   }
 

@@ -6,7 +6,7 @@
  *       {@code OperationGate} checks its operations, and {@code OperationQueue} holds them. A
  *       backend implements {@code Transport} and {@code RemoteConnection}.
  *   <li>The event loop: {@code EventLoop}, with {@code Inbox}, {@code Timers} and a backend's
- *       {@code Waiter}.
+ *       {@code Waiter}. {@code ProcessEnd} reports and awaits its end.
  *   <li>Links between processes: {@code LinkChannels}, {@code LinkOutbox} and {@code LinkInbox};
  *       {@code LocalLinks} within one JVM.
  *   <li>Parts of the protocols: {@code RegionCodec} and {@code Authentication}. {@code LogThrottle}

@@ -2,7 +2,6 @@ package org.remora.socket.local;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -22,6 +21,7 @@ import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LocalCoin;
 import org.remora.memory.remote.LocalLinks;
 import org.remora.memory.remote.OperationGate;
+import org.remora.memory.remote.ProcessEnd;
 import org.remora.socket.LocalMachine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +44,6 @@ public final class LocalProcess implements ProcessContext {
   private final LocalLinks links;
   private final Coin coin;
   private final @Nullable Signer signer;
-  private volatile @Nullable Throwable failure;
 
   private final boolean callerRuns;
 
@@ -139,21 +138,12 @@ public final class LocalProcess implements ProcessContext {
 
   @Override
   public void onEnd(Consumer<Throwable> listener) {
-    Objects.requireNonNull(listener);
-    loop.onEnd(
-        () -> {
-          Throwable bug = failure;
-          listener.accept(
-              bug == null
-                  ? new IllegalStateException("process " + self + " was closed or crashed")
-                  : bug);
-        },
-        bug -> LOG.error("process {}: an onEnd listener threw an exception", self, bug));
+    ProcessEnd.listen(self, loop, listener, LOG::error);
   }
 
   /** The exception that a callback threw; empty if none did. */
   public Optional<Throwable> failure() {
-    return Optional.ofNullable(failure);
+    return loop.failure();
   }
 
   private boolean isStopped() {
@@ -161,7 +151,6 @@ public final class LocalProcess implements ProcessContext {
   }
 
   private void failed(Throwable bug) {
-    failure = bug;
     LOG.error("process {} stops as if crashed: its program threw an exception", self, bug);
   }
 }
