@@ -339,11 +339,11 @@ public class StoredMemoryTest {
   }
 
   private Outcome writeWhileTheDiskFails() throws Exception {
-    int before = machine.verbs(1).failedConnections();
+    int before = machine.verbs(1).transport.failures();
     diskFails = true;
     CompletableFuture<Outcome> written =
         at(1, (memory, done) -> memory.write(OPEN, 0, RED, done::accept));
-    await(() -> written.isDone() || machine.verbs(1).failedConnections() > before);
+    await(() -> written.isDone() || machine.verbs(1).transport.failures() > before);
     diskFails = false;
     return written.get();
   }

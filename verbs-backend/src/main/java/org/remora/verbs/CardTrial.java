@@ -97,9 +97,9 @@ final class CardTrial {
         return;
       } else if (outcome != null) {
         trouble = "it ended as " + outcome;
-      } else if (process.failedConnections() >= ATTEMPTS_MAX
+      } else if (process.transport.failures() >= ATTEMPTS_MAX
           || System.nanoTime() - start > STEP_NANOS_MAX) {
-        trouble = process.trouble(1);
+        trouble = process.transport.trouble(1);
       } else {
         trouble = process.failure().map(Throwable::toString).orElse(null);
       }

@@ -60,6 +60,7 @@ final class VerbsConnection implements RemoteConnection {
   /** Time limit from the start of a connection attempt until reads and writes are possible. */
   private static final long ATTEMPT_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
+  private final VerbsProcess process;
   private final VerbsTransport transport;
   private final RemoteMemory client;
   private final WayConnection way;
@@ -114,9 +115,9 @@ final class VerbsConnection implements RemoteConnection {
   private int sequence;
   private long messages;
 
-  VerbsConnection(
-      VerbsTransport transport, RemoteMemory client, WayConnection way, PostedWork work) {
-    this.transport = transport;
+  VerbsConnection(VerbsProcess process, RemoteMemory client, WayConnection way, PostedWork work) {
+    this.process = process;
+    transport = process.transport;
     this.client = client;
     this.way = way;
     this.work = work;
@@ -175,7 +176,7 @@ final class VerbsConnection implements RemoteConnection {
     }
     if (operation.isEmpty() || (isLocal() && posted.isPoll())) {
       if (local.isEmpty()) {
-        transport.execute(this::endLocal);
+        process.execute(this::endLocal);
       }
       local.add(posted);
     } else if (posted.needed() != 0 && !waiting.isEmpty()) {
@@ -429,7 +430,7 @@ final class VerbsConnection implements RemoteConnection {
     generation = transport.nextGeneration();
     try {
       // First: a queue pair that is still up would answer reads into buffers that are reused.
-      transport.renewData(way);
+      process.renewData(way);
     } catch (IOException e) {
       close(e.toString()); // also ends the queue pair
     }
@@ -453,7 +454,7 @@ final class VerbsConnection implements RemoteConnection {
 
   /** Asks the host to connect a new queue pair for reads and writes. */
   private void open() {
-    sequence = transport.randomSequence();
+    sequence = process.randomSequence();
     out.clear().put(HostMessages.OPEN).putInt(way.data().number()).putInt(sequence);
     send(out.put(HostMessages.NAMES_BY_NOTICES).flip());
   }
@@ -547,7 +548,7 @@ final class VerbsConnection implements RemoteConnection {
       way.proven(in);
     } catch (WayConnection.ReplacedException e) {
       return () -> {
-        transport.refused(client.number(), e.epoch);
+        process.remotes().refused(client.number(), e.epoch);
         close(String.valueOf(e.getMessage()));
       };
     }
@@ -633,7 +634,7 @@ final class VerbsConnection implements RemoteConnection {
   /** Handles an event of the connection. */
   void event(ConnectionEvent event) {
     try {
-      transport.advance(way, event);
+      process.advance(way, event);
     } catch (IOException e) {
       close(String.valueOf(e.getMessage()));
     }

@@ -192,7 +192,7 @@ public final class VerbsMachine implements RunningMachine {
    */
   public WorkRequests workRequests(int number) {
     verbs(number).loop().check();
-    return verbs(number).workRequests();
+    return verbs(number).transport.workRequests();
   }
 
   /**

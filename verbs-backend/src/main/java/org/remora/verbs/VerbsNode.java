@@ -433,7 +433,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
    */
   public WorkRequests workRequests() {
     own.loop().check();
-    return own.workRequests();
+    return own.transport.workRequests();
   }
 
   /**
@@ -443,7 +443,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
    */
   @Override
   public Map<String, Long> cardErrors() {
-    return own.cardErrors();
+    return own.transport.cardErrors();
   }
 
   @Override

@@ -6,7 +6,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -103,7 +102,7 @@ final class VerbsProcess implements ProcessContext {
   private final CompletionQueue queue;
   private final OperationBuffers buffers;
 
-  private final VerbsTransport transport;
+  final VerbsTransport transport;
   private final RemoteMemories memories;
 
   /** The memories that this process connects to. */
@@ -204,7 +203,7 @@ final class VerbsProcess implements ProcessContext {
     return hosts.get(memory - 1) != null;
   }
 
-  // Called by VerbsTransport.
+  // Called by VerbsTransport and its connections.
 
   NamedAddress host(int memory) {
     return Objects.requireNonNull(hosts.get(memory - 1));
@@ -341,16 +340,6 @@ final class VerbsProcess implements ProcessContext {
     }
   }
 
-  /** The reason why a memory is not reached, as far as it is known; from any thread. */
-  String trouble(int memory) {
-    return transport.trouble(memory);
-  }
-
-  /** How many connections have ended or could not be started; from any thread. */
-  int failedConnections() {
-    return transport.failures();
-  }
-
   /** Defines a region at the host of a memory. */
   void define(int memory, Region region, CompletableFuture<Void> defined) {
     var unused = memories.first(memory); // throws if there is none
@@ -365,14 +354,6 @@ final class VerbsProcess implements ProcessContext {
 
   Optional<Throwable> failure() {
     return loop.failure();
-  }
-
-  Map<String, Long> cardErrors() {
-    return transport.cardErrors();
-  }
-
-  WorkRequests workRequests() {
-    return transport.workRequests();
   }
 
   @Override

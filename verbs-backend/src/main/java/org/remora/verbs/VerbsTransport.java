@@ -156,7 +156,7 @@ final class VerbsTransport implements Transport {
     try {
       PostedWork work = new PostedWork(owner, process.buffers());
       WayConnection way = process.connect(client.number(), owner, nextGeneration());
-      VerbsConnection made = new VerbsConnection(this, client, way, work);
+      VerbsConnection made = new VerbsConnection(process, client, way, work);
       connections.set(owner, made);
       byId.put(way.id(), made);
       return made;
@@ -210,22 +210,6 @@ final class VerbsTransport implements Transport {
     return ++generation;
   }
 
-  int randomSequence() {
-    return process.randomSequence();
-  }
-
-  void execute(Runnable task) {
-    process.execute(task);
-  }
-
-  void advance(WayConnection way, ConnectionEvent event) throws IOException {
-    process.advance(way, event);
-  }
-
-  void renewData(WayConnection way) throws IOException {
-    process.renewData(way);
-  }
-
   void countBreak(boolean isRefusal) {
     (isRefusal ? refusals : breaks).incrementAndGet();
   }
@@ -237,11 +221,6 @@ final class VerbsTransport implements Transport {
 
   void reached(int memory) {
     reached.get(memory - 1).complete(null);
-  }
-
-  /** Called when a host refuses this run because it has admitted one of that epoch. */
-  void refused(int memory, long epoch) {
-    process.remotes().refused(memory, epoch);
   }
 
   void close(VerbsConnection connection, WayConnection way, String why) {
@@ -259,7 +238,7 @@ final class VerbsTransport implements Transport {
     }
   }
 
-  // Called by the process.
+  // Called by the process and its owner.
 
   /** The connection of an event; null if it has ended. */
   @Nullable VerbsConnection ofEvent(ConnectionEvent event) {
@@ -300,6 +279,7 @@ final class VerbsTransport implements Transport {
     return troubles.getOrDefault(memory, "no answer");
   }
 
+  /** How many connections have ended or could not be started; from any thread. */
   int failures() {
     return failures.get();
   }
