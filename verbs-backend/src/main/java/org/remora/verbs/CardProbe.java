@@ -14,11 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
@@ -411,16 +410,9 @@ public final class CardProbe {
     long end = System.nanoTime() + nanos;
     while (!isOver(end, rounds.get() >= ROUNDS_MIN)) {
       change(1);
-      AtomicBoolean revoked = new AtomicBoolean();
-      AtomicInteger acknowledged = new AtomicInteger();
-      CompletableFuture<Void> writing = new CompletableFuture<>();
-      List<CompletableFuture<Void>> writers = new ArrayList<>();
-      for (int i = 0; i < IN_FLIGHT / 2; i++) {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        writers.add(ended);
-        execute(1, () -> write(revoked, acknowledged, violations, refused, writing, ended));
-      }
-      await(List.of(writing));
+      Writers writers = new Writers(memory(1), owned, steps);
+      execute(1, writers::start);
+      get(writers.writing);
       long start = System.nanoTime();
       CompletableFuture<Value> atOnce = new CompletableFuture<>();
       execute(
@@ -431,13 +423,15 @@ public final class CardProbe {
                       owned,
                       Permission.soleWriter(2, PROCESSES),
                       outcome -> {
-                        revoked.set(outcome == Outcome.ACK);
+                        writers.revocation = outcome;
                         took[(int) rounds.get() & (took.length - 1)] = System.nanoTime() - start;
                         memory(2).read(owned, 0, (also, value) -> atOnce.complete(value));
                       }));
       Value then = get(atOnce);
-      await(writers);
-      if (revoked.get()) {
+      get(writers.ended);
+      violations.addAndGet(writers.violations);
+      refused.addAndGet(writers.refused);
+      if (writers.revocation == Outcome.ACK) {
         rounds.incrementAndGet();
         violations.addAndGet(then.equals(read(2, owned, 0)) ? 0 : 1);
       }
@@ -453,36 +447,72 @@ public final class CardProbe {
     return new Revoked(check, medianMicros(took));
   }
 
-  /** Writes again and again, until a write is not acknowledged. */
-  private void write(
-      AtomicBoolean revoked,
-      AtomicInteger acknowledged,
-      AtomicLong violations,
-      AtomicLong refused,
-      CompletableFuture<Void> writing,
-      CompletableFuture<Void> ended) {
-    boolean late = revoked.get();
-    byte[] bytes = new byte[LARGE_BYTES];
-    Arrays.fill(bytes, (byte) acknowledged.get());
-    memory(1)
-        .write(
-            owned,
-            0,
-            Value.of(bytes),
-            outcome -> {
-              steps.incrementAndGet();
-              if (outcome != Outcome.ACK) {
-                refused.addAndGet(outcome == Outcome.NAK ? 1 : 0);
+  /** The writers of one round of revocation. Other threads read the counts after {@link #ended}. */
+  static final class Writers {
+    private static final int COUNT = IN_FLIGHT / 2;
+
+    final CompletableFuture<Void> writing = new CompletableFuture<>();
+    final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    /** Null until the host has answered the revocation. */
+    volatile @Nullable Outcome revocation;
+
+    int violations;
+    int refused;
+
+    private final Memory memory;
+    private final Region region;
+    private final AtomicLong steps;
+    private int acknowledged;
+    private int stopped;
+
+    Writers(Memory memory, Region region, AtomicLong steps) {
+      this.memory = memory;
+      this.region = region;
+      this.steps = steps;
+    }
+
+    void start() {
+      for (int i = 0; i < COUNT; i++) {
+        write();
+      }
+    }
+
+    /**
+     * Writes again and again, until a write is not acknowledged or was submitted after the answer
+     * to the revocation. An unsuitable card may acknowledge writes for ever.
+     */
+    private void write() {
+      Outcome answer = revocation;
+      byte[] bytes = new byte[LARGE_BYTES];
+      Arrays.fill(bytes, (byte) acknowledged);
+      memory.write(
+          region,
+          0,
+          Value.of(bytes),
+          outcome -> {
+            steps.incrementAndGet();
+            if (outcome != Outcome.ACK) {
+              refused += outcome == Outcome.NAK ? 1 : 0;
+              stop();
+            } else if (answer != null) {
+              violations += answer == Outcome.ACK ? 1 : 0;
+              stop();
+            } else {
+              if (++acknowledged >= IN_FLIGHT) {
                 writing.complete(null);
-                ended.complete(null);
-                return;
               }
-              violations.addAndGet(late ? 1 : 0);
-              if (acknowledged.incrementAndGet() >= IN_FLIGHT) {
-                writing.complete(null);
-              }
-              write(revoked, acknowledged, violations, refused, writing, ended);
-            });
+              write();
+            }
+          });
+    }
+
+    private void stop() {
+      writing.complete(null);
+      if (++stopped == COUNT) {
+        ended.complete(null);
+      }
+    }
   }
 
   private void change(int writer) throws IOException {
