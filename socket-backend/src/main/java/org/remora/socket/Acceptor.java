@@ -1,6 +1,7 @@
 package org.remora.socket;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +51,11 @@ record Acceptor(ServerSocketChannel listener, Server server, String member, Logg
       }
     }
     return true;
+  }
+
+  /** The remote IP address of a connection. All Unix-domain sockets have the same origin. */
+  static Object origin(SocketChannel channel) throws IOException {
+    return channel.getRemoteAddress() instanceof InetSocketAddress at ? at.getAddress() : "";
   }
 
   private void closeBroken(SocketChannel channel) {

@@ -283,8 +283,9 @@ public final class MemoryHost implements Host {
     state.accepted();
     channel.configureBlocking(true);
     Endpoint.tune(channel);
-    Worker.Steps connection =
-        state.add(Pipes.accepted(channel, ByteBuffer.allocateDirect(SCRATCH_BYTES), security));
+    Object origin = Acceptor.origin(channel);
+    ByteBuffer scratch = ByteBuffer.allocateDirect(SCRATCH_BYTES);
+    Worker.Steps connection = state.add(Pipes.accepted(channel, scratch, security), origin);
     if (platform.isSimulated()) {
       platform.start("remora-memory-" + number + "-connection", connection);
     } else {

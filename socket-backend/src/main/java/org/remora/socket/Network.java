@@ -148,7 +148,7 @@ final class Network implements Waiter {
     }
     channel.configureBlocking(false);
     Endpoint.tune(channel);
-    Object host = channel.getRemoteAddress() instanceof InetSocketAddress at ? at.getAddress() : "";
+    Object host = Acceptor.origin(channel);
     LinkReceiver receiver =
         new LinkReceiver(process, Pipes.accepted(channel, sockets.scratch, process.security()));
     accepted.add(receiver);

@@ -10,6 +10,7 @@ import java.io.FileInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -26,6 +27,8 @@ import javax.net.ssl.SSLContext;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
@@ -296,6 +299,27 @@ final class MemoryHostTest {
       assertServes(host, 2);
       for (RawClient client : idle) {
         client.close();
+      }
+    }
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX) // for a second loopback address
+  @SuppressWarnings("AddressSelection") // the hosts are numeric
+  void anAddressWithManyHandshakesEvictsOnlyItsOwn() throws Exception {
+    List<Socket> idle = new ArrayList<>();
+    InetAddress other = InetAddress.getByName("127.0.0.2");
+    try (MemoryHost host = settings().connectionsMax(8).start();
+        RawClient member = new RawClient(host)) {
+      for (int i = 0; i < 10; i++) {
+        idle.add(new Socket("127.0.0.1", host.endpoint().port(), other, 0));
+      }
+      await("all connections").until(() -> host.counts().accepted() > idle.size());
+      RawClient.Frame answer = member.greet(Identity.process(1), Identity.memory(1), KEYS);
+      assertThat(answer.type()).isEqualTo(Wire.READY);
+    } finally {
+      for (Socket socket : idle) {
+        socket.close();
       }
     }
   }

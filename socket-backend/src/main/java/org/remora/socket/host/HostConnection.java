@@ -44,6 +44,9 @@ final class HostConnection extends Frames implements Worker.Steps {
 
   private static final int REASON_BYTES_MAX = 300;
 
+  /** The remote address, without its port. */
+  final Object origin;
+
   final long since;
   final long handshakeNanos;
   private long reportedAt = Platform.current().nanoTime();
@@ -73,8 +76,10 @@ final class HostConnection extends Frames implements Worker.Steps {
 
   private int rangeNext;
 
-  HostConnection(HostState host, SecuredSocket socket, long since, long handshakeNanos) {
+  HostConnection(
+      HostState host, SecuredSocket socket, Object origin, long since, long handshakeNanos) {
     super(socket);
+    this.origin = origin;
     this.since = since;
     this.handshakeNanos = handshakeNanos;
     this.host = host;

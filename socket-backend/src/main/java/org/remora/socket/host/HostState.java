@@ -171,10 +171,13 @@ public final class HostState {
 
   /**
    * Adds a connection over a blocking socket. The result serves it, and needs a thread of its own.
+   *
+   * @param origin the remote address, without its port
    */
-  public Worker.Steps add(SecuredSocket socket) {
+  public Worker.Steps add(SecuredSocket socket, Object origin) {
     long now = clock.advance(Platform.current().nanoTime());
-    HostConnection connection = new HostConnection(this, socket, now, handshakes.nanos(now));
+    HostConnection connection =
+        new HostConnection(this, socket, origin, now, handshakes.nanos(now));
     synchronized (connections) {
       connections.add(connection);
     }
@@ -194,17 +197,19 @@ public final class HostState {
   }
 
   /**
-   * Makes room for one more connection by closing the oldest unauthenticated one. A few of those
-   * are always allowed: a process whose connection broke unnoticed here must be able to
-   * authenticate a new one, which then replaces the old.
+   * Makes room for one more connection by closing the oldest unauthenticated one of the address
+   * that has the most. A few unauthenticated connections are always allowed: a process whose
+   * connection broke unnoticed here must be able to authenticate a new one, which then replaces the
+   * old.
    */
   private void makeRoom() {
     List<HostConnection> now = all();
     List<HostConnection> pending = now.stream().filter(c -> !c.isProven()).toList();
     unproven.count(pending.size());
     if ((now.size() >= connectionsMax || unproven.isFull()) && pending.size() >= PENDING_MIN) {
-      pending.get(0).close("too many connections", null);
-      ended(pending.get(0));
+      HostConnection oldest = PortBudget.greediest(pending, c -> c.origin, c -> 1).orElseThrow();
+      oldest.close("too many connections", null);
+      ended(oldest);
     }
   }
 

@@ -6,13 +6,12 @@ import java.net.InetSocketAddress;
 import java.nio.channels.CancelledKeyException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
@@ -26,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Links;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.platform.PortBudget;
 import org.remora.memory.platform.Threads;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.LinkChannels;
@@ -125,7 +125,9 @@ public final class ChannelLinks implements AutoCloseable {
 
   private volatile LinkPeer[] peers;
   private final LinkRefusals refusals;
-  private final Set<LinkConnection> pending = new LinkedHashSet<>();
+
+  /** The unauthenticated connections with their remote addresses, the oldest first. */
+  private final Map<LinkConnection, Object> pending = new LinkedHashMap<>();
 
   /** The addresses of the start. */
   private List<InetSocketAddress> given = List.of();
@@ -631,7 +633,7 @@ public final class ChannelLinks implements AutoCloseable {
     try {
       channel.connect(address(to).get());
       peer.attempt = connection;
-      pending.add(connection);
+      addPending(connection);
     } catch (IOException e) {
       LOG.debug("connecting to process {} failed", to, e);
       channel.close();
@@ -693,16 +695,22 @@ public final class ChannelLinks implements AutoCloseable {
       lock.lock();
       try {
         if (pending.size() >= PENDING_PER_PROCESS * processes) {
-          LinkConnection oldest = pending.iterator().next();
-          drop(oldest);
+          // An address that floods this process evicts its own connections.
+          PortBudget.greediest(pending.entrySet(), Map.Entry::getValue, each -> 1)
+              .ifPresent(oldest -> drop(oldest.getKey()));
         }
-        pending.add(connection);
+        addPending(connection);
       } finally {
         lock.unlock();
       }
       channel.key().attach(connection);
       channel.key().interestOps(RdmaSelectionKey.OP_READ);
     }
+  }
+
+  private void addPending(LinkConnection connection) {
+    InetSocketAddress remote = connection.channel.remoteAddress(); // null if it has ended already
+    pending.put(connection, remote == null ? "" : remote.getAddress());
   }
 
   private void drop(LinkConnection connection) {
@@ -735,7 +743,7 @@ public final class ChannelLinks implements AutoCloseable {
 
   private void dropLateHandshakes() {
     long now = System.nanoTime();
-    for (LinkConnection stranger : new ArrayList<>(pending)) {
+    for (LinkConnection stranger : new ArrayList<>(pending.keySet())) {
       if (stranger.deadlineNanos - now <= 0) {
         drop(stranger);
       }

@@ -11,6 +11,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -59,6 +60,48 @@ final class TcpChannelTest {
       }
     }
     return open.stream().filter(each -> !each.contains(" /")).toList();
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX) // for a second loopback address
+  @SuppressWarnings("AddressSelection") // the hosts are numeric
+  void anAddressWithManyHandshakesEvictsOnlyItsOwn() throws Exception {
+    ChannelLinks.Settings settings =
+        new ChannelLinks.Settings(ChannelOptions.DEFAULT, 1 << 20, 60_000, 5);
+    try (RdmaSelector selector = Transport.tcp().openSelector();
+        ChannelLinks links =
+            ChannelLinks.open(
+                Transport.tcp(),
+                2,
+                2,
+                loopback(),
+                PeerAuthentication.none(),
+                task -> {},
+                settings)) {
+      RdmaServerChannel slowMember =
+          selector.openServer().bind(new InetSocketAddress("127.0.0.2", 0));
+      slowMember.key().interestOps(RdmaSelectionKey.OP_ACCEPT);
+      links.start(List.of(Objects.requireNonNull(slowMember.localAddress()), links.localAddress()));
+      ChannelKit.until(() -> selector.selectedKeys().contains(slowMember.key()), selector);
+      RdmaChannel oldest = Objects.requireNonNull(slowMember.accept());
+      List<RdmaChannel> idle = new ArrayList<>();
+      for (int i = 0; i < 8; i++) { // A group of two has eight places.
+        RdmaChannel channel = selector.openChannel();
+        channel.connect(links.localAddress());
+        ChannelKit.until(channel::finishConnect, selector);
+        idle.add(channel);
+      }
+      ChannelKit.until(
+          () -> hasEnded(oldest) || idle.stream().anyMatch(each -> each.ending() != null),
+          selector);
+      assertThat(hasEnded(oldest)).isFalse();
+    }
+  }
+
+  private static boolean hasEnded(RdmaChannel channel) throws IOException {
+    try (ReceivedMessage message = channel.read()) {
+      return message == null && channel.ending() != null;
+    }
   }
 
   @Nested
