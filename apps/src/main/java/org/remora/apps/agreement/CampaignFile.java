@@ -1,14 +1,11 @@
 package org.remora.apps.agreement;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,8 +39,8 @@ final class CampaignFile {
     if (!Files.exists(file)) {
       return state;
     }
-    try (JsonParser json = JsonText.parser(Files.readString(file))) {
-      read(json, state);
+    try {
+      read(JsonText.parse(Files.readString(file)), state);
     } catch (JsonProcessingException e) {
       throw new BadInputException(
           "--state: "
@@ -56,76 +53,54 @@ final class CampaignFile {
     return state;
   }
 
-  private static void read(JsonParser json, CampaignState state) throws IOException {
-    expect(json, JsonToken.START_OBJECT);
-    expect(json, "campaign");
-    String schema = json.nextTextValue();
+  private static void read(Map<?, ?> file, CampaignState state) {
+    String schema = text(file, "campaign");
     if (!SCHEMA.equals(schema)) {
       throw new BadInputException(
           "--state: the file has the format " + schema + ", but this release reads only " + SCHEMA);
     }
-    expect(json, "configurations");
-    expect(json, JsonToken.START_ARRAY);
-    while (json.nextToken() == JsonToken.START_OBJECT) {
-      String options = text(json, "options");
-      long next = number(json, "next");
-      Hunt.Sample sum =
-          new Hunt.Sample(
-              number(json, "runs"),
-              number(json, "decided"),
-              number(json, "aborted"),
-              number(json, "eventsMax"),
-              Optional.empty());
-      long violations = number(json, "violations");
-      expect(json, "failures");
-      expect(json, JsonToken.START_ARRAY);
-      List<CampaignState.Failure> failures = new ArrayList<>();
-      while (json.nextToken() == JsonToken.START_OBJECT) {
-        long seed = number(json, "seed");
-        String property = text(json, "property");
-        failures.add(new CampaignState.Failure(seed, property, text(json, "schedule")));
-        expect(json, JsonToken.END_OBJECT);
-      }
-      expect(json, JsonToken.END_OBJECT);
-      state.put(options, new CampaignState.Progress(next, sum, violations, failures));
+    for (Object configuration : list(file, "configurations")) {
+      state.put(text(configuration, "options"), progress(configuration));
     }
   }
 
-  private static void expect(JsonParser json, String field) throws IOException {
-    if (!field.equals(json.nextFieldName())) {
-      throw bad(json, "the field " + field);
+  private static CampaignState.Progress progress(Object json) {
+    Hunt.Sample sum =
+        new Hunt.Sample(
+            number(json, "runs"),
+            number(json, "decided"),
+            number(json, "aborted"),
+            number(json, "eventsMax"),
+            Optional.empty());
+    List<CampaignState.Failure> failures =
+        list(json, "failures").stream().map(CampaignFile::failure).toList();
+    return new CampaignState.Progress(
+        number(json, "next"), sum, number(json, "violations"), failures);
+  }
+
+  private static CampaignState.Failure failure(Object json) {
+    return new CampaignState.Failure(
+        number(json, "seed"), text(json, "property"), text(json, "schedule"));
+  }
+
+  private static String text(Object json, String name) {
+    return field(json, name, String.class, "a text");
+  }
+
+  private static long number(Object json, String name) {
+    return field(json, name, Long.class, "a whole number");
+  }
+
+  private static List<?> list(Object json, String name) {
+    return field(json, name, List.class, "a list");
+  }
+
+  private static <T> T field(Object json, String name, Class<T> type, String expected) {
+    Object value = json instanceof Map<?, ?> fields ? fields.get(name) : null;
+    if (value == null || !type.isInstance(value)) {
+      throw new BadInputException("--state: expected " + expected + " in the field '" + name + "'");
     }
-  }
-
-  private static void expect(JsonParser json, JsonToken token) throws IOException {
-    if (json.nextToken() != token) {
-      throw bad(json, token.toString());
-    }
-  }
-
-  private static String text(JsonParser json, String field) throws IOException {
-    expect(json, field);
-    String text = json.nextTextValue();
-    if (text == null) {
-      throw bad(json, "a text");
-    }
-    return text;
-  }
-
-  private static long number(JsonParser json, String field) throws IOException {
-    expect(json, field);
-    expect(json, JsonToken.VALUE_NUMBER_INT);
-    return json.getLongValue();
-  }
-
-  private static BadInputException bad(JsonParser json, String expected) {
-    return new BadInputException(
-        "--state: line "
-            + json.currentLocation().getLineNr()
-            + ": expected "
-            + expected
-            + ", found "
-            + json.currentToken());
+    return type.cast(value);
   }
 
   /** Writes a new file next to the old one, and then replaces the old one atomically. */

@@ -1,6 +1,5 @@
 package org.remora.apps.group;
 
-import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.remora.admin.AdminClient;
@@ -119,16 +117,18 @@ final class OrderingLimits {
     List<Integer> lacking = new ArrayList<>();
     int complete = 0;
     for (int replica = 1; replica <= statuses.size(); replica++) {
-      Map<String, String> status = fields(statuses.get(replica - 1).orElse("{}"));
-      Stream.of(status.getOrDefault("neededOrderers", "").split(" ", -1))
+      Map<String, Object> status = fields(statuses.get(replica - 1).orElse("{}"));
+      String needed = status.get("neededOrderers") instanceof String text ? text : "";
+      Stream.of(needed.split(" ", -1))
           .filter(need -> need.matches(number + ":[a-z0-9.-]{1,249}"))
           .findFirst()
           .ifPresent(need -> needs.add(need.substring(need.indexOf(':') + 1)));
-      String hasAll = replica == number ? "" : status.getOrDefault("hasAllBlocks", "");
-      if (hasAll.equals("true")) {
-        complete++;
-      } else if (hasAll.equals("false")) {
-        lacking.add(replica);
+      if (replica != number && status.get("hasAllBlocks") instanceof Boolean hasAll) {
+        if (hasAll) {
+          complete++;
+        } else {
+          lacking.add(replica);
+        }
       }
     }
     if (needs.size() >= quorum) {
@@ -145,19 +145,12 @@ final class OrderingLimits {
     }
   }
 
-  private static Map<String, String> fields(String status) {
-    Map<String, String> fields = new TreeMap<>();
-    try (JsonParser json = JsonText.parser(status)) {
-      json.nextToken();
-      for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
-        json.nextToken();
-        fields.put(name, json.getText());
-        json.skipChildren();
-      }
+  private static Map<String, Object> fields(String status) {
+    try {
+      return JsonText.parse(status);
     } catch (IOException e) {
       throw new BadInputException("a replica's status is no JSON: " + e.getMessage());
     }
-    return fields;
   }
 
   static void refuseBackup(Group file) {

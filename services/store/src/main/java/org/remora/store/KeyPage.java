@@ -1,10 +1,9 @@
 package org.remora.store;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.remora.admin.text.JsonText;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -59,26 +58,12 @@ public record KeyPage(List<String> keys, boolean more) {
 
   /** Reads the result of {@link #json}. It skips the fields that a later release may add. */
   static KeyPage parse(String text) throws IOException {
-    List<String> keys = null;
-    Boolean more = null;
-    try (JsonParser json = JsonText.parser(text)) {
-      json.nextToken();
-      for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
-        if (json.nextToken() == JsonToken.START_ARRAY && name.equals("keys")) {
-          keys = new ArrayList<>();
-          while (json.nextToken() == JsonToken.VALUE_STRING) {
-            keys.add(json.getText());
-          }
-        } else if (name.equals("more")) {
-          more = json.getBooleanValue();
-        } else {
-          json.skipChildren();
-        }
-      }
+    Map<String, Object> fields = JsonText.parse(text);
+    if (fields.get("keys") instanceof List<?> keys
+        && keys.stream().allMatch(String.class::isInstance)
+        && fields.get("more") instanceof Boolean more) {
+      return new KeyPage(keys.stream().map(Object::toString).toList(), more);
     }
-    if (keys == null || more == null) {
-      throw new IOException("it lacks 'keys' or 'more'");
-    }
-    return new KeyPage(keys, more);
+    throw new IOException("it lacks 'keys' or 'more'");
   }
 }

@@ -3,16 +3,27 @@ package org.remora.admin.text;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes JSON objects as text, one per line, and creates parsers for such text. */
+/** Writes JSON objects as text, one per line, and parses such text. */
 public final class JsonText {
-  private static final JsonFactory JSON = new JsonFactory();
+  /** Bounds the recursion of {@link #parse}, whose input may come from a liar. */
+  private static final int DEPTH_MAX = 64;
+
+  private static final JsonFactory JSON =
+      JsonFactory.builder()
+          .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
+          .build();
 
   private JsonText() {}
 
@@ -57,9 +68,57 @@ public final class JsonText {
     return JSON.createParser(text);
   }
 
-  /** A parser for encoded text. */
-  public static JsonParser parser(byte[] text) throws IOException {
-    return JSON.createParser(text);
+  /**
+   * The fields of the object that starts this text, in their order; none if another value starts
+   * it. Each is a String, Long, Double, Boolean, List, Map or null. The sender chooses which, so
+   * test the type before use.
+   *
+   * @throws IOException if the object is not valid JSON, is nested too deeply, or has a whole
+   *     number that does not fit a long
+   */
+  public static Map<String, Object> parse(String text) throws IOException {
+    return parse(JSON.createParser(text));
+  }
+
+  /** As {@link #parse(String)}, for encoded text. */
+  public static Map<String, Object> parse(byte[] text) throws IOException {
+    return parse(JSON.createParser(text));
+  }
+
+  private static Map<String, Object> parse(JsonParser json) throws IOException {
+    try (json) {
+      json.nextToken();
+      return readFields(json);
+    }
+  }
+
+  private static Map<String, Object> readFields(JsonParser json) throws IOException {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
+      json.nextToken();
+      fields.put(name, readValue(json));
+    }
+    return fields;
+  }
+
+  private static List<Object> readElements(JsonParser json) throws IOException {
+    List<Object> elements = new ArrayList<>();
+    while (json.nextToken() != JsonToken.END_ARRAY) {
+      elements.add(readValue(json));
+    }
+    return elements;
+  }
+
+  private static @Nullable Object readValue(JsonParser json) throws IOException {
+    return switch (json.currentToken()) {
+      case START_OBJECT -> readFields(json);
+      case START_ARRAY -> readElements(json);
+      case VALUE_STRING -> json.getText();
+      case VALUE_NUMBER_INT -> json.getLongValue();
+      case VALUE_NUMBER_FLOAT -> json.getDoubleValue();
+      case VALUE_TRUE, VALUE_FALSE -> json.getBooleanValue();
+      default -> null;
+    };
   }
 
   /** Writes fields into an open object: texts, numbers, booleans, nulls, maps and collections. */

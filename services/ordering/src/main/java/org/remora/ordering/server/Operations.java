@@ -2,8 +2,6 @@ package org.remora.ordering.server;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -139,13 +137,11 @@ public final class Operations {
   /** The text of a field of a request's object. */
   private static String field(Value body, String name) {
     String expected = "the body must be a JSON object with the text '" + name + "'";
-    try (JsonParser json = JsonText.parser(body.toBytes())) {
-      json.nextToken();
-      for (String field = json.nextFieldName(); field != null; field = json.nextFieldName()) {
-        if (json.nextToken() == JsonToken.VALUE_STRING && field.equalsIgnoreCase(name)) {
-          return json.getText();
+    try {
+      for (Map.Entry<String, Object> field : JsonText.parse(body.toBytes()).entrySet()) {
+        if (field.getKey().equalsIgnoreCase(name) && field.getValue() instanceof String text) {
+          return text;
         }
-        json.skipChildren();
       }
     } catch (IOException e) {
       throw new HttpException(400, expected + ", but is not valid JSON");
