@@ -27,7 +27,7 @@ class ByzantineStatusTest {
   @Test
   void anAccusationNeedsACorrectReplica() {
     Optional<String> correct = Optional.of("{\"liars\":[3]}");
-    Optional<String> liar = Optional.of("{\"liars\":[1,1,2,2,9]}");
+    Optional<String> liar = Optional.of("{\"liars\":[1,1,2,2,9,3.0,\"3\",null,[3]]}");
     assertThat(Confirmed.liars(List.of(correct, correct, liar))).containsExactly(3);
     assertThat(Confirmed.liars(List.of(correct, Optional.empty(), liar))).isEmpty();
   }
@@ -55,5 +55,17 @@ class ByzantineStatusTest {
       assertThat(ByzantineStatus.checked(1, bad)).as(bad).isEmpty();
     }
     assertThat(ByzantineStatus.checked(1, "{\"replica\":1" + "0".repeat(30) + "}")).isEmpty();
+  }
+
+  @Test
+  void aStatusKeepsEveryValueOfItsService() {
+    String status = "{\"replica\":1,\"load\":0.75,\"a\":[0.5,1,\"x\",null],\"b\":{\"c\":{}}}";
+    assertThat(ByzantineStatus.checked(1, status)).contains(status);
+  }
+
+  @Test
+  void aStatusThatIsNestedTooDeeplyIsNoAnswer() {
+    String status = "{\"replica\":1,\"a\":" + "[".repeat(100) + "]".repeat(100) + "}";
+    assertThat(ByzantineStatus.checked(1, status)).isEmpty();
   }
 }

@@ -63,11 +63,6 @@ public final class JsonText {
     return object(fields) + '\n';
   }
 
-  /** A parser for this text. */
-  public static JsonParser parser(String text) throws IOException {
-    return JSON.createParser(text);
-  }
-
   /**
    * The fields of the object that starts this text, in their order; none if another value starts
    * it. Each is a String, Long, Double, Boolean, List, Map or null. The sender chooses which, so
