@@ -2,8 +2,8 @@ package org.remora.apps.agreement;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
-import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.TreeMap;
@@ -19,7 +19,6 @@ import org.remora.checking.Connections;
 import org.remora.checking.Display;
 import org.remora.crash.Neighbourhoods;
 import org.remora.memory.Clock;
-import org.remora.memory.Costs;
 import org.remora.memory.Names;
 
 /** Writes the report of {@code remora agree} as one JSON object, on one line. */
@@ -76,13 +75,13 @@ final class AgreeJson {
     times(
         report, "delays", virtual, nanos -> Display.decimal(nanos, (int) Clock.DELAY_NANOS), json);
     times(report, "elapsedMicros", !virtual, nanos -> Long.toString(nanos / 1_000), json);
-    counts(report.costs(), json);
+    JsonText.write(Map.of("counts", report.costs()), json);
     json.writeObjectFieldStart("crashed");
     crashed("processes", report.crashedProcesses(), plan.processCrashes(), json);
     crashed("memories", report.crashedMemories(), plan.memoryCrashes(), json);
     json.writeEndObject();
     if (!notes.isEmpty()) {
-      JsonText.write(Collections.singletonMap("notes", notes), json);
+      JsonText.write(Map.of("notes", notes), json);
     }
   }
 
@@ -151,19 +150,6 @@ final class AgreeJson {
     } else {
       json.writeNumber(number);
     }
-  }
-
-  private static void counts(Costs costs, JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart("counts");
-    json.writeNumberField("memoryReads", costs.memoryReads());
-    json.writeNumberField("memoryWrites", costs.memoryWrites());
-    json.writeNumberField("compareAndSwaps", costs.compareAndSwaps());
-    json.writeNumberField("permissionChanges", costs.permissionChanges());
-    json.writeNumberField("messages", costs.messages());
-    json.writeNumberField("signatures", costs.signatures());
-    json.writeNumberField("verifications", costs.verifications());
-    json.writeNumberField("bytes", costs.bytes());
-    json.writeEndObject();
   }
 
   /** Writes when each of these processes or memories crashed. */

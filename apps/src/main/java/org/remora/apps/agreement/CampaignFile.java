@@ -124,15 +124,7 @@ final class CampaignFile {
       object.writeNumberField("aborted", progress.sum().aborted());
       object.writeNumberField("eventsMax", progress.sum().eventsMax());
       object.writeNumberField("violations", progress.violations());
-      object.writeArrayFieldStart("failures");
-      for (CampaignState.Failure failure : progress.failures()) {
-        object.writeStartObject();
-        object.writeNumberField("seed", failure.seed());
-        object.writeStringField("property", failure.property());
-        object.writeStringField("schedule", failure.schedule());
-        object.writeEndObject();
-      }
-      object.writeEndArray();
+      JsonText.write(Map.of("failures", progress.failures()), object);
       object.writeEndObject();
     }
     object.writeEndArray();

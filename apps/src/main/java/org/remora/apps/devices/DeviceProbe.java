@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -113,16 +114,7 @@ final class DeviceProbe {
     return JsonText.object(
         object -> {
           object.writeBooleanField("holds", holds);
-          object.writeArrayFieldStart("checks");
-          for (CardProbe.Check check : checks) {
-            object.writeStartObject();
-            object.writeStringField("property", check.property());
-            object.writeNumberField("samples", check.samples());
-            object.writeNumberField("violations", check.violations());
-            object.writeStringField("measured", check.measured());
-            object.writeEndObject();
-          }
-          object.writeEndArray();
+          JsonText.write(Map.of("checks", checks), object);
         });
   }
 

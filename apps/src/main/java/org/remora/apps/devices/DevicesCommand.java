@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.AddressConverter;
@@ -146,21 +146,9 @@ public final class DevicesCommand extends Subcommand {
             write(device, object);
           }
           object.writeEndArray();
-          write("problems", readiness.problems(), object);
-          write("notes", readiness.advice(), object);
+          JsonText.write(Map.of("problems", readiness.problems()), object);
+          JsonText.write(Map.of("notes", readiness.advice()), object);
         });
-  }
-
-  private static void write(String field, List<Readiness.Problem> problems, JsonGenerator generator)
-      throws IOException {
-    generator.writeArrayFieldStart(field);
-    for (Readiness.Problem problem : problems) {
-      generator.writeStartObject();
-      generator.writeStringField("what", problem.what());
-      generator.writeStringField("fix", problem.fix());
-      generator.writeEndObject();
-    }
-    generator.writeEndArray();
   }
 
   private static void write(Device device, JsonGenerator generator) throws IOException {

@@ -2,6 +2,7 @@ package org.remora.apps.group;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
+import org.remora.admin.text.JsonText;
 import org.remora.memory.Host;
 import org.remora.socket.HostCounts;
 import org.remora.socket.MemoryHost;
@@ -35,13 +36,7 @@ interface HostedMemory {
   record Sockets(MemoryHost host) implements HostedMemory {
     @Override
     public void counted(JsonGenerator generator) throws IOException {
-      HostCounts counts = host.counts();
-      generator.writeNumberField("accepted", counts.accepted());
-      generator.writeNumberField("admitted", counts.admitted());
-      generator.writeNumberField("refused", counts.refused());
-      generator.writeNumberField("malformed", counts.malformed());
-      generator.writeNumberField("superseded", counts.superseded());
-      generator.writeNumberField("operations", counts.operations());
+      JsonText.write(host.counts(), generator);
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.remora.admin.spi.OrderingModule.Block;
 import org.remora.admin.spi.OrderingModule.Config;
 import org.remora.admin.spi.OrderingModule.MoveReport;
@@ -63,23 +64,6 @@ final class MoveReports {
   private static void write(JsonGenerator object, boolean movable, List<MoveReport> reports)
       throws IOException {
     object.writeBooleanField("movable", movable);
-    object.writeArrayFieldStart("channels");
-    for (MoveReport report : reports) {
-      object.writeStartObject();
-      object.writeStringField("channel", report.channel());
-      object.writeNumberField("height", report.height());
-      object.writeNumberField("configurations", report.configurations());
-      object.writeNumberField("bytes", report.bytes());
-      write(object, "problems", report.problems());
-      write(object, "notes", report.notes());
-      object.writeEndObject();
-    }
-    object.writeEndArray();
-  }
-
-  private static void write(JsonGenerator object, String name, List<String> texts)
-      throws IOException {
-    object.writeFieldName(name);
-    object.writeArray(texts.toArray(String[]::new), 0, texts.size());
+    JsonText.write(Map.of("channels", reports), object);
   }
 }

@@ -211,16 +211,7 @@ public final class OrderingCommand implements Callable<Integer> {
 
   private static void write(JsonGenerator object, Config settings) throws IOException {
     object.writeStringField("file", settings.file().map(Path::toString).orElse(null));
-    object.writeArrayFieldStart("settings");
-    for (Setting setting : settings.settings()) {
-      object.writeStartObject();
-      object.writeStringField("name", setting.name());
-      object.writeStringField("use", setting.use());
-      object.writeStringField("reason", setting.reason());
-      object.writeStringField("source", setting.source());
-      object.writeEndObject();
-    }
-    object.writeEndArray();
+    JsonText.write(Map.of("settings", settings.settings()), object);
   }
 
   private int serve(MemberStarter member, Config settings, List<Block> blocks) throws IOException {

@@ -3,6 +3,7 @@ package org.remora.apps.plan;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.ExitCode;
@@ -112,15 +113,7 @@ final class PlanVerifyCommand extends PlanTask {
     return JsonText.object(
         generator -> {
           generator.writeBooleanField("confirmed", confirmed);
-          generator.writeArrayFieldStart("checks");
-          for (PlanVerifier.Check check : checks) {
-            generator.writeStartObject();
-            generator.writeStringField("claim", check.claim());
-            generator.writeBooleanField("confirmed", check.confirmed());
-            generator.writeStringField("finding", check.finding());
-            generator.writeEndObject();
-          }
-          generator.writeEndArray();
+          JsonText.write(Map.of("checks", checks), generator);
           if (more != null) {
             PlanJson.writeLosses(more, generator);
           }

@@ -114,7 +114,7 @@ class OrderingCommandTest {
     assertRefused(Ran.remora(start), "Metrics.Provder is refused");
     assertRefused(Ran.of("up", directory.toString()), "Metrics.Provder is refused");
     assertThat(Ran.remora(start + " --explain --json").out())
-        .contains("{\"name\":\"Metrics.Provder\",\"use\":\"refused\"");
+        .contains("{\"name\":\"Metrics.Provder\",\"use\":\"refused\",\"reason\":", ",\"source\":");
     assertThat(directory.resolve("data")).doesNotExist();
   }
 
@@ -165,6 +165,7 @@ class OrderingCommandTest {
     Ran asPeer = Ran.remora(check + " --json --config " + other);
     assertThat(asPeer.out())
         .startsWith("{\"movable\":false,\"channels\":[{\"channel\":\"demo\",\"height\":1,")
+        .containsSubsequence("\"configurations\":", "\"bytes\":", "\"problems\":[", "\"notes\":[")
         .contains("cannot sign", "could fetch no block", "could order no update");
     assertThat(asPeer.code()).isEqualTo(1);
     Path blocks = directory.resolve("data/member-1/replica.blocks");

@@ -78,7 +78,7 @@ public interface OrderingModule {
   record Block(Path file, String channel, Value bytes) {}
 
   /**
-   * The report on one setting.
+   * The report on one setting. The components are the fields of {@code --json}.
    *
    * @param use "used", "not needed", "not supported" or "refused"
    * @param reason empty if none is needed
@@ -92,7 +92,8 @@ public interface OrderingModule {
   }
 
   /**
-   * The result of the check before a channel is moved.
+   * The result of the check before a channel is moved. The components are the fields of {@code
+   * --json}.
    *
    * @param height the number of blocks that were fetched and checked
    * @param configurations how many of them are configurations

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -116,7 +117,10 @@ public final class JsonText {
     };
   }
 
-  /** Writes fields into an open object: texts, numbers, booleans, nulls, maps and collections. */
+  /**
+   * Writes fields into an open object: texts, numbers, booleans, nulls, maps, records and
+   * collections.
+   */
   public static void write(Map<?, ? extends @Nullable Object> fields, JsonGenerator json)
       throws IOException {
     for (Map.Entry<?, ? extends @Nullable Object> field : fields.entrySet()) {
@@ -125,8 +129,27 @@ public final class JsonText {
     }
   }
 
+  /**
+   * Writes a record's components into an open object, so their names and order are part of the
+   * output. The record must be public, in a package that is exported to this module.
+   */
+  public static void write(Record fields, JsonGenerator json) throws IOException {
+    for (RecordComponent component : fields.getClass().getRecordComponents()) {
+      json.writeFieldName(component.getName());
+      try {
+        writeValue(component.getAccessor().invoke(fields), json);
+      } catch (ReflectiveOperationException e) {
+        throw new IllegalStateException("cannot write " + fields.getClass() + " as JSON", e);
+      }
+    }
+  }
+
   private static void writeValue(@Nullable Object value, JsonGenerator json) throws IOException {
     if (value instanceof Map<?, ?> fields) {
+      json.writeStartObject();
+      write(fields, json);
+      json.writeEndObject();
+    } else if (value instanceof Record fields) {
       json.writeStartObject();
       write(fields, json);
       json.writeEndObject();

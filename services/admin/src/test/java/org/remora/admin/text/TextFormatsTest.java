@@ -3,6 +3,7 @@ package org.remora.admin.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,15 @@ class TextFormatsTest {
     Map<Integer, Object> fields = Map.of(7, Arrays.asList(1L, null, Map.of("a", true), "\""));
     assertThat(JsonText.line(json -> JsonText.write(fields, json)))
         .isEqualTo("{\"7\":[1,null,{\"a\":true},\"\\\"\"]}\n");
+  }
+
+  record Row(String name, List<Long> counts) {}
+
+  @Test
+  void aRecordIsAnObjectOfItsComponentsInTheirOrder() {
+    Map<String, Row> fields = Map.of("row", new Row("a", List.of(1L)));
+    assertThat(JsonText.object(json -> JsonText.write(fields, json)))
+        .isEqualTo("{\"row\":{\"name\":\"a\",\"counts\":[1]}}");
   }
 
   @Test
