@@ -25,6 +25,11 @@ module org.remora.memory {
   exports org.remora.memory.instances to
       org.remora.byzantine,
       org.remora.crash;
+  exports org.remora.memory.parts to
+      org.remora.byzantine,
+      org.remora.coordination,
+      org.remora.crash,
+      org.remora.group;
   exports org.remora.memory.platform to
       org.remora.admin,
       org.remora.coordination,

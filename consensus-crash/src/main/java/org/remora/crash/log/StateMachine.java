@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import org.remora.crash.log.catchup.SnapshotSender;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
+import org.remora.memory.parts.Parts;
 
 /**
  * The part of an application that a log replicates. Every replica applies the same commands in the
@@ -127,12 +127,8 @@ public interface StateMachine {
    */
   default void restore(Iterator<Value> parts) {
     List<Value> all = new ArrayList<>();
-    long bytes = 0;
-    while (parts.hasNext()) {
-      all.add(parts.next());
-      bytes += all.get(all.size() - 1).length();
-    }
-    restore(SnapshotSender.join(all, Math.toIntExact(bytes)));
+    parts.forEachRemaining(all::add);
+    restore(Parts.joinIfSeveral(all));
   }
 
   /**

@@ -11,6 +11,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.parts.Parts;
 
 /**
  * The replicas' votes for a {@link Proposal}, and the parts of the chosen one that have arrived.
@@ -160,13 +161,12 @@ final class ProposalVotes {
     if (part.kind == Part.MORE || (part.kind == Part.PROPOSAL && next.length() > 0)) {
       return null;
     }
-    ValueWriter whole = new ValueWriter();
-    arrived.forEach(whole::putBytes);
+    Value whole = Parts.join(arrived);
     arrived.clear();
     if (next.length() == 0) {
       clear();
     }
-    return new Part(part.kind, whole.toValue(), Value.EMPTY);
+    return new Part(part.kind, whole, Value.EMPTY);
   }
 
   void clear() {

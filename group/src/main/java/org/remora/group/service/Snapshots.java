@@ -22,8 +22,8 @@ import org.remora.log.internal.Thrown;
 import org.remora.log.internal.UnsavableStateException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
-import org.remora.memory.ValueWriter;
 import org.remora.memory.disk.StateFile;
+import org.remora.memory.parts.Parts;
 import org.remora.memory.platform.Platform;
 
 /**
@@ -239,12 +239,7 @@ final class Snapshots {
         pieces.add(parts.next());
         length += pieces.get(pieces.size() - 1).length();
       }
-      head = pieces.get(0);
-      if (pieces.size() > 1) {
-        ValueWriter all = new ValueWriter(Math.toIntExact(length));
-        pieces.forEach(all::putBytes);
-        head = all.toValue();
-      }
+      head = Parts.joinIfSeveral(pieces);
       wanted = Frame.prefixBytes(head) + 1L + bytesMin;
     }
     return head;

@@ -6,8 +6,10 @@ import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.memory.parts.Parts;
 
 /**
  * The bytes of a large state in a temporary file, which can be read several times. For one thread
@@ -89,26 +91,20 @@ final class Spool {
 
   /** The stored parts, and then those of a source, which are stored on their way. */
   Iterator<Value> parts(Iterator<Value> source) {
-    return new Iterator<>() {
-      private int next;
+    AtomicInteger next = new AtomicInteger();
+    return Parts.of(
+        () -> next.get() < count || source.hasNext(), () -> part(next.getAndIncrement(), source));
+  }
 
-      @Override
-      public boolean hasNext() {
-        return next < count || source.hasNext();
-      }
-
-      @Override
-      public Value next() {
-        if (next++ < count) {
-          return room.part(next - 1);
-        } else if (!source.hasNext()) {
-          throw new NoSuchElementException();
-        }
-        Value part = source.next();
-        add(part);
-        return part;
-      }
-    };
+  private Value part(int number, Iterator<Value> source) {
+    if (number < count) {
+      return room.part(number);
+    } else if (!source.hasNext()) {
+      throw new NoSuchElementException();
+    }
+    Value part = source.next();
+    add(part);
+    return part;
   }
 
   InputStream open() {

@@ -8,6 +8,7 @@ import java.util.Optional;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.parts.Parts;
 
 /**
  * Puts together the encoded plans that arrive in parts. Thread-safe.
@@ -71,8 +72,6 @@ final class PlanParts {
       return Optional.empty();
     }
     unfinished.remove(part.plan);
-    ValueWriter whole = new ValueWriter(part.end());
-    parts.forEach(whole::putBytes);
-    return Optional.of(whole.toValue());
+    return Optional.of(Parts.join(parts));
   }
 }

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import org.remora.byzantine.log.format.Checkpoint;
-import org.remora.byzantine.log.format.Parts;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
@@ -13,6 +12,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.parts.Parts;
 
 /**
  * The parts that a replica gives to {@link Archive#keepDiverged}: a head, the entries after the

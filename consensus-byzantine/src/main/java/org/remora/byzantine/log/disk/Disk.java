@@ -10,12 +10,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.ReplicaPart;
-import org.remora.byzantine.log.format.Parts;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.memory.parts.Parts;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -10,6 +10,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.parts.Parts;
 
 /**
  * The replicated state after a log entry, in chunks of bounded size. The state consists of several
@@ -227,17 +228,13 @@ public final class Snapshot {
     @Override
     public Value next() {
       List<Value> pieces = new ArrayList<>();
-      int length = 0;
       boolean last;
       do {
         Value chunk = chunk(next++);
         pieces.add(chunk.slice(1, chunk.length() - 1));
-        length = Math.addExact(length, chunk.length() - 1);
         last = chunk.byteAt(0) == LAST;
       } while (joins && !last && hasNext());
-      ValueWriter part = new ValueWriter(length);
-      pieces.forEach(part::putBytes);
-      return part.toValue();
+      return Parts.join(pieces);
     }
   }
 }

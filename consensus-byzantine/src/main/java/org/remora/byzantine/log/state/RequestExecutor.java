@@ -16,7 +16,6 @@ import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;
 import org.remora.byzantine.log.format.Operation;
-import org.remora.byzantine.log.format.Parts;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestId;
@@ -33,6 +32,7 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.parts.Parts;
 
 /**
  * Applies decided entries to the state machine, each request exactly once. Whether a request was

@@ -11,6 +11,7 @@ import org.remora.memory.Archive;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
+import org.remora.memory.parts.Parts;
 
 /**
  * Receives a snapshot from another replica; the sending side is {@link SnapshotSender}. A snapshot
@@ -96,8 +97,7 @@ final class SnapshotReceiver {
         at += taken;
         missing -= taken;
         if (missing == 0) {
-          int length = pieces.stream().mapToInt(Value::length).sum();
-          add(SnapshotSender.join(pieces, length));
+          add(Parts.joinIfSeveral(pieces));
           pieces.clear();
         }
       }

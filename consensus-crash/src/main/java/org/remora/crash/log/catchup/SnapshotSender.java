@@ -6,6 +6,7 @@ import java.util.List;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.parts.Parts;
 
 /**
  * A snapshot on its way to one replica. It is encoded while it is sent: this class holds only a
@@ -15,7 +16,7 @@ import org.remora.memory.ValueWriter;
  * same number twice, a chunk or one of its reports was lost. All bytes after the reported position
  * are then sent again.
  */
-public final class SnapshotSender {
+final class SnapshotSender {
   /** The most chunks in flight. Several hide the round trips. */
   static final int CHUNKS = 4;
 
@@ -150,16 +151,6 @@ public final class SnapshotSender {
       length += taken;
       last = rest.length() == 0 && !parts.hasNext();
     }
-    return new Encoded(join(pieces, length), last);
-  }
-
-  /** The given values as one, which has so many bytes. */
-  public static Value join(List<Value> pieces, int length) {
-    if (pieces.size() == 1) {
-      return pieces.get(0);
-    }
-    ValueWriter writer = new ValueWriter(length);
-    pieces.forEach(writer::putBytes);
-    return writer.toValue();
+    return new Encoded(Parts.joinIfSeveral(pieces), last);
   }
 }

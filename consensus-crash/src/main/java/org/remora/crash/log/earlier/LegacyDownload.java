@@ -7,7 +7,7 @@ import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.state.SnapshotCodec;
 import org.remora.memory.Value;
-import org.remora.memory.ValueWriter;
+import org.remora.memory.parts.Parts;
 
 /** The parts of one replica's {@link LegacySnapshot} that have arrived. */
 public final class LegacyDownload {
@@ -51,11 +51,6 @@ public final class LegacyDownload {
 
   /** The snapshot, if it has this size; null while parts are missing. */
   public @Nullable Value whole(long total) {
-    if (bytes < total) {
-      return null;
-    }
-    ValueWriter writer = new ValueWriter((int) bytes);
-    parts.forEach(writer::putBytes);
-    return writer.toValue();
+    return bytes < total ? null : Parts.join(parts);
   }
 }

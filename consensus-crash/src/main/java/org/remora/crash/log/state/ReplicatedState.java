@@ -18,6 +18,7 @@ import org.remora.memory.Clock;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
+import org.remora.memory.parts.Parts;
 
 /**
  * The state that all replicas agree on: the state machine, the sessions, the members and the
@@ -529,12 +530,12 @@ public final class ReplicatedState implements StatePersister.Owner {
 
   /** The frame, and then the state machine's parts. Throws what the user's code throws. */
   public Iterator<Value> parts() {
-    return new StatePersister.Parts(frame(), capture());
+    return Parts.prepend(List.of(frame()), capture());
   }
 
   /** As {@link #parts}, for a replica that has the entries up to {@code index}. */
   public Iterator<Value> partsFor(long index) {
-    return new StatePersister.Parts(frame(history.encodeFor(index)), capture());
+    return Parts.prepend(List.of(frame(history.encodeFor(index))), capture());
   }
 
   /**

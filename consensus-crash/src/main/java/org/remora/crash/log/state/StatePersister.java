@@ -1,6 +1,7 @@
 package org.remora.crash.log.state;
 
 import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
@@ -11,6 +12,7 @@ import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.parts.Parts;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -342,7 +344,7 @@ public final class StatePersister {
       // The archive must know that it has a gap, or it would take itself for whole.
       archive.snapshot(
           index,
-          new NoState(
+          noState(
               "the state from another replica was installed, but cannot be saved to disk:"
                   + " saving needs a snapshot of the state machine, and none could be taken"));
     }
@@ -357,7 +359,7 @@ public final class StatePersister {
     }
     try {
       // The frame is encoded here, because only this thread may read the sessions.
-      Iterator<Value> parts = new Parts(owner.frame(), measured(owner.capture()));
+      Iterator<Value> parts = Parts.prepend(List.of(owner.frame()), measured(owner.capture()));
       archive.snapshot(index, owner.pausedBytes() == 0 ? parts : cancelling(parts));
       lacksSnapshot = false;
       snapshotRequested = false;
@@ -405,23 +407,17 @@ public final class StatePersister {
 
   /** A large state is encoded later. Its failure must not count as one of the disk. */
   private Iterator<Value> cancelling(Iterator<Value> parts) {
-    return new Iterator<>() {
-      @Override
-      public boolean hasNext() {
-        return parts.hasNext();
-      }
-
-      @Override
-      public Value next() {
-        try {
-          return parts.next();
-        } catch (RuntimeException thrown) {
-          warnOfNoSnapshot(thrown);
-          core.process().execute(StatePersister.this::retryLater);
-          throw new CancellationException(Thrown.text(thrown));
-        }
-      }
-    };
+    return Parts.of(
+        parts::hasNext,
+        () -> {
+          try {
+            return parts.next();
+          } catch (RuntimeException thrown) {
+            warnOfNoSnapshot(thrown);
+            core.process().execute(this::retryLater);
+            throw new CancellationException(Thrown.text(thrown));
+          }
+        });
   }
 
   private void retryLater() {
@@ -431,43 +427,13 @@ public final class StatePersister {
     core.after(RETRY_NANOS, this::snapshotIfDue);
   }
 
-  /** The log's own replicated state, and then the state machine's parts. */
-  static final class Parts implements Iterator<Value> {
-    private final Value frame;
-    private final Iterator<Value> state;
-    private boolean begun;
-
-    Parts(Value frame, Iterator<Value> state) {
-      this.frame = frame;
-      this.state = state;
-    }
-
-    @Override
-    public boolean hasNext() {
-      return !begun || state.hasNext();
-    }
-
-    @Override
-    public Value next() {
-      if (begun) {
-        return state.next();
-      }
-      begun = true;
-      return frame;
-    }
-  }
-
   /** Stands for the parts of a state that could not be copied. */
-  private record NoState(String why) implements Iterator<Value> {
-    @Override
-    public boolean hasNext() {
-      return true;
-    }
-
-    @Override
-    public Value next() {
-      throw new IllegalStateException(why);
-    }
+  private static Iterator<Value> noState(String why) {
+    return Parts.of(
+        () -> true,
+        () -> {
+          throw new IllegalStateException(why);
+        });
   }
 
   /** Records the log in the archive. If that fails, its snapshots and entries still name it. */
@@ -552,10 +518,10 @@ public final class StatePersister {
     }
     Iterator<Value> parts;
     try {
-      parts = new Parts(owner.frame(), owner.capture());
+      parts = Parts.prepend(List.of(owner.frame()), owner.capture());
     } catch (Throwable thrown) { // the user's code; the operator can still choose another state
       LOG.warn("replica {} cannot save its state", core.process().self(), thrown);
-      parts = new NoState(Thrown.text(thrown));
+      parts = noState(Thrown.text(thrown));
     }
     return replayed
         ? archive.keepReplayed(core.decided(), parts)

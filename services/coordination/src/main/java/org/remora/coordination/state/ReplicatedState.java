@@ -29,6 +29,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.parts.Parts;
 
 /**
  * The replicated state of the coordination service: the tree of nodes and the sessions of the
@@ -545,28 +546,14 @@ public final class ReplicatedState implements StateLimit.Machine {
   public Value snapshot() {
     List<Value> parts = new ArrayList<>();
     snapshotParts().forEachRemaining(parts::add);
-    int bytes = parts.stream().mapToInt(Value::length).reduce(0, Math::addExact);
-    ValueWriter writer = new ValueWriter(bytes); // at its full size, to avoid copies
-    parts.forEach(writer::putBytes);
-    return writer.toValue();
+    return Parts.join(parts);
   }
 
   /** The parts of {@link #capture}, each after its length. */
   @Override
   public Iterator<Value> snapshotParts() {
-    Iterator<Value> parts = capture();
-    return new Iterator<>() {
-      @Override
-      public boolean hasNext() {
-        return parts.hasNext();
-      }
-
-      @Override
-      public Value next() {
-        Value part = parts.next();
-        return new ValueWriter(ValueWriter.sizeOf(part)).putValue(part).toValue();
-      }
-    };
+    return Parts.map(
+        capture(), part -> new ValueWriter(ValueWriter.sizeOf(part)).putValue(part).toValue());
   }
 
   @Override
@@ -599,7 +586,7 @@ public final class ReplicatedState implements StateLimit.Machine {
     List<Value> first = new ArrayList<>();
     first.add(limit.prepend(head.toValue()));
     first.addAll(stateImport.pieces());
-    return new TreeParts(first, root);
+    return Parts.prepend(first, TreeParts.encode(root));
   }
 
   @Override

@@ -12,13 +12,13 @@ import org.remora.coordination.wire.Records;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
+import org.remora.memory.parts.Parts;
 
 /**
- * Encodes a snapshot of the node tree as a sequence of parts. The first parts come from the caller
- * and hold the state outside the tree. The nodes follow, each after its children. With this order,
- * the tree can be rebuilt with a stack and without recursion, however deep it is.
+ * Encodes a snapshot of the node tree as a sequence of parts. Each node comes after its children.
+ * With this order, the tree can be rebuilt with a stack and without recursion, however deep it is.
  */
-public final class TreeParts implements Iterator<Value> {
+public final class TreeParts {
   /** A part ends once it has this many bytes. */
   private static final int PART_BYTES = 1 << 20;
 
@@ -32,25 +32,16 @@ public final class TreeParts implements Iterator<Value> {
     }
   }
 
-  private final Iterator<Value> first;
-  private final Deque<Visit> open = new ArrayDeque<>();
+  private TreeParts() {}
 
-  /** Yields the parts {@code first}, and then encodes the tree as its parts are requested. */
-  public TreeParts(List<Value> first, Node root) {
-    this.first = first.iterator();
+  /** Encodes the tree as its parts are requested. */
+  public static Iterator<Value> encode(Node root) {
+    Deque<Visit> open = new ArrayDeque<>();
     open.push(Visit.of("", root));
+    return Parts.of(() -> !open.isEmpty(), () -> nextPart(open));
   }
 
-  @Override
-  public boolean hasNext() {
-    return first.hasNext() || !open.isEmpty();
-  }
-
-  @Override
-  public Value next() {
-    if (first.hasNext()) {
-      return first.next();
-    }
+  private static Value nextPart(Deque<Visit> open) {
     if (open.isEmpty()) {
       throw new NoSuchElementException();
     }
