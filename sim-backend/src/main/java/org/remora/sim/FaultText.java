@@ -9,9 +9,13 @@ import org.remora.memory.ProcessSet;
 
 /** Converts the simulator's faults to and from their text form. */
 final class FaultText {
-  private static final String NUMBER = "(\\d{1,18})";
+  private static final String NUMBER = "(\\d{1,19})";
   private static final String SMALL = "(\\d{1,9})";
-  private static final String PERIOD = "\\+" + NUMBER + ":" + NUMBER + "-" + NUMBER;
+
+  /** The period of a partition or a slowdown may have negative times. */
+  private static final String SINCE_UNTIL = "(-?\\d{1,19})-(-?\\d{1,19})";
+
+  private static final String PERIOD = "\\+" + NUMBER + ":" + SINCE_UNTIL;
 
   private FaultText() {}
 
@@ -129,7 +133,7 @@ final class FaultText {
           (int) numbers[0], (int) numbers[1], numbers[3], numbers[4], numbers[2]);
     }
     if (text.startsWith("cut:")) {
-      long[] numbers = numbers("cut:[\\d.]*:" + NUMBER + "-" + NUMBER, text);
+      long[] numbers = numbers("cut:[\\d.]*:" + SINCE_UNTIL, text);
       return new Fault.Partition(parseSet(text.split(":", -1)[1]), numbers[0], numbers[1]);
     }
     if (text.startsWith("restart:")) {
@@ -152,7 +156,11 @@ final class FaultText {
     }
     long[] numbers = new long[matcher.groupCount()];
     for (int i = 0; i < numbers.length; i++) {
-      numbers[i] = Long.parseLong(matcher.group(i + 1));
+      try {
+        numbers[i] = Long.parseLong(matcher.group(i + 1));
+      } catch (NumberFormatException tooLarge) {
+        throw new IllegalArgumentException("cannot parse the fault: " + text, tooLarge);
+      }
     }
     return numbers;
   }

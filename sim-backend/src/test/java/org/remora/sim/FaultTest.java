@@ -1,6 +1,7 @@
 package org.remora.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
@@ -385,5 +386,18 @@ class FaultTest {
     writeEverywhere(unaware);
     runOut(unaware);
     assertThat(log).isEmpty();
+  }
+
+  @Test
+  void theTextOfAFaultWithExtremeTimesIsParsed() {
+    for (Fault fault :
+        List.of(
+            new Fault.Partition(ProcessSet.of(1), 0, Long.MAX_VALUE),
+            new Fault.SlowLink(1, 2, Long.MIN_VALUE, -1, Long.MAX_VALUE))) {
+      assertThat(Fault.parse(fault.text())).isEqualTo(fault);
+    }
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Fault.parse("p1@9223372036854775808"))
+        .withMessageStartingWith("cannot parse the fault");
   }
 }
