@@ -2,10 +2,10 @@ package org.remora.testing;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.IntUnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 import org.remora.sim.Choice;
 import org.remora.sim.Fault;
@@ -26,7 +26,10 @@ final class Removal {
         parts -> {
           parts.processes--;
           parts.order = order(plan.order(), PROCESS, gone);
-          parts.faults = faults(plan.faults(), gone, 0);
+          parts.faults =
+              faults(plan.faults(), PROCESS, gone).stream()
+                  .map(fault -> withSetRenumbered(fault, gone))
+                  .toList();
           parts.splits = splits(plan.splits(), gone, 0);
           parts.byzantine.clear();
           plan.byzantine()
@@ -49,7 +52,7 @@ final class Removal {
         parts -> {
           parts.memories--;
           parts.order = order(plan.order(), MEMORY, gone);
-          parts.faults = faults(plan.faults(), 0, gone);
+          parts.faults = faults(plan.faults(), MEMORY, gone);
           parts.splits = splits(plan.splits(), 0, gone);
         });
   }
@@ -97,77 +100,22 @@ final class Removal {
     return number -> gone == 0 || number < gone ? number : number == gone ? 0 : number - 1;
   }
 
-  private static List<Fault> faults(List<Fault> faults, int process, int memory) {
+  private static List<Fault> faults(List<Fault> faults, Pattern kind, int gone) {
     List<Fault> left = new ArrayList<>();
     for (Fault fault : faults) {
-      Fault renumbered = renumbered(fault, below(process), below(memory));
-      if (renumbered != null) {
-        left.add(renumbered);
-      }
+      renumbered(fault.text(), kind, gone).map(Fault::parse).ifPresent(left::add);
     }
     return left;
   }
 
-  private static @Nullable Fault renumbered(
-      Fault fault, IntUnaryOperator process, IntUnaryOperator memory) {
-    if (fault instanceof Fault.ProcessCrash crash) {
-      int p = process.applyAsInt(crash.process());
-      return p == 0 ? null : new Fault.ProcessCrash(p, crash.nanos());
-    }
-    if (fault instanceof Fault.ProcessCrashAfter crash) {
-      int p = process.applyAsInt(crash.process());
-      return p == 0 ? null : new Fault.ProcessCrashAfter(p, crash.submissions());
-    }
-    if (fault instanceof Fault.ProcessRestart restart) {
-      int p = process.applyAsInt(restart.process());
-      return p == 0 ? null : new Fault.ProcessRestart(p, restart.nanos(), restart.awakeNanos());
-    }
-    if (fault instanceof Fault.MemoryCrash crash) {
-      int m = memory.applyAsInt(crash.memory());
-      return m == 0 ? null : new Fault.MemoryCrash(m, crash.nanos());
-    }
-    if (fault instanceof Fault.MemoryCrashAfter crash) {
-      int m = memory.applyAsInt(crash.memory());
-      return m == 0 ? null : new Fault.MemoryCrashAfter(m, crash.effects());
-    }
+  /** The text of a set of processes has bare numbers, which {@link #PROCESS} does not match. */
+  private static Fault withSetRenumbered(Fault fault, int gone) {
     if (fault instanceof Fault.MemoryRebirth rebirth) {
-      int m = memory.applyAsInt(rebirth.memory());
-      return m == 0
-          ? null
-          : new Fault.MemoryRebirth(m, rebirth.nanos(), left(rebirth.unaware(), process));
-    }
-    if (fault instanceof Fault.MemoryRollback back) {
-      int m = memory.applyAsInt(back.memory());
-      return m == 0 ? null : new Fault.MemoryRollback(m, back.nanos(), back.copyNanos());
-    }
-    if (fault instanceof Fault.ForeignMemory foreign) {
-      int m = memory.applyAsInt(foreign.memory());
-      return m == 0 ? null : new Fault.ForeignMemory(m, foreign.nanos());
-    }
-    if (fault instanceof Fault.LyingDisk disk) {
-      int p = process.applyAsInt(disk.process());
-      return p == 0 ? null : new Fault.LyingDisk(p, disk.lie());
-    }
-    if (fault instanceof Fault.SlowMemory slow) {
-      int m = memory.applyAsInt(slow.memory());
-      return m == 0 ? null : new Fault.SlowMemory(m, slow.since(), slow.until(), slow.nanos());
-    }
-    if (fault instanceof Fault.SlowLink slow) {
-      int from = process.applyAsInt(slow.from());
-      int to = process.applyAsInt(slow.to());
-      return from == 0 || to == 0
-          ? null
-          : new Fault.SlowLink(from, to, slow.since(), slow.until(), slow.nanos());
-    }
-    if (fault instanceof Fault.UnreliableLinks links) {
-      int p = process.applyAsInt(links.process());
-      return p == 0
-          ? null
-          : new Fault.UnreliableLinks(
-              links.kind(), p, links.perMille(), links.since(), links.until());
+      return new Fault.MemoryRebirth(
+          rebirth.memory(), rebirth.nanos(), left(rebirth.unaware(), below(gone)));
     }
     if (fault instanceof Fault.Partition cut) {
-      return new Fault.Partition(left(cut.side(), process), cut.since(), cut.until());
+      return new Fault.Partition(left(cut.side(), below(gone)), cut.since(), cut.until());
     }
     return fault;
   }
@@ -182,20 +130,25 @@ final class Removal {
     }
     List<Choice> left = new ArrayList<>();
     for (Choice choice : chosen.choices()) {
-      // The text of a choice contains the numbers of the processes and memories in it.
-      Matcher ends = kind.matcher(choice.toString());
-      boolean[] lost = {false};
-      String renumbered =
-          ends.replaceAll(
-              end -> {
-                int number = below(gone).applyAsInt(Integer.parseInt(end.group(1)));
-                lost[0] |= number == 0;
-                return end.group().charAt(0) + Integer.toString(number);
-              });
-      if (!lost[0]) {
-        left.add(Choice.parse(renumbered));
-      }
+      renumbered(choice.toString(), kind, gone).map(Choice::parse).ifPresent(left::add);
     }
     return Order.of(left);
+  }
+
+  /**
+   * Renumbers the processes or memories in the text of a fault or choice. Empty if the text names
+   * the removed one.
+   */
+  private static Optional<String> renumbered(String text, Pattern kind, int gone) {
+    Matcher name = kind.matcher(text);
+    StringBuilder result = new StringBuilder();
+    while (name.find()) {
+      int number = below(gone).applyAsInt(Integer.parseInt(name.group(1)));
+      if (number == 0) {
+        return Optional.empty();
+      }
+      name.appendReplacement(result, name.group().charAt(0) + Integer.toString(number));
+    }
+    return Optional.of(name.appendTail(result).toString());
   }
 }
