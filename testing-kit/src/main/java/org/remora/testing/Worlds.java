@@ -122,9 +122,9 @@ public final class Worlds implements Cloneable {
     return count -> (count - 1) / 2;
   }
 
-  /** A bound of all but one. */
+  /** A bound of all but one; 0 if there are none. */
   public static IntUnaryOperator allButOne() {
-    return count -> count - 1;
+    return count -> Math.max(0, count - 1);
   }
 
   /** Sets the range of the number of processes; at most 64. */

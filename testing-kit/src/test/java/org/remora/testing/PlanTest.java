@@ -87,6 +87,14 @@ class PlanTest {
   }
 
   @Test
+  void allButOneOfNoMemoriesIsNone() {
+    Worlds worlds = Worlds.of(3, 0).memoryCrashes(Worlds.allButOne());
+    Plan plan = worlds.draw(1);
+    assertThat(plan.faults()).isEmpty();
+    assertThat(worlds.contains(plan)).isTrue();
+  }
+
+  @Test
   void everyFaultHasAText() {
     Plan plan =
         Plan.of(3, 2, -5)
