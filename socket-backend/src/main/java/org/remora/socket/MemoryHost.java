@@ -163,12 +163,12 @@ public final class MemoryHost implements Host {
     return new Settings(number, listen, security);
   }
 
-  /** The number of the memory. */
   @Override
   public Optional<DiskMetrics> diskMetrics() {
     return Optional.ofNullable(memory.journal).map(journal -> journal.metrics);
   }
 
+  /** The number of the memory. */
   @Override
   public int number() {
     return number;

@@ -436,16 +436,16 @@ public final class VerbsNode extends ForwardingProcess implements Node {
     return own.transport.workRequests();
   }
 
-  /**
-   * The reason why this process has stopped as if crashed. It is the exception that a callback
-   * threw, because a program that throws is broken, or an {@link IllegalStateException} that says
-   * that a newer run of this process has replaced it. Empty if neither happened.
-   */
   @Override
   public Map<String, Long> cardErrors() {
     return own.transport.cardErrors();
   }
 
+  /**
+   * The reason why this process has stopped as if crashed. It is the exception that a callback
+   * threw, because a program that throws is broken, or an {@link IllegalStateException} that says
+   * that a newer run of this process has replaced it. Empty if neither happened.
+   */
   @Override
   public Optional<Throwable> failure() {
     return own.failure();
