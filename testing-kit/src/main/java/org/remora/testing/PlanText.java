@@ -43,7 +43,7 @@ final class PlanText {
   private static final String EDITS = "edits";
 
   private static final String SMALL = "(\\d{1,9})";
-  private static final String LARGE = "(\\d{1,18})";
+  private static final String LARGE = "(\\d{1,19})";
 
   private PlanText() {}
 

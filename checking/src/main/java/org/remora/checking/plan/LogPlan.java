@@ -100,9 +100,9 @@ public record LogPlan(
 
   private static final Pattern CHANGE =
       Pattern.compile(
-          "p(\\d{1,4}):(resize|((?:add|remove)-(?:replica|memory))-(\\d{1,4}))@(\\d{1,18})");
+          "p(\\d{1,4}):(resize|((?:add|remove)-(?:replica|memory))-(\\d{1,4}))@(\\d{1,19})");
 
-  private static final Pattern CALL = Pattern.compile("p(\\d{1,4}):(append|read)@(\\d{1,18})");
+  private static final Pattern CALL = Pattern.compile("p(\\d{1,4}):(append|read)@(\\d{1,19})");
 
   private static final Pattern SICK = Pattern.compile("p(\\d{1,4})#(\\d{1,9})");
 
