@@ -270,6 +270,10 @@ final class CardWaiter implements Waiter {
   public void close() {
     try (wakeup) {
       events.close(); // before the service closes the connections
+      if (event != null && event.type() == ConnectionEvent.Type.CONNECT_REQUEST) {
+        // The loop stopped between look() and poll(), so the service does not know this id.
+        connections.destroy(event.id(), null);
+      }
     } catch (IOException e) {
       loop.fail(e);
       service.failed(e);
