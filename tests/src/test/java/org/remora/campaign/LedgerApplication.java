@@ -151,17 +151,23 @@ final class LedgerApplication extends Application {
     private final ServiceAccess<Ledger> service;
     private final int version;
 
-    /** When this subscriber got its last event. It was absent until its member had started. */
-    private Duration heardAt = run.faults.changedAt;
+    /** When this subscriber began, or got its last event. */
+    private Duration heardAt;
 
     Session(Caller caller, ServiceAccess<Ledger> service, int version) {
       this.caller = caller;
       this.service = service;
       this.version = version;
+      long last = heard.getOrDefault(caller, 0L);
+      // One that begins behind the others was absent until its member had started.
+      heardAt =
+          heard.values().stream().anyMatch(other -> other > last)
+              ? run.faults.changedAt
+              : run.now();
       if (plan.has(Feature.SUBSCRIBERS)) {
         var unused =
             service
-                .subscribe(Ledger.Noted.class, heard.getOrDefault(caller, 0L), this)
+                .subscribe(Ledger.Noted.class, last, this)
                 .ended()
                 .whenComplete((none, why) -> caller.check(why, "a subscription"));
       }
