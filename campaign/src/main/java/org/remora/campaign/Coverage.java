@@ -98,6 +98,13 @@ final class Coverage {
         .forEach(name -> counts.merge(name, 1, Integer::sum));
   }
 
+  /** Whether a plan has a pair that no run has reached. */
+  boolean lacksPairOf(Plan plan) {
+    List<Feature> drawn = Stream.of(Feature.values()).filter(plan::has).toList();
+    return pairs(plan.subject(), plan.layout(), drawn)
+        .anyMatch(name -> counts.getOrDefault(name, 0) == 0);
+  }
+
   List<String> unreached() {
     return counts.entrySet().stream()
         .filter(each -> each.getValue() == 0)

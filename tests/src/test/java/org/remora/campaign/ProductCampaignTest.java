@@ -11,6 +11,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -86,6 +87,11 @@ class ProductCampaignTest {
     }
     System.out.println(runs + " runs: " + coverage);
     if (runs >= RUNS_FOR_COVERAGE) {
+      // The rarest pairs have one seed in 50,000. Of the next seeds, only those are played.
+      LongStream.range(0, 1_000_000)
+          .mapToObj(later -> Subjects.plan(Seeds.SEED + runs + later))
+          .filter(coverage::lacksPairOf)
+          .forEach(plan -> coverage.add(check(plan, plan.parts())));
       assertThat(coverage.unreached()).isEmpty();
     }
   }
