@@ -23,6 +23,9 @@ final class Operator {
   /** Whether any change of machines has begun, or a new group has followed the first. */
   boolean hasChanged;
 
+  /** Done unless a {@code lead} is running. It runs beside the other commands. */
+  CompletableFuture<Void> leads = CompletableFuture.allOf();
+
   private final CampaignRun run;
   private final Deployment group;
   private final LogKind log;
@@ -86,6 +89,14 @@ final class Operator {
     if (job != null) {
       job.poll();
     }
+  }
+
+  /** Begins {@code lead}. The others may choose another leader, so it may fail. */
+  void lead(Machine replica) {
+    run.note("lead " + replica);
+    leads =
+        CompletableFuture.allOf(
+            leads, group.operate((client, admin) -> client.lead(replica.number)));
   }
 
   /** Begins {@code upgrade}. */

@@ -55,12 +55,7 @@ final class Steps {
       case RESTORED_MACHINE -> run.losses.restoreMachine(own);
       case DELETED_FILES -> run.losses.deleteFiles(own);
       case SWAPPED_VOLUMES -> run.losses.swapVolumes(own);
-      case LEAD -> {
-        Machine replica = Plan.any(group.replicas(), own);
-        run.note("lead " + replica);
-        // The others may choose another leader, so only the effect on the callers counts.
-        var unused = group.operate((client, admin) -> client.lead(replica.number));
-      }
+      case LEAD -> run.operator.lead(Plan.any(group.replicas(), own));
       case REVOKE -> run.tokens.revoke(own);
       case REPLACE, MOVE, RESIZE -> {
         run.losses.allow(group.layout.tolerated());
