@@ -212,6 +212,26 @@ class HostUnderSeedTest {
     return future.join();
   }
 
+  @Search
+  @Test
+  @SuppressWarnings("try") // The log only has to be open.
+  void aRunWhoseClockWasAheadLocksNoLaterRunOutOfTheSuccessor() throws IOException {
+    CampaignRun run = begin(Layout.BYZANTINE_FOUR);
+    Deployment.Edit steps =
+        () -> {
+          for (Machine machine : run.group.machines) {
+            run.faults.inject(Feature.CLOCK_SLIP, machine, Duration.ofSeconds(1), run.random);
+            run.faults.inject(Feature.KILL, machine, Duration.ZERO, run.random);
+          }
+          run.recover();
+          run.operator.replace(run.group.machines.get(2), false);
+        };
+    try (MemberLog log = new MemberLog(run::note)) {
+      assertThat(run.play(steps)).isEmpty();
+    }
+    assertThat(run.story).noneMatch(line -> line.contains("a newer instance"));
+  }
+
   @Test
   void aReplicaThatLagsInTheFormerLogIsNotTakenForALiar() throws IOException {
     CampaignRun run = begin(Layout.BYZANTINE_TRUSTED_MEMORIES);

@@ -47,6 +47,13 @@ public final class Starts {
 
   private static final long LINK_BYTES_MAX = 64L << 20;
 
+  /**
+   * About a year of milliseconds. A run of the former log can reach a memory of the successor,
+   * whose new store has no {@link RunFile}. If the clock of that run was ahead, that one memory
+   * would refuse all later runs, and they would take it for a liar.
+   */
+  private static final long EPOCHS_OF_A_LOG = 1L << 35;
+
   private Starts() {}
 
   /** Refuses the start of a machine that was removed. */
@@ -235,7 +242,11 @@ public final class Starts {
       throws IOException {
     int generation = file.machineList().seat(self).map(Seat::generation).orElse(0);
     int since = file.machineList().seat(self).map(Seat::since).orElse(0);
-    long byClock = Run.firstEpochOf(generation) + Platform.current().currentTimeMillis();
+    long successions = file.byzantine() == null ? 0 : ByzantineGroup.of(file).log().number();
+    long byClock =
+        Run.firstEpochOf(generation)
+            + successions * EPOCHS_OF_A_LOG
+            + Platform.current().currentTimeMillis();
     long epoch =
         store instanceof FileArchive files
             ? RunFile.next(files.directory(), byClock, since)
