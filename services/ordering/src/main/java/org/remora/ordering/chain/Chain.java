@@ -11,6 +11,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.hyperledger.fabric.protos.common.Block;
@@ -39,8 +40,11 @@ final class Chain {
 
   final String name;
 
-  /** The header hashes of the block that began the channel, and of the newest configurations. */
-  final List<ByteString> configHashes = new ArrayList<>();
+  /**
+   * The header hashes of the block that began the channel, and of the newest configurations. Any
+   * thread may read them.
+   */
+  final List<ByteString> configHashes = new CopyOnWriteArrayList<>();
 
   /** The orderers that have joined and not left. */
   final SortedSet<Integer> members = new TreeSet<>();

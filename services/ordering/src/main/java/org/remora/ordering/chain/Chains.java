@@ -370,7 +370,7 @@ public final class Chains implements AutoCloseable {
    * the group's members may have changed since.
    */
   private void checkFirst(String name, Block block) throws Refusal {
-    if (stored(name).isEmpty()) {
+    if (stored(name).isEmpty() && !publisher.continuesChain(Blocks.hash(block.getHeader()))) {
       ChannelConfig config = Directory.configOfFirst(block, settings, RULES);
       // Among liars this suffices too: a channel begins only if a correct orderer has joined it.
       PeerRules.checkJoin(config);

@@ -1,8 +1,10 @@
 package org.remora.ordering.chain;
 
+import com.google.protobuf.ByteString;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -43,6 +45,7 @@ final class Publisher {
   private volatile SortedMap<String, Channel> joined = Collections.emptySortedMap();
   private volatile Map<String, Channel> kept = Map.of();
   private volatile Map<Long, Parties> parties = Map.of();
+  private volatile List<List<ByteString>> configHashes = List.of();
   private volatile boolean isClosed;
 
   Publisher(Chains.Settings settings, Ledgers ledgers) {
@@ -63,6 +66,11 @@ final class Publisher {
   /** Those of the chain with this serial; none if it has ended. Any thread may ask. */
   Parties parties(long serial) {
     return parties.getOrDefault(serial, new Parties(Set.of(), Set.of()));
+  }
+
+  /** Whether a join with the block of this hash would continue a chain. Any thread may ask. */
+  boolean continuesChain(ByteString hash) {
+    return configHashes.stream().anyMatch(ofChain -> ofChain.contains(hash));
   }
 
   void began(Chain chain, Block first) {
@@ -119,6 +127,7 @@ final class Publisher {
               nowJoined.put(name, new Channel(name, text));
             });
     parties = nowParties;
+    configHashes = directory.chains().stream().map(chain -> chain.configHashes).toList();
     joined = Collections.unmodifiableSortedMap(nowJoined);
     kept = nowKept;
     stored.values().stream()

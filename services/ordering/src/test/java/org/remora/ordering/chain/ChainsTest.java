@@ -127,6 +127,16 @@ class ChainsTest {
   }
 
   @Test
+  void aJoinAndALeaveEndAChannelWhoseLastOrdererWasRemoved() {
+    Chains first = startJoined(3, Samples.BFT);
+    result(first.leave(NAME));
+    first.introduce(Set.of(1), List.of());
+    assertThat(result(first.join(Samples.BFT.toByteString())).serial()).isEqualTo(1);
+    result(first.leave(NAME));
+    await(() -> orderers.get(2).stored(NAME).isEmpty());
+  }
+
+  @Test
   void anOldBlockJoinsAfterTheOrderersHaveChanged() {
     liars = true;
     Chains first = startJoined(2, Samples.BFT);
