@@ -76,6 +76,9 @@ public final class MemberStarter {
   private boolean restores;
   private @Nullable Path backup;
 
+  /** As {@link ServiceCore#inheritedBackup}. */
+  private Value inheritedBackup = Value.EMPTY;
+
   /** The latest member that was started with a backup. */
   private @Nullable Lifetime restorer;
 
@@ -114,6 +117,7 @@ public final class MemberStarter {
     next.restores = restores;
     ServiceDriver driver = restorer == null ? null : restorer.parts().keeper;
     next.backup = driver == null || driver.needsBackup() ? backup : null;
+    next.inheritedBackup = driver == null ? inheritedBackup : driver.initialBackup();
     next.listener = listener;
     next.heartbeatNanos = heartbeatNanos;
     next.liar = liar;
@@ -392,6 +396,7 @@ public final class MemberStarter {
     if (typed == null) {
       throw new GroupException("restoreFrom needs a Service; use forRestore for a state machine");
     }
+    typed.inheritedBackup = inheritedBackup;
     // A liar's command may overtake the backup in the log, and must then be applied to the backup.
     // A database cannot begin with the backup, so its restore fails then.
     // Nor can a successor, which begins with the final state of the former log.

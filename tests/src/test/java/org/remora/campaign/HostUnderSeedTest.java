@@ -141,31 +141,50 @@ class HostUnderSeedTest {
       restart(group, Optional.empty());
       replaceLast(run);
       restart(group, Optional.empty());
-      Replicated<Jobs> first = offer(group, 1, backup); // The restore needs a second vote.
-      // 'machine replace' would wait until member 1 serves, because this group cannot spare it.
-      var place = group.locationOf(group.spare());
-      get(
-          group,
-          group.operate(
-              (client, admin) ->
-                  Succession.end(
-                      client.group(),
-                      Succession.replacement(client.group(), "4", place).orElseThrow(),
-                      Duration.ofMinutes(1))));
-      group.cluster.runFor(Duration.ofSeconds(2));
-      offer(group, 2, backup);
+      Replicated<Jobs> first = offer(group, 1, backup, 1); // The restore needs a second vote.
+      endLog(group);
+      offer(group, 2, backup, 1);
       assertThat(get(group, first.submit(JOB))).isEqualTo(2);
     }
   }
 
-  private static Replicated<Jobs> offer(Deployment group, int number, Path backup) {
+  @Search
+  @Test
+  void aFirstLogMayEndBeforeItsRestore(@TempDir Path folder) throws Exception {
+    Path backup = backupOfOneJob(folder);
+    try (Deployment group = begin(Layout.BYZANTINE_FOUR).group) {
+      group.machines.forEach(machine -> machine.host.kill());
+      // No two programs are equal, so the first log is never founded.
+      group.machines.forEach(machine -> offer(group, machine.number, backup, machine.number));
+      endLog(group);
+      assertThat(get(group, offer(group, 2, backup, 1).submit(JOB))).isEqualTo(2);
+      assertThat(get(group, offer(group, 1, backup, 1).submit(JOB))).isEqualTo(3);
+    }
+  }
+
+  private static void endLog(Deployment group) throws IOException {
+    // 'machine replace' would wait until member 1 serves, because this group cannot spare it.
+    var place = group.locationOf(group.spare());
+    get(
+        group,
+        group.operate(
+            (client, admin) ->
+                Succession.end(
+                    client.group(),
+                    Succession.replacement(client.group(), "4", place).orElseThrow(),
+                    Duration.ofMinutes(1))));
+    group.cluster.runFor(Duration.ofSeconds(2));
+  }
+
+  private static Replicated<Jobs> offer(Deployment group, int number, Path backup, int version) {
+    var service = version == 1 ? Jobs.SERVICE : Jobs.SERVICE.version(version);
     SimMachine host = group.machines.get(number - 1).host;
     host.kill();
     return get(
         group,
         Deployment.spawn(
             host,
-            () -> Deployment.groupAt(host).member(number).restoreFrom(backup).start(Jobs.SERVICE)));
+            () -> Deployment.groupAt(host).member(number).restoreFrom(backup).start(service)));
   }
 
   private static Path backupOfOneJob(Path folder) throws Exception {

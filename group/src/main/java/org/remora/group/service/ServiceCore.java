@@ -55,6 +55,9 @@ public final class ServiceCore {
   /** The hash of the backup that {@link #start} comes from; else empty. */
   Value backup = Value.EMPTY;
 
+  /** The hash of the backup with which a predecessor's state began, if known; else empty. */
+  public volatile Value inheritedBackup = Value.EMPTY;
+
   /** Whether the log may have had a command: one has succeeded here, or a snapshot has come. */
   boolean isUsed;
 

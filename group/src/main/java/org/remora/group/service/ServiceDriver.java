@@ -18,6 +18,7 @@ import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,8 +69,6 @@ public final class ServiceDriver implements AutoCloseable {
 
   /** That of the backup with which this member was started. */
   private volatile CompletableFuture<?> firstRestore = CompletableFuture.completedFuture(true);
-
-  private volatile boolean beganWithBackup;
 
   private enum Phase {
     /** The replica may lag, so it must not vote. */
@@ -137,7 +136,6 @@ public final class ServiceDriver implements AutoCloseable {
   public void start(@Nullable ServiceBackup backup) throws IOException {
     core.program.lostField().ifPresent(LOG::warn);
     if (backup != null) {
-      beganWithBackup = backup.hash().equals(core.backup);
       firstRestore = voter().offer(backup).whenComplete((none, thrown) -> failUnless(thrown));
     }
     node.onEnd(why -> close());
@@ -152,12 +150,14 @@ public final class ServiceDriver implements AutoCloseable {
         });
   }
 
-  /**
-   * Whether a successor of this log needs the backup of {@link #start}. It does not if the state
-   * began with that backup, because it inherits the state.
-   */
+  /** Whether a successor of this log needs the backup of {@link #start}. */
   public boolean needsBackup() {
-    return !beganWithBackup && (!firstRestore.isDone() || firstRestore.isCompletedExceptionally());
+    return !firstRestore.isDone() || firstRestore.isCompletedExceptionally();
+  }
+
+  /** The hash of the backup with which the state began, here or in a predecessor; else empty. */
+  public Value initialBackup() {
+    return core.backup.length() > 0 ? core.backup : core.inheritedBackup;
   }
 
   private void failUnless(@Nullable Throwable notRestored) {

@@ -100,6 +100,9 @@ final class Voter {
       fail(restore, new IllegalStateException("another restore has begun"));
       replace(next);
       arriving.compareAndSet(next, null);
+      if (!frame.founded && core.backup.length() == 0 && isAsBackup()) {
+        core.inheritedBackup = next.backup.hash();
+      }
     }
     Restore own = restore;
     if (own == null) {
@@ -108,7 +111,8 @@ final class Voter {
     // A state that began as the backup has it also if a command came before the founding.
     boolean hasBackup =
         frame.backup.isBottom()
-            ? wasUnfounded && own.backup.hash().equals(core.backup)
+            ? (wasUnfounded && own.backup.hash().equals(core.backup))
+                || own.backup.hash().equals(core.inheritedBackup)
             : own.backup.hash().equals(frame.backup);
     if (founds() && !core.upgrades.failure.isEmpty()) {
       fail(own, new IllegalStateException(core.upgrades.failure));
@@ -133,6 +137,7 @@ final class Voter {
     }
     core.upgrades.failure = ""; // It was of an earlier proposal, and a trial would find it again.
     restore = next;
+    isAsAtStart = null;
     offer = null;
   }
 
@@ -181,10 +186,21 @@ final class Voter {
     return own == null ? new ServiceBackup(core.backup, core.start, null) : own.backup;
   }
 
-  /** Whether the state, the events and the timers are those that this service joined with. */
+  /** Whether this replica's founding state would undo no command. */
   private boolean isAsAtStart() {
-    Frame first = Frame.of(core.start);
-    return core.state.isStill(Frame.stateOf(core.start))
+    return isAs(core.start) || isAsBackup();
+  }
+
+  /** Whether the state is the offered backup, as after a first log that was never founded. */
+  private boolean isAsBackup() {
+    Restore own = restore;
+    return own != null && own.data == null && log.toleratesLies() && isAs(own.backup.snapshot());
+  }
+
+  /** Whether the state, the events and the timers are those of a snapshot. */
+  private boolean isAs(Value snapshot) {
+    Frame first = Frame.of(snapshot);
+    return core.state.isStill(Frame.stateOf(snapshot))
         && core.frame.events.last == first.events.last
         && core.frame.timers.encode().equals(first.timers.encode());
   }
