@@ -243,6 +243,8 @@ class HostUnderSeedTest {
             run.faults.inject(Feature.KILL, machine, Duration.ZERO, run.random);
           }
           run.recover();
+          // This member follows late, so its former run reaches the successor's memories.
+          run.group.machines.get(3).host.forceTime(Duration.ofMillis(20));
           run.operator.replace(run.group.machines.get(2), false);
         };
     try (MemberLog log = new MemberLog(run::note)) {
