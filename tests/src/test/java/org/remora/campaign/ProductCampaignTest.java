@@ -38,10 +38,13 @@ class ProductCampaignTest {
 
   private static void logged(CampaignRun run, String line) {
     run.note("    " + line);
-    // An exception that the service has not declared is a fault of the application.
+    // An undeclared exception and a client with a wrong program are faults of the application.
     boolean isQuiet =
         line.startsWith("INFO")
             || line.contains("the state machine threw")
+            || (line.contains("the subscription to")
+                && run.application instanceof ProgramsApplication programs
+                && !programs.pair.isRight())
             || line.contains("for trials only")
             || (line.contains("ignores 'state-limit'")
                 && run.plan.subject().name().equals("ordering"));

@@ -30,7 +30,7 @@ import org.remora.memory.release.Release;
 final class ProgramsApplication extends Application {
   private static final long CENTS = 7;
 
-  private final ProgramPair pair;
+  final ProgramPair pair;
   private final Set<Long> counts = new HashSet<>();
   private boolean hasRolled;
 
