@@ -253,6 +253,29 @@ class HostUnderSeedTest {
     assertThat(run.story).noneMatch(line -> line.contains("a newer instance"));
   }
 
+  @Search
+  @ParameterizedTest
+  @CsvSource({
+    "BYZANTINE_FOUR, NEW_RELEASE, 1",
+    "BYZANTINE_FOUR, BRISK, 0",
+    "THREE, NEW_RELEASE, 0"
+  })
+  @SuppressWarnings("try") // The log only has to be open.
+  void aNewProgramWarnsWhileExceptionsAreReplicated(Layout layout, Feature feature, int warnings)
+      throws IOException {
+    var run =
+        new CampaignRun(Subjects.fixed(Seeds.SEED, Subjects.LEDGER, layout, feature), file -> file);
+    Deployment.Edit steps =
+        () -> {
+          run.group.machines.get(0).version = 2;
+          run.faults.inject(Feature.STOP, run.group.machines.get(0), Duration.ZERO, run.random);
+        };
+    try (MemberLog log = new MemberLog(run::note)) {
+      assertThat(run.play(steps)).isEmpty();
+    }
+    assertThat(run.story).filteredOn(line -> line.contains("has a new program")).hasSize(warnings);
+  }
+
   @Test
   void aReplicaThatLagsInTheFormerLogIsNotTakenForALiar() throws IOException {
     CampaignRun run = begin(Layout.BYZANTINE_TRUSTED_MEMORIES);

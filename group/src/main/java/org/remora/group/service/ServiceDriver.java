@@ -325,6 +325,19 @@ public final class ServiceDriver implements AutoCloseable {
     activeAt = now();
     time.begin();
     core.upgrades.failure = ""; // This program may be the corrected one.
+    // Release 0.4 replicates the class of an exception. No replica can know that of another
+    // program.
+    if (hasSucceeded
+        && log.toleratesLies()
+        && core.frame.founded
+        && !core.frame.hasRules
+        && !core.agreed.isOwn()) {
+      LOG.warn(
+          "{} has a new program before the feature 'service-rules' is on. Replicas stop if a command"
+              + " throws another class of exception than in the group's program. If one can, start that"
+              + " program again until all replicas have this release of Remora",
+          MemberName.of(log));
+    }
   }
 
   /** Continues after a request. One that has failed is repeated at the next tick. */
