@@ -124,6 +124,40 @@ class WrongClocksTest {
     }
   }
 
+  @Search
+  @Test
+  void aCommandWaitsWhileTheLogGoesOnWithoutAMajorityOfClocks() throws Exception {
+    try (var group = start()) {
+      group.member(1).submit(new Take()).get();
+      group.kill(3);
+      Instant called = null;
+      CompletableFuture<Instant> seen = null;
+      // A clock that stands still is never reported, like that of a liar.
+      for (int seconds = 2; seconds < 20; seconds++) {
+        group.simulation().machine(2).clockError(Duration.ofSeconds(-seconds));
+        group.simulation().runFor(Duration.ofSeconds(1));
+        if (seconds == 7) {
+          called = group.simulation().machine(1).wallClock();
+          seen = group.member(1).submit(new Take());
+        }
+      }
+      group.restart(3);
+      assertThat(seen.get()).isAfter(called.minusSeconds(3));
+    }
+  }
+
+  @Search
+  @Test
+  void aMemberThatStartsWithAFastClockServesAfterItsReports() throws Exception {
+    try (var group = start()) {
+      group.member(1).submit(new Take()).get();
+      group.simulation().machine(1).clockError(Duration.ofHours(1));
+      Instant called = group.simulation().machine(2).wallClock();
+      group.restart(1);
+      assertThat(group.member(1).submit(new Take()).get()).isBetween(called, called.plusSeconds(8));
+    }
+  }
+
   @Test
   void aClientsCommandWaitsForTheTimeAfterAnOutage() throws Exception {
     try (var group = start()) {

@@ -42,6 +42,11 @@ final class TimeDriver {
 
   private boolean holdsVote;
 
+  /** The agreed time at the last check, and how often it has changed during the wait. */
+  private long lastTime;
+
+  private int stepsWhileWaiting;
+
   /** The seed of the last report that a learner has counted, and when it did. */
   private Value seed = Value.EMPTY;
 
@@ -116,8 +121,11 @@ final class TimeDriver {
       seedAt = now;
       reportsWhileWaiting++;
     }
+    stepsWhileWaiting += agreed.now == lastTime ? 0 : 1;
+    lastTime = agreed.now;
     if (!isAwaited()) {
       waitsSince = now;
+      stepsWhileWaiting = 0;
       reportsWhileWaiting = 0;
     } else if (waitsInVain(now)) {
       clock.acceptLag();
@@ -140,8 +148,11 @@ final class TimeDriver {
    */
   private boolean waitsInVain(long now) {
     boolean sendsNoReports = !isLearner && reportsWhileWaiting == 0 && !reports.isBusy();
+    // A liar can keep the log going without reporting its clock, while a correct replica is cut
+    // off.
+    boolean lacksClocks = core.voters.keepTimeGoing() && stepsWhileWaiting < REPORTS_IN_VAIN;
     return now - waitsSince >= REPORTS_IN_VAIN * SECOND_NANOS
-        && (reportsWhileWaiting >= REPORTS_IN_VAIN || sendsNoReports);
+        && ((reportsWhileWaiting >= REPORTS_IN_VAIN && !lacksClocks) || sendsNoReports);
   }
 
   /** By how many milliseconds the agreed time is ahead of this machine's clock. */

@@ -69,6 +69,13 @@ public sealed class Voters {
     return report.estimate();
   }
 
+  /**
+   * Whether the time advances with any clocks, unless more replicas fail than the log tolerates.
+   */
+  boolean keepTimeGoing() {
+    return false;
+  }
+
   /** Whether the replicas of an idle group stop reporting their clocks. */
   boolean mayBeQuiet(Program program) {
     return program.clockPeriod() == null;
@@ -127,6 +134,12 @@ public sealed class Voters {
     @Override
     long timeFrom(AgreedTime.Report report) {
       return 0;
+    }
+
+    /** A replica whose clock is behind the agreed time reports that time as it runs on. */
+    @Override
+    boolean keepTimeGoing() {
+      return true;
     }
 
     /** Learners cannot ask for reports. */
