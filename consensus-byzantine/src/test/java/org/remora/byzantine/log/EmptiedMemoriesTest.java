@@ -139,6 +139,21 @@ class EmptiedMemoriesTest {
     assertThat(memories.counts(1)).isFalse();
   }
 
+  /** A memory answers a wish in any epoch, and that shows nothing of its contents. */
+  @Test
+  void memoriesThatWereNotReadAreNotReportedAsLost() {
+    SimWorld world = SimWorld.of(3, 3).faults(List.of(emptied(1, 100))).build();
+    world.defineEverywhere(Scene.LOG.region());
+    History history = new History(Statement.digest(Value.EMPTY));
+    history.decide(history.extend(history.root(), Value.of("from the store")));
+    Context context = Context.of(Scene.LOG.config(), world.process(1), KEPT, history, why -> {});
+    for (int memory = 1; memory <= 3; memory++) {
+      context.memories().get(memory).wish(context.region(), 1, (outcome, epoch) -> {});
+    }
+    world.run(() -> world.delays() > 10, 1000);
+    assertThat(context.memories().loss()).isNull();
+  }
+
   /** A power cut: memories and replicas have lost everything. */
   private static Scene afterTotalLoss(ByzantineLogRules rules) {
     Scene scene =

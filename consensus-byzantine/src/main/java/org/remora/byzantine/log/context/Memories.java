@@ -352,7 +352,7 @@ public final class Memories {
     return seenIn == 0
         && !client(memory).hasRestarted()
         && !client(memory).wentBack()
-        && those(each -> client(each).answeredIn() >= 0).size() < config.quorum(clients.size());
+        && those(each -> client(each).wasRead()).size() < config.quorum(clients.size());
   }
 
   /** Describes the loss of a quorum of the memories, for an operator; null if there is none. */

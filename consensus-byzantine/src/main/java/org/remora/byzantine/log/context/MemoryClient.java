@@ -27,6 +27,7 @@ final class MemoryClient {
   private Memory current;
   private boolean followed;
   private long answeredIn = -1;
+  private boolean wasRead;
 
   MemoryClient(ProcessContext process, Memory first, Status status, Memories memories) {
     this.process = process;
@@ -58,6 +59,13 @@ final class MemoryClient {
     return answeredIn;
   }
 
+  /**
+   * Whether it has acknowledged a read. It answers wishes in any epoch, but reads only in its own.
+   */
+  boolean wasRead() {
+    return wasRead;
+  }
+
   /** Turns to the newest incarnation; false if that is the current one. */
   boolean follow() {
     Memory next = current.successor();
@@ -70,6 +78,7 @@ final class MemoryClient {
     // One that has never answered here may have served only the predecessor of this log.
     followed |= answeredIn >= 0;
     answeredIn = -1;
+    wasRead = false;
     List<Runnable> lost = List.copyOf(inFlight);
     inFlight.clear();
     lost.forEach(Runnable::run);
@@ -136,6 +145,7 @@ final class MemoryClient {
                   completion.completed(Outcome.NAK, List.of()); // Only a liar answers so.
                   return;
                 }
+                wasRead |= outcome == Outcome.ACK;
                 if (current.incarnation() != 0) {
                   memories.read(first, values);
                 }
