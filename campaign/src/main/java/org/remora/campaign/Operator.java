@@ -11,6 +11,7 @@ import org.remora.admin.AdminException;
 import org.remora.admin.signed.Succession;
 import org.remora.group.Group;
 import org.remora.group.Location;
+import org.remora.group.config.GroupFile;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Seat;
 import org.remora.sim.cluster.SimMachine;
@@ -70,6 +71,9 @@ final class Operator {
         }
         refusal = why;
         run.note(name + " is repeated after " + why);
+        if (why.contains("the time can be reset once all replicas")) {
+          installRelease(run.random); // as the message says
+        }
       }
       running = group.operate(action);
     }
@@ -97,6 +101,13 @@ final class Operator {
     leads =
         CompletableFuture.allOf(
             leads, group.operate((client, admin) -> client.lead(replica.number)));
+  }
+
+  /** Upgrades the replicas that have claimed no feature so far. */
+  void installRelease(Random own) {
+    group.replicas().stream()
+        .filter(each -> each.options.remove(GroupFile.TestOption.NO_FEATURES))
+        .forEach(each -> run.faults.inject(Feature.STOP, each, run.plan.upTo(5_000, own), own));
   }
 
   /** Begins {@code upgrade}. */

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.remora.group.Member;
-import org.remora.group.config.GroupFile;
 import org.remora.memory.disk.StateFile;
 import org.remora.sim.disk.SimDisk;
 
@@ -33,11 +32,7 @@ final class Steps {
               each -> run.faults.inject(kind, each, Duration.ofSeconds(10), own));
       case UPGRADE, GO_BACK, DIVERGENCE, SHORT_OF_DISK, LOST_MEMORIES ->
           run.application.take(kind, own);
-      case NEW_RELEASE ->
-          group.replicas().stream()
-              .filter(each -> each.options.remove(GroupFile.TestOption.NO_FEATURES))
-              .forEach(
-                  each -> run.faults.inject(Feature.STOP, each, run.plan.upTo(5_000, own), own));
+      case NEW_RELEASE -> run.operator.installRelease(own);
       case BACKUP -> backUp(own);
       case SLOW_LEADER -> new AdaptingLiars(run, own).lie(own.nextInt(8) == 0 ? 5 : 1);
       case LIAR -> run.liars.begin(own);
