@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.config.GroupFile;
 import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -36,6 +38,7 @@ class CrashDivergenceTest {
   private final Member[] members = new Member[4];
   private final Bank[] banks = new Bank[4];
   private int size = 3;
+  private Set<GroupFile.TestOption> options = Set.of();
   private boolean checked = true;
   private long overdraft;
 
@@ -143,7 +146,8 @@ class CrashDivergenceTest {
             .directory(site.path(n, "data"))
             .set("replicas." + n + ".store", store(n))
             .build(store(n).getFileSystem());
-    members[n] = site.cluster.machine(n).run(() -> group.member(n).withMemory(true).start(bank));
+    MemberStarter starter = GroupFile.of(group).with(options).member(n).withMemory(true);
+    members[n] = site.cluster.machine(n).run(() -> starter.start(bank));
   }
 
   /** Starts a group with a balance of 100. */
@@ -270,6 +274,21 @@ class CrashDivergenceTest {
     members[2].abort();
     start(2, 0);
     assertThat(balance(2)).as("the winner has lifted its bar").isEqualTo(100);
+  }
+
+  @Search
+  @Test
+  void theThirdGetsEntriesForItsVoteEvenIfNoneAreKeptForTransfers() throws Exception {
+    options = Set.of(GroupFile.TestOption.FREQUENT_SNAPSHOTS);
+    found(7, 0, 0);
+    // No memory shows that the last entry of a term is decided, so the third must ask for it.
+    Site.get(((Replica) members[3].log()).takeLead());
+    Site.get(members[1].log().append(Value.of("0")));
+    site.cluster.machine(3).kill();
+    run(1_000);
+    send("Tell");
+    start(3, 0);
+    assertThat(failure(1)).contains("replicas [2, 3] agree");
   }
 
   @Test

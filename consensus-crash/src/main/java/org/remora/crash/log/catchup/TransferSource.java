@@ -108,8 +108,10 @@ final class TransferSource {
     if (fetch.next() < 1) {
       return;
     }
+    // A missing member gets no snapshot in a dispute, and can end it only with the entries.
+    EntryCache entries = state.divergence().entriesForVoters(cache);
     boolean needsSnapshot =
-        fetch.next() < cache.first() || fetch.snapshot() == LogMessage.Fetch.ONLY_SNAPSHOT;
+        fetch.next() < entries.first() || fetch.snapshot() == LogMessage.Fetch.ONLY_SNAPSHOT;
     boolean needsTiedEntries = core.isTied() && fetch.next() <= core.decided();
     if ((needsSnapshot || needsTiedEntries) && refusesInDispute(from)) {
       return;
@@ -141,8 +143,8 @@ final class TransferSource {
           from,
           new LogMessage.Entries(
               leadership.highestSeen(), core.decided(), fetch.next(), List.of()));
-    } else if (wantsOffer(fetch)) {
-      core.send(from, new LogMessage.Offer(core.decided(), cache.first()));
+    } else if (wantsOffer(fetch, entries)) {
+      core.send(from, new LogMessage.Offer(core.decided(), entries.first()));
     } else if (!needsSnapshot) {
       core.send(
           from,
@@ -150,7 +152,7 @@ final class TransferSource {
               leadership.highestSeen(),
               core.decided(),
               fetch.next(),
-              cache.from(fetch.next(), core.settings().chunkBytes())));
+              entries.from(fetch.next(), core.settings().chunkBytes())));
     } else if (fetch.snapshot() < 0) {
       // If nothing of the last snapshot has arrived, it was perhaps lost, and is sent again.
       boolean usable = sent != null && sent.isAtBeginning() && sent.index + 1 >= cache.first();
@@ -175,13 +177,13 @@ final class TransferSource {
     return core.isDisputed();
   }
 
-  private boolean wantsOffer(LogMessage.Fetch fetch) {
+  private boolean wantsOffer(LogMessage.Fetch fetch, EntryCache entries) {
     if (fetch.snapshot() != LogMessage.Fetch.ANY_SNAPSHOT || fetch.offset() == 0) {
       return false;
     }
-    return fetch.next() < cache.first()
+    return fetch.next() < entries.first()
         || (fetch.offset() == LogMessage.Fetch.INQUIRY
-            && !cache.fits(fetch.next(), core.settings().chunkBytes() / INQUIRY_PART));
+            && !entries.fits(fetch.next(), core.settings().chunkBytes() / INQUIRY_PART));
   }
 
   /**

@@ -200,6 +200,16 @@ public final class DivergenceDetector implements HashVotes.Owner {
     return guardsReplay() && hasStore();
   }
 
+  /** In a dispute, the latest entries if they reach back further than {@code usual}; else that. */
+  public EntryCache entriesForVoters(EntryCache usual) {
+    return checks != null
+            && !dispute().isEmpty()
+            && checks.entries.next() == usual.next()
+            && checks.entries.first() < usual.first()
+        ? checks.entries
+        : usual;
+  }
+
   /** A replica needs a snapshot, and gets none because of the dispute. */
   public void refusedSnapshot(int replica) {
     ballots.lagging.add(replica);

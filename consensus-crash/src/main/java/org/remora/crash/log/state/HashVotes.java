@@ -415,7 +415,7 @@ final class HashVotes {
   private void judge() {
     String before = dispute;
     if (lost == null) {
-      disputed().forEach(this::countAbstainers);
+      disputed().stream().filter(each -> !each.abstainers.isEmpty()).forEach(this::countAbstainers);
       dispute = verdict();
     }
     if (dispute.isEmpty()) {
