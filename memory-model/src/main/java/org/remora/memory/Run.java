@@ -49,7 +49,8 @@ import java.util.Comparator;
  *
  * <p><b>Hosts that lie.</b> If b hosts may lie ({@link ProcessContext#distrustMemories}), the run
  * waits for more than (m + b) / 2 hosts. It acts only on b + 1 refusals, and on the (b + 1)-th
- * largest of their epochs, so a correct host has recorded at least that one.
+ * largest of their epochs, so a correct host has recorded at least that one. After fewer refusals,
+ * its wait has no time limit.
  *
  * @param epoch a number that is normally larger than the epoch of every previous run; 0 if the
  *     process runs an old Remora release that has no epochs

@@ -123,7 +123,7 @@ public final class RemoteMemories {
     if (first.isEmpty()) {
       begin();
     } else {
-      var unused = transport.clock().after(Run.SETTLING_NANOS, this::begin);
+      var unused = transport.clock().after(Run.SETTLING_NANOS, this::settle);
     }
   }
 
@@ -294,13 +294,31 @@ public final class RemoteMemories {
 
   /** Called when a memory has admitted this run. */
   void admitted() {
-    // Each memory counts once: one that has lost its contents is reached by another client.
-    long admitting =
-        all().filter(RemoteMemory::isReachable).map(RemoteMemory::number).distinct().count();
     // A majority may include a memory that has lost its record of the previous run. That record is
     // probably above this run's epoch too, if another one was.
-    if (wasRefused ? admitting >= first.size() - lying : admitting > (first.size() + lying) / 2) {
+    if (wasRefused ? admitting() >= first.size() - lying : hasQuorum()) {
       begin();
+    }
+  }
+
+  /** Each memory counts once: one that has lost its contents is reached by another client. */
+  private long admitting() {
+    return all().filter(RemoteMemory::isReachable).map(RemoteMemory::number).distinct().count();
+  }
+
+  private boolean hasQuorum() {
+    return admitting() > (first.size() + lying) / 2;
+  }
+
+  /**
+   * Ends the wait, unless a late memory could confirm a refusal: that would end a run that has
+   * begun.
+   */
+  private void settle() {
+    if (begun || refusals.isEmpty() || hasQuorum()) {
+      begin();
+    } else {
+      var unused = transport.clock().after(Run.SETTLING_NANOS, this::settle);
     }
   }
 

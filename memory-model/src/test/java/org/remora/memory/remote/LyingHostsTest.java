@@ -47,6 +47,16 @@ final class LyingHostsTest {
   }
 
   @Test
+  void aLateHostThatConfirmsARefusalRaisesTheRun() {
+    admit(1);
+    memories.refused(2, 500);
+    transport.pass(3 * Run.SETTLING_NANOS);
+    memories.refused(3, 500);
+    transport.pass(Run.SETTLING_NANOS);
+    assertThat(transport.begun).containsExactly(RUN.above(500));
+  }
+
+  @Test
   void oneTrustedHostEndsARun() {
     admit(1, 2, 3);
     memories.refused(4, 11);
