@@ -36,6 +36,10 @@ final class Deployment implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   final SimCluster cluster;
+
+  /** Done unless a command of the operator is running. */
+  CompletableFuture<Void> commands = CompletableFuture.allOf();
+
   final Layout layout;
   final boolean hasFrequentSnapshots;
   final Supplier<Application> application;
@@ -170,13 +174,16 @@ final class Deployment implements AutoCloseable {
   /** Runs a command on the operator's machine, with the group as its files know it. */
   <T> CompletableFuture<T> operate(Action<T> action) {
     SimMachine desk = cluster.machine(OPERATOR);
-    return spawn(
-        desk,
-        () -> {
-          Group group = layout.log().newest(groupAt(desk));
-          AdminClient admin = AdminClient.of(group, group.admins(), 1, PATIENCE);
-          return action.run(new MachineClient(group, admin), admin);
-        });
+    CompletableFuture<T> done =
+        spawn(
+            desk,
+            () -> {
+              Group group = layout.log().newest(groupAt(desk));
+              AdminClient admin = AdminClient.of(group, group.admins(), 1, PATIENCE);
+              return action.run(new MachineClient(group, admin), admin);
+            });
+    commands = CompletableFuture.allOf(commands, done);
+    return done;
   }
 
   List<Machine> replicas() {

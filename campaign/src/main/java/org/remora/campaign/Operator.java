@@ -24,9 +24,6 @@ final class Operator {
   /** Whether any change of machines has begun, or a new group has followed the first. */
   boolean hasChanged;
 
-  /** Done unless a {@code lead} is running. It runs beside the other commands. */
-  CompletableFuture<Void> leads = CompletableFuture.allOf();
-
   private final CampaignRun run;
   private final Deployment group;
   private final LogKind log;
@@ -98,9 +95,7 @@ final class Operator {
   /** Begins {@code lead}. The others may choose another leader, so it may fail. */
   void lead(Machine replica) {
     run.note("lead " + replica);
-    leads =
-        CompletableFuture.allOf(
-            leads, group.operate((client, admin) -> client.lead(replica.number)));
+    var unused = group.operate((client, admin) -> client.lead(replica.number));
   }
 
   /** Upgrades the replicas that have claimed no feature so far. */
