@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +19,7 @@ import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.ConstantConverter;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.RangeConverter;
-import org.remora.apps.common.Version;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.group.Converters;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.AgreePlan;
@@ -36,23 +35,16 @@ import org.remora.testing.Flights;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora agree} command: runs one instance of consensus, and reports the result. */
 @Command(
     name = "agree",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = {
       "Runs one instance of consensus and reports the decided value, which processes decided it,"
           + " when, and at what cost.",
       ""
     },
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Exit code: 0 if all live processes have decided, and the decisions satisfy agreement and",
@@ -70,14 +62,12 @@ import picocli.CommandLine.Spec;
       "  Over Unix-domain sockets:",
       "    remora agree --algorithm protected-memory-paxos --transport unix",
     })
-public final class AgreeCommand implements Callable<Integer> {
+public final class AgreeCommand extends Subcommand {
   private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(10);
   private static final int TIMEOUT_SECONDS_MAX = 3_600;
   private static final int PROCESSES_DEFAULT = 3;
   private static final int MEMORIES_DEFAULT = 3;
   private static final AgreePlan.Backend SIM = AgreePlan.Backend.SIM;
-
-  @Spec private CommandSpec spec;
 
   @Mixin private WorldOptions world;
 
@@ -134,15 +124,14 @@ public final class AgreeCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     AgreePlan plan = plan(world, backend());
-    List<String> notes = world.note(spec.commandLine().getErr());
+    List<String> notes = world.note(err());
     Flights latencies = latency();
     Duration patience = timeout();
     @Nullable InetAddress card = card(plan);
     check(trace == null || plan.backend() == SIM, "--trace works only with --backend sim");
     AgreeReport report =
         plan.backend() == SIM ? simulate(plan, latencies) : run(plan, patience, card);
-    spec.commandLine()
-        .getOut()
+    out()
         .print(
             json ? AgreeJson.render(report, notes) : AgreeText.render(report, repeat(plan.seed())));
     return report.holds() ? ExitCode.HOLDS : ExitCode.FAILS;

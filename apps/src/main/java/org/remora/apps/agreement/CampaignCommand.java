@@ -3,7 +3,6 @@ package org.remora.apps.agreement;
 import static org.remora.apps.agreement.WorldOptions.check;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,7 +10,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -19,8 +17,8 @@ import org.remora.apps.common.BadValueException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.RangeConverter;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.common.Terminal;
-import org.remora.apps.common.Version;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.Campaign;
 import org.remora.checking.CampaignConfigurations;
@@ -29,24 +27,17 @@ import org.remora.checking.Evidence;
 import org.remora.checking.Hunt;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora campaign} command: runs random executions of all algorithms for hours. */
 @Command(
     name = "campaign",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = {
       "Runs random executions of every algorithm for hours, with many group sizes and every"
           + " adversary, and prints a summary. The campaign may be stopped at any time. With"
           + " --state, the next run continues where it stopped.",
       ""
     },
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "The column \"aborted\" counts the runs in which a process gave up without deciding.",
@@ -60,10 +51,8 @@ import picocli.CommandLine.Spec;
       "  Show the results so far:",
       "    remora campaign --hours 0 --state campaign.json",
     })
-public final class CampaignCommand implements Callable<Integer> {
+public final class CampaignCommand extends Subcommand {
   private static final Pattern HOURS = Pattern.compile("\\d{1,5}(\\.\\d{1,6})?");
-
-  @Spec private CommandSpec spec;
 
   @Option(
       names = "--hours",
@@ -139,11 +128,10 @@ public final class CampaignCommand implements Callable<Integer> {
     } catch (IOException e) {
       throw OutputFile.notWritable("--state", String.valueOf(file), OutputFile.reason(e));
     } finally {
-      Terminal.clear(spec.commandLine().getErr());
+      Terminal.clear(err());
     }
-    PrintWriter out = spec.commandLine().getOut();
     CampaignSummary summary = CampaignSummary.of(state);
-    out.print(json ? summary.json() : summary.text());
+    out().print(json ? summary.json() : summary.text());
     return summary.violations() == 0 ? ExitCode.HOLDS : ExitCode.FAILS;
   }
 
@@ -187,7 +175,7 @@ public final class CampaignCommand implements Callable<Integer> {
       violations += each.getValue().violations();
     }
     Terminal.progress(
-        spec.commandLine().getErr(),
+        err(),
         "%,d runs, %,d violations, %d:%02d h",
         done,
         violations,

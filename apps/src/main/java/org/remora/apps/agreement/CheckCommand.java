@@ -6,12 +6,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.RangeConverter;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.common.Terminal;
-import org.remora.apps.common.Version;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.ByzantineLogHunt;
 import org.remora.checking.LogHunt;
@@ -21,16 +20,12 @@ import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Progress;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora check} command: looks for an execution in which an algorithm goes wrong. */
 @Command(
     name = "check",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = {
       "Searches for an execution that violates a property of an algorithm. Runs random"
           + " executions, one per seed; with --exhaustive, tries all executions of a small"
@@ -40,9 +35,6 @@ import picocli.CommandLine.Spec;
           + " of 'pbft'; with --processes, one of its decisions is checked.",
       ""
     },
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Exit code: 0 without a violation, 1 with one, 2 for bad usage or bad input.",
@@ -68,7 +60,7 @@ import picocli.CommandLine.Spec;
       "    remora check --algorithm disk-paxos --exhaustive --mutation skip-final-read --trace"
           + " x.svg",
     })
-public final class CheckCommand implements Callable<Integer> {
+public final class CheckCommand extends Subcommand {
   private static final int RUNS_DEFAULT = 1_000;
   private static final int MEBIBYTES_DEFAULT = 512;
   private static final int RETRIES_MAX = 4;
@@ -76,8 +68,6 @@ public final class CheckCommand implements Callable<Integer> {
   /** The options that apply to the logs for Byzantine faults. The seed sets all the rest. */
   private static final List<String> LOG_OPTIONS =
       List.of("--algorithm", "--runs", "--seed", "--collude", "--replay", "--trace", "--json");
-
-  @Spec private CommandSpec spec;
 
   @Mixin private HuntOptions options;
 
@@ -213,7 +203,7 @@ public final class CheckCommand implements Callable<Integer> {
       return ByzantineLogHunt.of(world.algorithm(ByzantineLogHunt.names()));
     }
     RandomRuns hunt = world.isLog() ? options.log() : options.hunt();
-    List<String> unused = world.note(spec.commandLine().getErr());
+    List<String> unused = world.note(err());
     return hunt;
   }
 
@@ -221,9 +211,7 @@ public final class CheckCommand implements Callable<Integer> {
     check(
         depth == null && retries == null && memoryLimit == null && after == null,
         "--depth, --retries, --after and --memory-limit need --exhaustive");
-    Sampling sampling =
-        new Sampling(
-            hunt(), spec.commandLine().getOut(), spec.commandLine().getErr(), json, picture);
+    Sampling sampling = new Sampling(hunt(), out(), err(), json, picture);
     if (replay != null) {
       check(runs == null, "--runs cannot be combined with --replay");
       return sampling.replay(replay);
@@ -244,7 +232,7 @@ public final class CheckCommand implements Callable<Integer> {
         String.join(", ", useless)
             + " cannot be combined with --exhaustive, which explores every execution");
     ExploredWorld world = ExploredWorld.of(options);
-    List<String> unused = options.world().note(spec.commandLine().getErr());
+    List<String> unused = options.world().note(err());
     check(
         world.boundsRetries() || retries == null,
         "--retries does not apply to "
@@ -272,8 +260,8 @@ public final class CheckCommand implements Callable<Integer> {
             world,
             options.mutation(),
             world.boundsRetries() ? retryCount : null,
-            spec.commandLine().getOut(),
-            spec.commandLine().getErr(),
+            out(),
+            err(),
             json,
             picture);
     if (after != null) {
@@ -284,7 +272,7 @@ public final class CheckCommand implements Callable<Integer> {
 
   private void progress(Progress progress) {
     Terminal.progress(
-        spec.commandLine().getErr(),
+        err(),
         "%,d states, %,.0f a second, %.1f %%",
         progress.states(),
         progress.rate(),

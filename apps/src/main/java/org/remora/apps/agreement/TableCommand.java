@@ -1,24 +1,20 @@
 package org.remora.apps.agreement;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.RangeConverter;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.common.Terminal;
-import org.remora.apps.common.Version;
 import org.remora.checking.Claim;
 import org.remora.checking.Column;
 import org.remora.checking.Laboratory;
 import org.remora.checking.LogCost;
 import org.remora.checking.Measurement;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * The {@code remora table} command: measures in the simulator how many faults each algorithm
@@ -26,8 +22,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "table",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = {
       "Measures every algorithm in the simulator: how many faults it survives, how many faults"
           + " stop it, and how many message delays a decision takes. Also compares message"
@@ -35,9 +29,6 @@ import picocli.CommandLine.Spec;
           + " as n >= 2f+1 is fitted to the results of several group sizes.",
       ""
     },
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Exit code: 0 if every algorithm has its claimed safety, fault tolerance and delays, 1 if"
@@ -46,11 +37,9 @@ import picocli.CommandLine.Spec;
       "Examples:",
       "  remora table --evidence"
     })
-public final class TableCommand implements Callable<Integer> {
+public final class TableCommand extends Subcommand {
   private static final int RUNS_DEFAULT = 200;
   private static final int RUNS_MAX = 1_000_000;
-
-  @Spec private CommandSpec spec;
 
   @Option(
       names = "--evidence",
@@ -86,10 +75,7 @@ public final class TableCommand implements Callable<Integer> {
                 claim -> {
                   Measurement row = Measurement.of(claim, lab);
                   Terminal.progress(
-                      spec.commandLine().getErr(),
-                      "%d of %d algorithms measured",
-                      done.incrementAndGet(),
-                      claims.size());
+                      err(), "%d of %d algorithms measured", done.incrementAndGet(), claims.size());
                   return row;
                 })
             .toList();
@@ -101,9 +87,8 @@ public final class TableCommand implements Callable<Integer> {
             LogCost.all(),
             (System.nanoTime() - begin) / 1e9,
             evidence);
-    Terminal.clear(spec.commandLine().getErr());
-    PrintWriter out = spec.commandLine().getOut();
-    out.print(json ? report.json() : report.text());
+    Terminal.clear(err());
+    out().print(json ? report.json() : report.text());
     return report.holds() ? ExitCode.HOLDS : ExitCode.FAILS;
   }
 

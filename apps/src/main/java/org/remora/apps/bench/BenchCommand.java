@@ -1,7 +1,6 @@
 package org.remora.apps.bench;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -314,13 +313,8 @@ public final class BenchCommand extends Subcommand {
     Path built = peersDirectory();
     peers(built).forEach(peer -> contenders.add(peer.contender(built, durable)));
     BenchResult result = new BenchResult(contenders, measure(contenders));
-    PrintWriter out = out();
-    if (json) {
-      out.println(result.json());
-    } else {
-      out.print(durable ? result.durableText() : result.text());
-    }
-    out.flush();
+    out().print(json ? result.json() + "\n" : result.text(durable));
+    out().flush();
     if (picture != null) {
       picture.write(result.plot());
     }
@@ -417,13 +411,7 @@ public final class BenchCommand extends Subcommand {
     }
     progress("");
     FailoverReport report = new FailoverReport(failovers, terms);
-    PrintWriter out = out();
-    if (json) {
-      out.println(report.json());
-    } else {
-      out.print(report.text());
-    }
-    out.flush();
+    out().print(json ? report.json() + "\n" : report.text());
     return ExitCode.HOLDS;
   }
 

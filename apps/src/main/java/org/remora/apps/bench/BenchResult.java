@@ -135,17 +135,8 @@ final class BenchResult {
     return failures.isEmpty() && rows.stream().allMatch(row -> row.median.failed() == 0);
   }
 
-  /** The result as text, with a table for each load. */
-  String text() {
-    return tables(false);
-  }
-
-  /** As {@link #text}, with the columns that matter for logs on disks. */
-  String durableText() {
-    return tables(true);
-  }
-
-  private String tables(boolean durable) {
+  /** The result as text, with a table for each load. Durable logs have further columns. */
+  String text(boolean durable) {
     int width = rows.stream().mapToInt(row -> row.contender.name().length()).reduce(22, Math::max);
     Formatter text = new Formatter(Locale.ROOT);
     for (Step step : rows.stream().map(row -> row.median.step()).distinct().toList()) {

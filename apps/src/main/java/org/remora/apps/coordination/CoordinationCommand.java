@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -20,7 +19,7 @@ import org.remora.admin.ServiceHost;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
-import org.remora.apps.common.Version;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.group.Converters;
 import org.remora.apps.group.Hosting;
 import org.remora.apps.group.LearnerFile;
@@ -44,19 +43,12 @@ import org.remora.socket.Durability;
 import org.remora.store.StoreClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora coordination} command: a coordination service for clients of ZooKeeper. */
 @Command(
     name = "coordination",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = "Serves clients of ZooKeeper until it is stopped.",
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Without --group, this process is the whole service. With --group, it is one server of",
@@ -72,12 +64,10 @@ import picocli.CommandLine.Spec;
       "  remora coordination --group group.yaml --learner app",
       "  remora coordination --group group.yaml --number 3 --liar lies-to-clients,moves-time"
     })
-public final class CoordinationCommand implements Callable<Integer> {
+public final class CoordinationCommand extends Subcommand {
   private static final String NO_STORE = "none";
   private static final int PORT = 2181;
   private static final Duration CAPTURE_MAX = Duration.ofMinutes(5);
-
-  @Spec private CommandSpec spec;
 
   @Option(
       names = "--clients",
@@ -264,11 +254,11 @@ public final class CoordinationCommand implements Callable<Integer> {
   }
 
   private void print(String line) {
-    Hosting.say(spec.commandLine().getOut(), line);
+    Hosting.say(out(), line);
   }
 
   private void say(String line) {
-    Hosting.say(spec.commandLine().getErr(), line);
+    Hosting.say(err(), line);
   }
 
   /** The directory of a single server; null for none. */

@@ -276,6 +276,5 @@ public final class CertificatesCommand extends Subcommand {
             hosts.isEmpty() ? each.holder.name() : hosts.get(0), String.join(" ", each.files));
       }
     }
-    out.flush();
   }
 }

@@ -234,7 +234,6 @@ public final class InitCommand extends Subcommand {
     } else {
       report(out, group);
     }
-    out.flush();
     return ExitCode.HOLDS;
   }
 

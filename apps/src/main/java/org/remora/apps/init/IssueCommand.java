@@ -155,6 +155,5 @@ public final class IssueCommand extends Subcommand {
       out.println("  copy: " + String.join(" ", files));
       Procedures.of(group).reportFurtherNeeds(client, out);
     }
-    out.flush();
   }
 }

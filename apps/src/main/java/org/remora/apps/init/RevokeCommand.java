@@ -224,6 +224,5 @@ public final class RevokeCommand extends Subcommand {
         out.println("The cards use the shared key, so change that too.");
       }
     }
-    out.flush();
   }
 }

@@ -12,7 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.spi.OrderingModule;
@@ -24,7 +23,7 @@ import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OrderingLoader;
-import org.remora.apps.common.Version;
+import org.remora.apps.common.Subcommand;
 import org.remora.apps.group.Hosting;
 import org.remora.group.Group;
 import org.remora.group.MemberStarter;
@@ -32,19 +31,12 @@ import org.remora.socket.Endpoint;
 import org.remora.store.StoreClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The {@code remora ordering} command: an orderer for Hyperledger Fabric. */
 @Command(
     name = "ordering",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = "Runs an orderer for Hyperledger Fabric until it is stopped.",
-    sortOptions = false,
-    sortSynopsis = false,
-    usageHelpWidth = 100,
     footer = {
       "",
       "Start one for each replica in the group file. Its identity, TLS files and ports come from"
@@ -59,8 +51,7 @@ import picocli.CommandLine.Spec;
       "  remora ordering --group group.yaml --number 1 --config orderer.yaml --explain",
       "  remora ordering --group group.yaml --number 1 --check-move config.block"
     })
-public final class OrderingCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
+public final class OrderingCommand extends Subcommand {
 
   @Option(
       names = "--group",
@@ -189,7 +180,7 @@ public final class OrderingCommand implements Callable<Integer> {
   }
 
   private int explain(Config settings) {
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     if (json) {
       say(out, JsonText.object(object -> write(object, settings)));
     } else {
@@ -215,7 +206,7 @@ public final class OrderingCommand implements Callable<Integer> {
   }
 
   private int serve(MemberStarter member, Config settings, List<Block> blocks) throws IOException {
-    PrintWriter err = spec.commandLine().getErr();
+    PrintWriter err = err();
     Running orderer =
         settings.start(
             member,

@@ -82,7 +82,6 @@ final class PlanDeployCommand extends PlanTask {
           "           or the unit remora-node@N. The tolerance of crashes needs these two JVMs");
       out.println("use        remora cluster --plan " + file + " propose VALUE");
     }
-    out.flush();
     return ExitCode.HOLDS;
   }
 }

@@ -67,7 +67,6 @@ final class PlanDiffCommand extends PlanTask {
       diff.linksRemoved().forEach(link -> out.println("- " + link.a() + "," + link.b()));
       diff.linksAdded().forEach(link -> out.println("+ " + link.a() + "," + link.b()));
     }
-    out.flush();
     return ExitCode.HOLDS;
   }
 }

@@ -100,7 +100,6 @@ final class PlanVerifyCommand extends PlanTask {
           checks.size(),
           seconds);
     }
-    out.flush();
     return confirmed ? ExitCode.HOLDS : ExitCode.FAILS;
   }
 

@@ -50,16 +50,16 @@ class BenchResultTest {
     assertThat(result.plot()).contains("<svg");
     assertThat(result.chart().getTitle()).endsWith("(failed: peer)");
     assertThat(result.chart().getSeriesMap()).containsKey("ours, 64 bytes");
-    assertThat(result.text()).contains("FAILED " + WHY + "; 7 failed");
-    assertThat(result.text().lines()).filteredOn(line -> line.startsWith("ours")).hasSize(2);
-    assertThat(result.text().lines()).filteredOn(line -> line.startsWith("peer")).hasSize(1);
+    assertThat(result.text(false)).contains("FAILED " + WHY + "; 7 failed");
+    assertThat(result.text(false).lines()).filteredOn(line -> line.startsWith("ours")).hasSize(2);
+    assertThat(result.text(false).lines()).filteredOn(line -> line.startsWith("peer")).hasSize(1);
     assertThat(result.json()).contains(WHY).containsOnlyOnce("\"name\":\"peer\",\"path\"");
     assertThat(result.isComplete()).isFalse();
   }
 
   @Test
   void aRoundThatCompletedNothingDoesNotLowerTheMedian() {
-    String text = beside(round(NOTHING, MANY), round(ONE, MANY)).text();
+    String text = beside(round(NOTHING, MANY), round(ONE, MANY)).text(false);
 
     assertThat(text).contains(WHY).containsPattern("peer +40\\.0 +40\\.0\\.\\.40\\.0");
   }
@@ -76,7 +76,7 @@ class BenchResultTest {
   void compactionsAndSnapshotsAreShownWhereTheyWereCounted() {
     BenchResult result = beside(round(ONE));
 
-    assertThat(result.durableText()).containsPattern("310 +3 +7 ").containsPattern("300 +- +- ");
+    assertThat(result.text(true)).containsPattern("310 +3 +7 ").containsPattern("300 +- +- ");
     assertThat(result.json()).containsOnlyOnce("\"compactions\"").contains("\"snapshots\":7");
   }
 
@@ -88,7 +88,7 @@ class BenchResultTest {
             .toList();
     BenchResult result = new BenchResult(List.of(named("ours")), List.of(runs));
 
-    assertThat(result.text()).containsPattern("in each 5 s\\Rours +20 +500\\R");
+    assertThat(result.text(false)).containsPattern("in each 5 s\\Rours +20 +500\\R");
     assertThat(result.json()).contains("\"perSecond\":[20.0,500.0]");
   }
 
