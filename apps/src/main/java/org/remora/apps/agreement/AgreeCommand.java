@@ -13,14 +13,12 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.remora.apps.common.AddressConverter;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.ConstantConverter;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.RangeConverter;
 import org.remora.apps.common.Subcommand;
-import org.remora.apps.group.Converters;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.AgreePlan;
 import org.remora.checking.AgreeReport;
@@ -86,8 +84,7 @@ public final class AgreeCommand extends Subcommand {
       paramLabel = "NAME",
       description =
           "The transport, as for 'remora replica': tcp, unix or rdma. tcp and unix (Unix-domain"
-              + " sockets) imply --backend socket; rdma implies --backend verbs.",
-      converter = Converters.ToTransport.class)
+              + " sockets) imply --backend socket; rdma implies --backend verbs.")
   private @Nullable Transport transport;
 
   @Option(
@@ -95,8 +92,7 @@ public final class AgreeCommand extends Subcommand {
       paramLabel = "ADDRESS",
       description =
           "The IP address of the RDMA card, for --transport rdma or --backend verbs. The command"
-              + " 'remora devices' lists the addresses.",
-      converter = AddressConverter.class)
+              + " 'remora devices' lists the addresses.")
   private @Nullable InetAddress address;
 
   @Option(

@@ -10,11 +10,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.remora.apps.common.AddressConverter;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ConstantConverter;
 import org.remora.apps.common.ExitCode;
-import org.remora.apps.common.LiarConverter;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Subcommand;
 import org.remora.apps.common.Terminal;
@@ -99,8 +97,7 @@ public final class BenchCommand extends Subcommand {
       paramLabel = "ADDRESS",
       description =
           "For --over rdma: the IPv4 address of the card (default: that of the first active RoCE"
-              + " port). To measure between machines, use 'remora qualify'.",
-      converter = AddressConverter.class)
+              + " port). To measure between machines, use 'remora qualify'.")
   private @Nullable InetAddress address;
 
   @Option(
@@ -148,8 +145,7 @@ public final class BenchCommand extends Subcommand {
       description =
           "For 'bench log': also measures Remora's Byzantine log when its initial leader is"
               + " Byzantine. NAME is that leader's behaviour, for example 'silent', 'equivocates'"
-              + " or 'floods'.",
-      converter = LiarConverter.class)
+              + " or 'floods'.")
   private List<Liar> liars = List.of();
 
   @Option(

@@ -9,7 +9,7 @@ import picocli.CommandLine.ITypeConverter;
  *
  * @param <E> the type of the constants
  */
-public abstract class ConstantConverter<E extends Enum<E>> implements ITypeConverter<E> {
+public class ConstantConverter<E extends Enum<E>> implements ITypeConverter<E> {
   private final Class<E> type;
   private final String kind;
 

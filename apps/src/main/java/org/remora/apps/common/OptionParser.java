@@ -1,7 +1,15 @@
 package org.remora.apps.common;
 
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.function.Function;
+import org.remora.byzantine.log.Liar;
+import org.remora.group.config.ListenAddress;
+import org.remora.group.config.MemorySettings;
+import org.remora.group.config.Transport;
+import org.remora.memory.ProcessSet;
+import org.remora.socket.Durability;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.ArgSpec;
@@ -11,11 +19,6 @@ import picocli.CommandLine.ParameterException;
 /** Sets up picocli in the same way for all commands, and turns its errors into one line. */
 public final class OptionParser {
   private OptionParser() {}
-
-  /** A parser for a command and its subcommands. */
-  public static CommandLine of(Object command) {
-    return of(command, List.of());
-  }
 
   /** A parser for a command with further subcommands. */
   public static CommandLine of(Object command, List<Class<?>> subcommands) {
@@ -33,13 +36,19 @@ public final class OptionParser {
         .registerConverter(long.class, longs)
         .registerConverter(Long.class, longs)
         .registerConverter(double.class, doubles)
-        .registerConverter(Double.class, doubles);
+        .registerConverter(Double.class, doubles)
+        .registerConverter(InetAddress.class, OptionParser::address)
+        .registerConverter(Transport.class, new ParsingConverter<>(Transport::parse))
+        .registerConverter(Durability.Policy.class, new ParsingConverter<>(MemorySettings::policy))
+        .registerConverter(ProcessSet.class, new ParsingConverter<>(MemorySettings::processes))
+        .registerConverter(ListenAddress.class, new ParsingConverter<>(ListenAddress::parse))
+        .registerConverter(Liar.class, new ConstantConverter<>(Liar.class, "liar"));
   }
 
   /** Sets the options of an object from the words of a command line, and returns the object. */
   public static <T> T parse(T options, List<String> words) {
     try {
-      of(options).parseArgs(words.toArray(String[]::new));
+      of(options, List.of()).parseArgs(words.toArray(String[]::new));
     } catch (ParameterException e) {
       throw new BadInputException(message(e));
     }
@@ -56,6 +65,14 @@ public final class OptionParser {
     }
     return String.valueOf(
         e.getCause() instanceof BadInputException bad ? bad.getMessage() : e.getMessage());
+  }
+
+  private static InetAddress address(String host) {
+    try {
+      return InetAddress.getByName(host);
+    } catch (UnknownHostException e) {
+      throw new BadValueException(": unknown host " + host);
+    }
   }
 
   private static <T> ITypeConverter<T> number(Function<String, T> parser, String expected) {

@@ -9,7 +9,7 @@ import picocli.CommandLine.ITypeConverter;
  *
  * @param <T> the type of the option
  */
-public abstract class ParsingConverter<T> implements ITypeConverter<T> {
+public class ParsingConverter<T> implements ITypeConverter<T> {
   private final Function<String, T> parser;
 
   /** A converter for a parser that refuses a text with an {@link IllegalArgumentException}. */

@@ -20,7 +20,6 @@ import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.Subcommand;
-import org.remora.apps.group.Converters;
 import org.remora.apps.group.Hosting;
 import org.remora.apps.group.LearnerFile;
 import org.remora.coordination.CoordinationSettings;
@@ -92,8 +91,7 @@ public final class CoordinationCommand extends Subcommand {
       description =
           "When to sync writes to the disk: none (left to the operating system), interval (every"
               + " 10 ms) or each (before every answer; the default). With --group, set it in the"
-              + " group file.",
-      converter = Converters.ToPolicy.class)
+              + " group file.")
   private Durability.@Nullable Policy fsync;
 
   @Option(

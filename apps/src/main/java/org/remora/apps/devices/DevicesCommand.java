@@ -8,7 +8,6 @@ import java.net.InetSocketAddress;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
-import org.remora.apps.common.AddressConverter;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.JsonArrays;
@@ -61,8 +60,7 @@ public final class DevicesCommand extends Subcommand {
       paramLabel = "ADDRESS",
       description =
           "With --probe: the IP address of this machine's card; by default the "
-              + "address from which HOST is reached.",
-      converter = AddressConverter.class)
+              + "address from which HOST is reached.")
   private @Nullable InetAddress from;
 
   @Option(

@@ -52,8 +52,7 @@ public final class Hosting {
       paramLabel = "NAME",
       description =
           "The transport between the members: tcp, unix or rdma; by default what the group file"
-              + " says. Clients use TCP.",
-      converter = Converters.ToTransport.class)
+              + " says. Clients use TCP.")
   private @Nullable Transport transport;
 
   @Option(

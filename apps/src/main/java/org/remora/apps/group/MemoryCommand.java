@@ -83,8 +83,7 @@ public final class MemoryCommand implements Callable<Integer> {
       paramLabel = "ADDRESS",
       description =
           "Where to listen: tcp:HOST:PORT or unix:PATH. With the rdma transport, give just"
-              + " HOST:PORT.",
-      converter = Converters.ToListenAddress.class)
+              + " HOST:PORT.")
   private @Nullable ListenAddress listen;
 
   @Option(
@@ -94,8 +93,7 @@ public final class MemoryCommand implements Callable<Integer> {
         "The transport: tcp, unix or rdma. By default it is taken from the prefix of the --listen"
             + " address (tcp: or unix:), or from the group file. For rdma, --listen is"
             + " the address of an RDMA card and a port, HOST:PORT."
-      },
-      converter = Converters.ToTransport.class)
+      })
   private @Nullable Transport transport;
 
   @Option(
@@ -190,8 +188,7 @@ public final class MemoryCommand implements Callable<Integer> {
       paramLabel = "P,..",
       description =
           "The processes that may create regions in this memory. By default all may. With"
-              + " --define the host creates the regions itself, so by default no process may.",
-      converter = Converters.ToProcesses.class)
+              + " --define the host creates the regions itself, so by default no process may.")
   private @Nullable ProcessSet definers;
 
   @Option(
@@ -224,8 +221,7 @@ public final class MemoryCommand implements Callable<Integer> {
       paramLabel = "POLICY",
       description =
           "When to sync the --store file to disk: none (left to the operating system),"
-              + " interval (every 10 ms) or each (before every answer; the default).",
-      converter = Converters.ToPolicy.class)
+              + " interval (every 10 ms) or each (before every answer; the default).")
   private Durability.@Nullable Policy fsync;
 
   @Option(

@@ -8,7 +8,6 @@ import org.remora.admin.ServiceHost;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.BadValueException;
-import org.remora.apps.common.LiarConverter;
 import org.remora.apps.common.Subcommand;
 import org.remora.byzantine.log.Liar;
 import org.remora.group.Group;
@@ -69,8 +68,7 @@ public final class ReplicaCommand extends Subcommand {
           "Gives this replica the named Byzantine behaviour, such as 'equivocates' or"
               + " 'lies-to-clients', to test a Byzantine group. The replica counts as one of the f"
               + " faulty "
-              + "ones.",
-      converter = LiarConverter.class)
+              + "ones.")
   private @Nullable Liar liar;
 
   @Option(
