@@ -2,7 +2,6 @@ package org.remora.apps.agreement;
 
 import static org.remora.apps.agreement.WorldOptions.check;
 
-import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -77,9 +76,7 @@ record ExploredWorld(
   /** Two replicas of the log that both lead. */
   private static ExploredWorld log(HuntOptions options) {
     WorldOptions world = options.world();
-    List<String> useless = world.beyondLog();
-    check(
-        useless.isEmpty(), String.join(", ", useless) + " cannot be combined with --algorithm log");
+    world.checkForLog();
     check(processes(world, 2) == 2, "--algorithm log with --exhaustive needs --processes 2");
     check(
         world.processCrashes(2).isEmpty() && options.faultyProcesses(1) == null,

@@ -20,7 +20,9 @@ import org.remora.crash.log.LogMutation;
 import org.remora.memory.Names;
 import org.remora.memory.RegionTable;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /**
  * The options of {@code remora check} that constrain its random executions: the algorithm, the
@@ -29,6 +31,8 @@ import picocli.CommandLine.Option;
 final class HuntOptions {
 
   private static final int ADVERSARIAL_MAX = 1_000_000;
+
+  @Spec private CommandSpec spec;
 
   @Mixin private WorldOptions world;
 
@@ -86,8 +90,6 @@ final class HuntOptions {
               + " in one round trip.")
   private boolean ignorePermissions;
 
-  HuntOptions() {}
-
   /** Parses options such as {@code --algorithm paxos --faulty-processes 1}. */
   static HuntOptions parse(List<String> words) {
     return OptionParser.parse(new HuntOptions(), words);
@@ -122,15 +124,7 @@ final class HuntOptions {
   /** The given options that do not apply to {@code --exhaustive}. */
   List<String> beyondExploration() {
     List<String> given = new ArrayList<>(world.beyondSize());
-    if (faultyMemories != null) {
-      given.add("--faulty-memories");
-    }
-    if (adversarial != null) {
-      given.add("--adversarial");
-    }
-    if (events != null) {
-      given.add("--events");
-    }
+    given.addAll(OptionParser.given(spec, "--faulty-memories", "--adversarial", "--events"));
     return given;
   }
 
@@ -185,8 +179,15 @@ final class HuntOptions {
 
   /** Checks that the options about faults fit together; {@code fixed}: single faults are given. */
   private void checkFaults(@Nullable Integer processes, @Nullable Integer memories, boolean fixed) {
-    need("--processes", processes, world.aboutProcesses(), "--faulty-processes", faultyProcesses);
-    need("--memories", memories, world.aboutMemories(), "--faulty-memories", faultyMemories);
+    need(
+        "--processes",
+        processes,
+        "--byzantine",
+        "--crash-process",
+        "--propose",
+        "--priorities",
+        "--faulty-processes");
+    need("--memories", memories, "--crash-memory", "--faulty-memories");
     check(
         !fixed || (faultyProcesses == null && faultyMemories == null),
         "--faulty-processes and --faulty-memories choose the faults at random,"
@@ -195,16 +196,8 @@ final class HuntOptions {
   }
 
   /** Checks that a size is given if the options that refer to it are. */
-  private static void need(
-      String size,
-      @Nullable Integer count,
-      List<String> single,
-      String faulty,
-      @Nullable Integer faultyCount) {
-    List<String> given = new ArrayList<>(single);
-    if (faultyCount != null) {
-      given.add(faulty);
-    }
+  private void need(String size, @Nullable Integer count, String... options) {
+    List<String> given = OptionParser.given(spec, options);
     check(
         count != null || given.isEmpty(),
         String.join(", ", given) + (given.size() == 1 ? " needs " : " need ") + size);
@@ -213,9 +206,7 @@ final class HuntOptions {
   /** The random executions of the replicated log that the options describe. */
   LogHunt log() {
     @Nullable String broken = mutation();
-    List<String> useless = world.beyondLog();
-    check(
-        useless.isEmpty(), String.join(", ", useless) + " cannot be combined with --algorithm log");
+    world.checkForLog();
     @Nullable Integer processes = world.processes(true);
     @Nullable Integer memories = world.memories(0);
     int processCount = processes == null ? 0 : processes;

@@ -1,5 +1,6 @@
 package org.remora.apps.agreement;
 
+import static org.remora.apps.common.OptionParser.given;
 import static org.remora.apps.common.RangeConverter.within;
 
 import java.io.PrintWriter;
@@ -27,7 +28,9 @@ import org.remora.crash.Neighbourhoods;
 import org.remora.memory.Value;
 import org.remora.testing.Flights;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /**
  * Holds the command-line options common to the commands {@code remora agree} and {@code remora
@@ -64,6 +67,8 @@ final class WorldOptions {
 
   /** A Byzantine process. The behaviour stays a name, because each algorithm has its own. */
   private record Byzantine(int process, String behaviour) {}
+
+  @Spec private CommandSpec spec;
 
   @Option(
       names = "--algorithm",
@@ -219,8 +224,6 @@ final class WorldOptions {
               + " the simulator's unit of time, which reports call a delay.",
       converter = LatencyConverter.class)
   private @Nullable Flights latency;
-
-  WorldOptions() {}
 
   /** Parses options such as {@code --algorithm paxos --processes 3}. */
   static WorldOptions parse(List<String> words) {
@@ -418,22 +421,6 @@ final class WorldOptions {
     return !byzantine.isEmpty();
   }
 
-  /** The given options that refer to single processes. */
-  List<String> aboutProcesses() {
-    return given(
-        new Object[][] {
-          {"--byzantine", byzantine.isEmpty() ? null : ""},
-          {"--crash-process", processCrashes.isEmpty() ? null : ""},
-          {"--propose", propose},
-          {"--priorities", priorities}
-        });
-  }
-
-  /** The given options that refer to single memories. */
-  List<String> aboutMemories() {
-    return given(new Object[][] {{"--crash-memory", memoryCrashes.isEmpty() ? null : ""}});
-  }
-
   /** The crash times of processes, in thousandths of the unit of time. */
   NavigableMap<Integer, Long> processCrashes(int count) {
     return crashes("--crash-process", "process", "processes", processCrashes, count);
@@ -456,43 +443,30 @@ final class WorldOptions {
 
   /** The given options that do not apply to {@code --exhaustive}. */
   List<String> beyondSize() {
-    return given(
-        new Object[][] {
-          {"--objects", objects},
-          {"--coin", coin},
-          {"--propose", propose},
-          {"--priorities", priorities},
-          {"--seed", seed},
-          {"--latency", latency},
-          {
-            "--crash-process after time 0",
-            processCrashes.stream().allMatch(c -> c.thousandths() == 0) ? null : ""
-          },
-          {"--crash-memory", memoryCrashes.isEmpty() ? null : ""},
-          {"--byzantine", byzantine.isEmpty() ? null : ""}
-        });
+    List<String> all =
+        new ArrayList<>(
+            given(spec, "--objects", "--coin", "--propose", "--priorities", "--seed", "--latency"));
+    if (processCrashes.stream().anyMatch(crash -> crash.thousandths() != 0)) {
+      all.add("--crash-process after time 0");
+    }
+    all.addAll(given(spec, "--crash-memory", "--byzantine"));
+    return all;
   }
 
-  /** The given options that do not apply to the replicated log. */
-  List<String> beyondLog() {
-    return given(
-        new Object[][] {
-          {"--graph", graph},
-          {"--degree", degree},
-          {"--objects", objects},
-          {"--coin", coin},
-          {"--propose", propose},
-          {"--priorities", priorities},
-          {"--byzantine", byzantine.isEmpty() ? null : ""}
-        });
-  }
-
-  /** The names of the options, of these names and values, that have a value. */
-  private static List<String> given(@Nullable Object[][] options) {
-    return Arrays.stream(options)
-        .filter(option -> option[1] != null)
-        .map(option -> String.valueOf(option[0]))
-        .toList();
+  /** Refuses the options that do not apply to the replicated log. */
+  void checkForLog() {
+    List<String> useless =
+        given(
+            spec,
+            "--graph",
+            "--degree",
+            "--objects",
+            "--coin",
+            "--propose",
+            "--priorities",
+            "--byzantine");
+    check(
+        useless.isEmpty(), String.join(", ", useless) + " cannot be combined with --algorithm log");
   }
 
   private void onlyOverGraph(String option, @Nullable Object given) {

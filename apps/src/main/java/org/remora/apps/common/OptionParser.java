@@ -4,15 +4,18 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.remora.byzantine.log.Liar;
 import org.remora.group.config.ListenAddress;
 import org.remora.group.config.MemorySettings;
+import org.remora.group.config.SettingSource;
 import org.remora.group.config.Transport;
 import org.remora.memory.ProcessSet;
 import org.remora.socket.Durability;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
@@ -53,6 +56,28 @@ public final class OptionParser {
       throw new BadInputException(message(e));
     }
     return options;
+  }
+
+  /** Those of these options of a command or mixin that the command line has, in the same order. */
+  public static List<String> given(CommandSpec spec, String... options) {
+    return Stream.of(options)
+        .filter(name -> !spec.findOption(name).originalStringValues().isEmpty())
+        .toList();
+  }
+
+  /**
+   * The options of a command or mixin that have a value, by their names without the leading dashes.
+   * A flag that is off is left out, so that a file may set it.
+   */
+  public static SettingSource.Options settings(CommandSpec spec) {
+    SettingSource.Options settings = new SettingSource.Options();
+    for (OptionSpec option : spec.options()) {
+      Object value = option.getValue();
+      if (!Boolean.FALSE.equals(value)) {
+        settings.with(option.longestName().substring("--".length()), value);
+      }
+    }
+    return settings;
   }
 
   /** The line for the user. A converter's message replaces picocli's, which names Java types. */

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import javax.security.auth.Subject;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.OptionParser;
 import org.remora.apps.common.ParsingConverter;
 import org.remora.coordination.ClientTls;
 import org.remora.coordination.CoordinationSettings;
@@ -25,14 +26,19 @@ import org.remora.group.config.Secrets;
 import org.remora.group.config.SettingSource;
 import org.remora.socket.tls.CredentialFiles;
 import org.remora.socket.tls.CredentialWatch;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /**
  * The command-line options of a coordination server that say how clients connect. Settings may also
  * come from ZooKeeper's configuration file, {@code zoo.cfg}. The command line takes precedence over
  * that file.
  */
+@SuppressWarnings("UnusedVariable") // OptionParser.settings reads the options
 final class CoordinationOptions {
+  @Spec private CommandSpec spec;
+
   @Option(
       names = "--config",
       paramLabel = "zoo.cfg",
@@ -186,8 +192,6 @@ final class CoordinationOptions {
   /** The sources of the settings, in order of precedence. */
   private final List<SettingSource> sources = new ArrayList<>();
 
-  CoordinationOptions() {}
-
   /**
    * Reads the {@code zoo.cfg}, if there is one. Must be called first.
    *
@@ -195,26 +199,9 @@ final class CoordinationOptions {
    * @param inGroup whether a group file defines the address and the storage of the server
    */
   @Nullable ZooConfig load(SettingSource.Options others, boolean inGroup) {
-    sources.add(
-        others
-            .with("request-bytes-max", requestBytesMax)
-            .with("four-letter-commands", fourLetterCommands)
-            .with("audit", audits ? "true" : null)
-            .with("kerberos-remove-host", removesHost ? "true" : null)
-            .with("kerberos-remove-realm", removesRealm ? "true" : null)
-            .with("tick-millis", tickMillis)
-            .with("session-millis-min", sessionMillisMin)
-            .with("session-millis-max", sessionMillisMax)
-            .with("connections-max", connectionsMax)
-            .with("super-digest", superDigest)
-            .with("sweep-millis", sweepMillis)
-            .with("require-auth", requireAuth)
-            .with("tls-clients", tlsClients)
-            .with("tls-store", tlsStore)
-            .with(
-                "tls-password", tlsPasswordFile == null ? null : Secrets.password(tlsPasswordFile))
-            .with("tls-certificates", tlsCertificates)
-            .with("enforce-quotas", enforcesQuotas ? "true" : null));
+    String password = tlsPasswordFile == null ? null : Secrets.password(tlsPasswordFile);
+    sources.add(others);
+    sources.add(OptionParser.settings(spec).with("tls-password", password));
     ZooConfig file = config == null ? null : ZooConfig.read(config, inGroup);
     if (file != null) {
       sources.add(file);

@@ -16,6 +16,7 @@ import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.OptionParser;
 import org.remora.apps.common.Version;
 import org.remora.byzantine.ByzantineAlgorithm;
 import org.remora.byzantine.keys.Ed25519;
@@ -57,6 +58,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     usageHelpWidth = 100,
     footer = {"", "Examples:", "  remora memory --group group.yaml --number 1"})
+@SuppressWarnings("UnusedVariable") // OptionParser.settings reads the options
 public final class MemoryCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
 
@@ -245,7 +247,8 @@ public final class MemoryCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     List<SettingSource> sources = new ArrayList<>();
-    sources.add(options());
+    // Files have the same keys as the options, and MemorySettings checks both.
+    sources.add(OptionParser.settings(spec));
     if (config != null) {
       sources.add(YamlMap.read(config, keysOfFile()));
     }
@@ -372,31 +375,6 @@ public final class MemoryCommand implements Callable<Integer> {
       throw new BadInputException(
           "cannot set up authentication as member " + self + " of the group: " + e.getMessage());
     }
-  }
-
-  /** Files have the same keys as these options, and {@link MemorySettings} checks both. */
-  private SettingSource options() {
-    return new SettingSource.Options()
-        .with("number", number)
-        .with("listen", listen)
-        .with("transport", transport)
-        .with("processes", processes)
-        .with("key-file", keyFile)
-        .with("tls-store", tlsStore)
-        .with("tls-password-file", tlsPasswordFile)
-        .with("members", members)
-        .with("private-key", privateKey)
-        .with("define", define)
-        .with("instances", instances)
-        .with("value-bytes", valueBytes)
-        .with("broadcasts", broadcasts)
-        .with("definers", definers)
-        .with("bytes-max", bytesMax)
-        .with("regions-max", regionsMax)
-        .with("connections-max", connectionsMax)
-        .with("store", store)
-        .with("fsync", fsync)
-        .with("metrics", metrics);
   }
 
   private String started(HostedMemory memory) {
