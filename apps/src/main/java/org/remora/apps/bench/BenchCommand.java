@@ -1,5 +1,7 @@
 package org.remora.apps.bench;
 
+import static org.remora.apps.common.BadInputException.refuseIf;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -413,69 +415,56 @@ public final class BenchCommand extends Subcommand {
 
   private void check() {
     boolean rdma = over.contains(LogSubjects.Way.RDMA);
-    if (address != null && !rdma) {
-      throw new BadInputException("--address needs --over rdma");
-    }
-    if (rdma && benchmark == Benchmark.FAILOVER) {
-      throw new BadInputException(
-          "--over rdma is for 'bench log'; 'remora qualify' measures a failover over RDMA");
-    }
-    if (rdma && !liars.isEmpty()) {
-      throw new BadInputException("--over rdma cannot be combined with --liar");
-    }
-    if ((directory != null || stateMib != 0) && !durable) {
-      throw new BadInputException("--directory and --state-mib need --durable");
-    }
+    refuseIf(address != null && !rdma, "--address needs --over rdma");
+    refuseIf(
+        rdma && benchmark == Benchmark.FAILOVER,
+        "--over rdma is for 'bench log'; 'remora qualify' measures a failover over RDMA");
+    refuseIf(rdma && !liars.isEmpty(), "--over rdma cannot be combined with --liar");
+    refuseIf(
+        (directory != null || stateMib != 0) && !durable,
+        "--directory and --state-mib need --durable");
     checkService();
-    if (stateMib < 0 || stateMib > STATE_MIB_MAX) {
-      throw new BadInputException("--state-mib must be in 0.." + STATE_MIB_MAX);
-    }
-    if (durable
-        && (benchmark != Benchmark.LOG
-            || over.contains(LogSubjects.Way.LOCAL)
-            || !liars.isEmpty())) {
-      throw new BadInputException(
-          "--durable is for 'bench log' over tcp or unix or rdma, and"
-              + " cannot be combined with --liar");
-    }
-    if (kills < 1 || kills > KILLS_MAX || misses < 1 || misses > MISSES_MAX) {
-      throw new BadInputException(
-          "--kills must be in 1.." + KILLS_MAX + ", --misses in 1.." + MISSES_MAX);
-    }
-    if (heartbeatMicros < 100 || heartbeatMicros > 1_000_000) {
-      throw new BadInputException("--heartbeat-micros must be in 100..1000000");
-    }
-    if (outstanding.stream().anyMatch(n -> n < 1 || n > OUTSTANDING_MAX)) {
-      throw new BadInputException("--outstanding must be in 1.." + OUTSTANDING_MAX);
-    }
-    if (bytes.stream().anyMatch(n -> n < Long.BYTES || n > BYTES_MAX)) {
-      throw new BadInputException("--bytes must be in " + Long.BYTES + ".." + BYTES_MAX);
-    }
+    refuseIf(
+        stateMib < 0 || stateMib > STATE_MIB_MAX, "--state-mib must be in 0.." + STATE_MIB_MAX);
+    refuseIf(
+        durable
+            && (benchmark != Benchmark.LOG
+                || over.contains(LogSubjects.Way.LOCAL)
+                || !liars.isEmpty()),
+        "--durable is for 'bench log' over tcp or unix or rdma, and"
+            + " cannot be combined with --liar");
+    refuseIf(
+        kills < 1 || kills > KILLS_MAX || misses < 1 || misses > MISSES_MAX,
+        "--kills must be in 1.." + KILLS_MAX + ", --misses in 1.." + MISSES_MAX);
+    refuseIf(
+        heartbeatMicros < 100 || heartbeatMicros > 1_000_000,
+        "--heartbeat-micros must be in 100..1000000");
+    refuseIf(
+        outstanding.stream().anyMatch(n -> n < 1 || n > OUTSTANDING_MAX),
+        "--outstanding must be in 1.." + OUTSTANDING_MAX);
+    refuseIf(
+        bytes.stream().anyMatch(n -> n < Long.BYTES || n > BYTES_MAX),
+        "--bytes must be in " + Long.BYTES + ".." + BYTES_MAX);
     // Written so that NaN fails, too.
-    if (rounds < 1 || !(seconds >= 0.1 && seconds <= 3600) || !(warmUp >= 0 && warmUp <= 3600)) {
-      throw new BadInputException(
-          "--rounds must be at least 1, --seconds in 0.1..3600, --warm-up in 0..3600");
-    }
+    refuseIf(
+        rounds < 1 || !(seconds >= 0.1 && seconds <= 3600) || !(warmUp >= 0 && warmUp <= 3600),
+        "--rounds must be at least 1, --seconds in 0.1..3600, --warm-up in 0..3600");
   }
 
   private void checkService() {
-    if ((reads || follower) && services.isEmpty()) {
-      throw new BadInputException("--reads and --follower need --service");
-    }
-    if (benchmark != Benchmark.LOG && !(services.isEmpty() && rates.isEmpty())) {
-      throw new BadInputException("--service and --rate are for 'bench log'");
-    }
-    if (!services.isEmpty()
-        && (over.contains(LogSubjects.Way.LOCAL)
-            || over.contains(LogSubjects.Way.RDMA)
-            || !liars.isEmpty()
-            || stateMib != 0)) {
-      throw new BadInputException(
-          "--service runs over tcp or unix, and cannot be combined with --liar or --state-mib");
-    }
-    if (rates.stream().anyMatch(n -> n < 1 || n > RATE_MAX)) {
-      throw new BadInputException("--rate must be in 1.." + RATE_MAX);
-    }
+    refuseIf((reads || follower) && services.isEmpty(), "--reads and --follower need --service");
+    refuseIf(
+        benchmark != Benchmark.LOG && !(services.isEmpty() && rates.isEmpty()),
+        "--service and --rate are for 'bench log'");
+    refuseIf(
+        !services.isEmpty()
+            && (over.contains(LogSubjects.Way.LOCAL)
+                || over.contains(LogSubjects.Way.RDMA)
+                || !liars.isEmpty()
+                || stateMib != 0),
+        "--service runs over tcp or unix, and cannot be combined with --liar or --state-mib");
+    refuseIf(
+        rates.stream().anyMatch(n -> n < 1 || n > RATE_MAX), "--rate must be in 1.." + RATE_MAX);
   }
 
   /**

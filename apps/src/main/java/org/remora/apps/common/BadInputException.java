@@ -11,4 +11,11 @@ public final class BadInputException extends RuntimeException {
   public BadInputException(String message) {
     super(message);
   }
+
+  /** Throws with this line if the input is wrong. For lists of rules about options. */
+  public static void refuseIf(boolean wrong, String message) {
+    if (wrong) {
+      throw new BadInputException(message);
+    }
+  }
 }

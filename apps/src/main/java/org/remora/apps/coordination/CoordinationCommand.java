@@ -1,5 +1,7 @@
 package org.remora.apps.coordination;
 
+import static org.remora.apps.common.BadInputException.refuseIf;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -192,29 +194,24 @@ public final class CoordinationCommand extends Subcommand {
   }
 
   private void check() {
-    if (group == null && (number != null || hosting.withMemory())) {
-      throw new BadInputException("--number and --with-memory need --group");
-    }
-    if (group == null && hosting.hasTransport()) {
-      throw new BadInputException("--transport needs --group");
-    }
-    if (group == null && (learner != null || !liars.isEmpty())) {
-      throw new BadInputException("--learner and --liar need --group");
-    }
-    if (learner != null && (number != null || hosting.withMemory() || !liars.isEmpty())) {
-      throw new BadInputException(
-          "--learner cannot be combined with --number, --with-memory and --liar: a learner is no"
-              + " replica");
-    }
-    if (learner != null && (store != null || fsync != null)) {
-      throw new BadInputException(
-          "--learner cannot be combined with --store and --fsync: a learner keeps nothing on disk");
-    }
-    if (group != null && learner == null && (clients != null || store != null || fsync != null)) {
-      throw new BadInputException(
-          "--clients, --store and --fsync cannot be combined with --group: set them in the group"
-              + " file");
-    }
+    refuseIf(
+        group == null && (number != null || hosting.withMemory()),
+        "--number and --with-memory need --group");
+    refuseIf(group == null && hosting.hasTransport(), "--transport needs --group");
+    refuseIf(
+        group == null && (learner != null || !liars.isEmpty()),
+        "--learner and --liar need --group");
+    refuseIf(
+        learner != null && (number != null || hosting.withMemory() || !liars.isEmpty()),
+        "--learner cannot be combined with --number, --with-memory and --liar: a learner is no"
+            + " replica");
+    refuseIf(
+        learner != null && (store != null || fsync != null),
+        "--learner cannot be combined with --store and --fsync: a learner keeps nothing on disk");
+    refuseIf(
+        group != null && learner == null && (clients != null || store != null || fsync != null),
+        "--clients, --store and --fsync cannot be combined with --group: set them in the group"
+            + " file");
     data.check(group != null);
     boolean exportsBackup = data.export() != null && data.backup() != null;
     if (group != null && learner == null && !exportsBackup) {

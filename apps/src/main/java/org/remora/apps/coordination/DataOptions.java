@@ -1,5 +1,7 @@
 package org.remora.apps.coordination;
 
+import static org.remora.apps.common.BadInputException.refuseIf;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,8 +67,6 @@ final class DataOptions {
   /** The {@code zoo.cfg} that names this server's own data; null if none is to be used. */
   @Nullable ZooConfig config;
 
-  DataOptions() {}
-
   /** The directory to export to; null if the command is to serve. */
   @Nullable Path export() {
     return export;
@@ -98,15 +98,11 @@ final class DataOptions {
                   .formatted(other, other)
               + " the other servers of the group");
     }
-    if (data != null && backup != null) {
-      throw new BadInputException("--import cannot be combined with --restore");
-    }
-    if (export != null && (awaits || Stream.of(data, log).anyMatch(given -> given != null))) {
-      throw new BadInputException("--export cannot be combined with an import: remove its options");
-    }
-    if (awaits && !inGroup) {
-      throw new BadInputException("--await-import needs --group");
-    }
+    refuseIf(data != null && backup != null, "--import cannot be combined with --restore");
+    refuseIf(
+        export != null && (awaits || Stream.of(data, log).anyMatch(given -> given != null)),
+        "--export cannot be combined with an import: remove its options");
+    refuseIf(awaits && !inGroup, "--await-import needs --group");
   }
 
   /**

@@ -1,5 +1,7 @@
 package org.remora.apps.init;
 
+import static org.remora.apps.common.BadInputException.refuseIf;
+
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -456,12 +458,6 @@ public final class InitCommand extends Subcommand {
     int count = given == null ? standard : given;
     refuseIf(count < 1 || count > most, option + " must be in 1.." + most + ", not " + count);
     return count;
-  }
-
-  private static void refuseIf(boolean wrong, String message) {
-    if (wrong) {
-      throw new BadInputException(message);
-    }
   }
 
   /** New keys beside old ones, or beside the data of another group, would make a broken group. */

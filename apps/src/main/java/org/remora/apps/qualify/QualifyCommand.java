@@ -1,5 +1,7 @@
 package org.remora.apps.qualify;
 
+import static org.remora.apps.common.BadInputException.refuseIf;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -205,17 +207,13 @@ public final class QualifyCommand extends Subcommand {
 
   private void check() {
     // Written so that NaN fails, too.
-    if (!(seconds >= 0.01 && seconds <= 3600)) {
-      throw new BadInputException("--seconds must be in 0.01..3600");
-    }
-    if (timeoutMillis != null && (timeoutMillis < 1 || timeoutMillis > 60_000)) {
-      throw new BadInputException("--timeout-millis must be in 1..60000");
-    }
-    if (waitSeconds < 1) {
-      throw new BadInputException("--wait must be at least 1");
-    }
-    if (regionMib.stream().anyMatch(mib -> mib < 1 || mib > REGION_MIB_MAX)) {
-      throw new BadInputException("--region-mib must be in 1.." + REGION_MIB_MAX);
-    }
+    refuseIf(!(seconds >= 0.01 && seconds <= 3600), "--seconds must be in 0.01..3600");
+    refuseIf(
+        timeoutMillis != null && (timeoutMillis < 1 || timeoutMillis > 60_000),
+        "--timeout-millis must be in 1..60000");
+    refuseIf(waitSeconds < 1, "--wait must be at least 1");
+    refuseIf(
+        regionMib.stream().anyMatch(mib -> mib < 1 || mib > REGION_MIB_MAX),
+        "--region-mib must be in 1.." + REGION_MIB_MAX);
   }
 }
