@@ -113,9 +113,7 @@ final class AgreeJson {
         caught.merge(
             finding.process(), Names.of(finding.guilt()), (one, other) -> one + " " + other);
       }
-      json.writeObjectFieldStart("caught");
-      JsonText.write(caught, json);
-      json.writeEndObject();
+      JsonText.write(Map.of("caught", caught), json);
       json.writeEndObject();
     }
     json.writeEndObject();

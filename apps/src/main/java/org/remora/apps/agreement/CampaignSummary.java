@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.CommandLineText;
+import org.remora.apps.common.JsonArrays;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.CampaignState;
 import org.remora.checking.Evidence;
@@ -124,18 +125,18 @@ record CampaignSummary(Map<String, Row> algorithms, List<Failed> failures) {
             object.writeEndObject();
           }
           object.writeEndArray();
-          object.writeArrayFieldStart("failures");
-          for (Failed failed : failures) {
-            object.writeStartObject();
-            object.writeStringField("options", failed.options);
-            object.writeNumberField("seed", failed.failure.seed());
-            object.writeStringField("property", failed.failure.property());
-            object.writeStringField("schedule", failed.failure.schedule());
-            object.writeStringField("command", failed.command());
-            object.writeStringField("replay", failed.replay());
-            object.writeEndObject();
-          }
-          object.writeEndArray();
+          JsonArrays.objects(
+              object,
+              "failures",
+              failures,
+              failed -> {
+                object.writeStringField("options", failed.options);
+                object.writeNumberField("seed", failed.failure.seed());
+                object.writeStringField("property", failed.failure.property());
+                object.writeStringField("schedule", failed.failure.schedule());
+                object.writeStringField("command", failed.command());
+                object.writeStringField("replay", failed.replay());
+              });
         });
   }
 }

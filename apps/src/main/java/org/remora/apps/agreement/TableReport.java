@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.checking.Bound;
 import org.remora.checking.Column;
 import org.remora.checking.Evidence;
@@ -200,27 +201,14 @@ record TableReport(
         object -> {
           object.writeNumberField("seed", seed);
           object.writeBooleanField("holds", holds());
-          object.writeArrayFieldStart("rows");
-          for (Measurement row : rows) {
-            json(row, object);
-          }
-          object.writeEndArray();
-          object.writeArrayFieldStart("columns");
-          for (Column column : columns) {
-            json(column, object);
-          }
-          object.writeEndArray();
-          object.writeArrayFieldStart("logs");
-          for (LogCost log : logs) {
-            json(log, object);
-          }
-          object.writeEndArray();
+          JsonArrays.objects(object, "rows", rows, row -> json(row, object));
+          JsonArrays.objects(object, "columns", columns, column -> json(column, object));
+          JsonArrays.objects(object, "logs", logs, log -> json(log, object));
           object.writeNumberField("seconds", Math.round(seconds * 1e3) / 1e3);
         });
   }
 
   private void json(Measurement row, JsonGenerator object) throws IOException {
-    object.writeStartObject();
     object.writeStringField("algorithm", row.claim().algorithm());
     object.writeNumberField("processes", Measurement.PROCESSES);
     object.writeNumberField("memories", !row.claim().usesMemories() ? 0 : Measurement.MEMORIES);
@@ -245,11 +233,9 @@ record TableReport(
     }
     object.writeBooleanField("holds", row.holds());
     evidence(row.evidence(), object);
-    object.writeEndObject();
   }
 
   private static void json(LogCost log, JsonGenerator object) throws IOException {
-    object.writeStartObject();
     object.writeStringField("log", log.log());
     object.writeNumberField("replicas", log.replicas());
     object.writeNumberField("memories", log.memories());
@@ -258,12 +244,10 @@ record TableReport(
     object.writeNumberField("writes", log.writes());
     object.writeNumberField("signatures", log.signatures());
     object.writeNumberField("verifications", log.verifications());
-    object.writeEndObject();
   }
 
   private void json(Column column, JsonGenerator object) throws IOException {
     Measurement byzantine = column.forByzantine();
-    object.writeStartObject();
     object.writeStringField("column", column.name());
     object.writeStringField("algorithm", column.forCrashes().claim().algorithm());
     object.writeStringField(
@@ -273,33 +257,32 @@ record TableReport(
     object.writeNumberField("roundTrips", number(column.forCrashes().delaysMin() / 2));
     object.writeObjectField(
         "byzantineRoundTrips", byzantine == null ? null : number(byzantine.delaysMin() / 2));
-    object.writeArrayFieldStart("scale");
-    for (Column.Scale.Size size : column.scale().sizes()) {
-      object.writeStartObject();
-      object.writeNumberField("processes", size.processes());
-      object.writeNumberField("connectionsOfMemory", size.connections());
-      object.writeNumberField("delays", number(size.agreed().delays()));
-      object.writeEndObject();
-    }
-    object.writeEndArray();
+    JsonArrays.objects(
+        object,
+        "scale",
+        column.scale().sizes(),
+        size -> {
+          object.writeNumberField("processes", size.processes());
+          object.writeNumberField("connectionsOfMemory", size.connections());
+          object.writeNumberField("delays", number(size.agreed().delays()));
+        });
     object.writeBooleanField("holds", column.holds());
     evidence(column.evidence(), object);
-    object.writeEndObject();
   }
 
   private void evidence(List<Evidence> all, JsonGenerator object) throws IOException {
     if (!evidence) {
       return;
     }
-    object.writeArrayFieldStart("evidence");
-    for (Evidence each : all) {
-      object.writeStartObject();
-      object.writeStringField("shows", each.shows());
-      object.writeStringField("command", CommandLineText.line(each.command()));
-      object.writeNumberField("exitCode", each.holds() ? ExitCode.HOLDS : ExitCode.FAILS);
-      object.writeEndObject();
-    }
-    object.writeEndArray();
+    JsonArrays.objects(
+        object,
+        "evidence",
+        all,
+        each -> {
+          object.writeStringField("shows", each.shows());
+          object.writeStringField("command", CommandLineText.line(each.command()));
+          object.writeNumberField("exitCode", each.holds() ? ExitCode.HOLDS : ExitCode.FAILS);
+        });
   }
 
   /** Writes a bound: the result at one size, and those at all sizes. */
@@ -315,14 +298,14 @@ record TableReport(
     if (at != null) {
       point(at, object);
     }
-    object.writeArrayFieldStart("sizes");
-    for (Bound.Point point : bound.points()) {
-      object.writeStartObject();
-      object.writeNumberField("size", point.size());
-      point(point, object);
-      object.writeEndObject();
-    }
-    object.writeEndArray();
+    JsonArrays.objects(
+        object,
+        "sizes",
+        bound.points(),
+        point -> {
+          object.writeNumberField("size", point.size());
+          point(point, object);
+        });
     object.writeEndObject();
   }
 

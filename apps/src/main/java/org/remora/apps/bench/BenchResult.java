@@ -242,19 +242,15 @@ final class BenchResult {
             generator.writeEndObject();
           }
           generator.writeEndArray();
-          generator.writeArrayFieldStart("warmUps");
-          for (Map.Entry<Contender, List<Double>> warmUp : warmUps.entrySet()) {
-            generator.writeStartObject();
-            generator.writeStringField("name", warmUp.getKey().name());
-            generator.writeNumberField("stepSeconds", Run.WARM_UP_STEP_SECONDS);
-            generator.writeArrayFieldStart("perSecond");
-            for (double perSecond : warmUp.getValue()) {
-              generator.writeNumber(perSecond);
-            }
-            generator.writeEndArray();
-            generator.writeEndObject();
-          }
-          generator.writeEndArray();
+          JsonArrays.objects(
+              generator,
+              "warmUps",
+              warmUps.entrySet(),
+              warmUp -> {
+                generator.writeStringField("name", warmUp.getKey().name());
+                generator.writeNumberField("stepSeconds", Run.WARM_UP_STEP_SECONDS);
+                JsonText.write(Map.of("perSecond", warmUp.getValue()), generator);
+              });
           JsonArrays.strings(generator, "failures", failures);
         });
   }

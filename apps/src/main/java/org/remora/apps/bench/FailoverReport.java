@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.remora.admin.text.JsonText;
+import org.remora.apps.common.JsonArrays;
 import org.remora.subjects.FailoverBench.Failover;
 
 /**
@@ -75,15 +76,15 @@ record FailoverReport(List<Failover> failovers, long termsAtStart) {
           generator.writeNumberField("maxMillis", total[total.length - 1]);
           generator.writeNumberField("detectionMedianMillis", at(millis(Failover::detection), 0.5));
           generator.writeNumberField("takeoverMedianMillis", at(millis(Failover::takeover), 0.5));
-          generator.writeArrayFieldStart("failovers");
-          for (Failover each : failovers) {
-            generator.writeStartObject();
-            generator.writeNumberField("detectionMillis", each.detection() / 1e6);
-            generator.writeNumberField("takeoverMillis", each.takeover() / 1e6);
-            generator.writeNumberField("patiencePeriods", each.patience());
-            generator.writeEndObject();
-          }
-          generator.writeEndArray();
+          JsonArrays.objects(
+              generator,
+              "failovers",
+              failovers,
+              each -> {
+                generator.writeNumberField("detectionMillis", each.detection() / 1e6);
+                generator.writeNumberField("takeoverMillis", each.takeover() / 1e6);
+                generator.writeNumberField("patiencePeriods", each.patience());
+              });
         });
   }
 }

@@ -15,4 +15,26 @@ public final class JsonArrays {
       throws IOException {
     JsonText.write(Map.of(field, all), object);
   }
+
+  /**
+   * Writes the fields of one object in an array.
+   *
+   * @param <T> the type of the elements
+   */
+  public interface Element<T> {
+    /** Writes the fields of this element into the open object. */
+    void write(T element) throws IOException;
+  }
+
+  /** Writes a field with one object for each element. */
+  public static <T> void objects(
+      JsonGenerator object, String field, Iterable<T> all, Element<T> fields) throws IOException {
+    object.writeArrayFieldStart(field);
+    for (T element : all) {
+      object.writeStartObject();
+      fields.write(element);
+      object.writeEndObject();
+    }
+    object.writeEndArray();
+  }
 }

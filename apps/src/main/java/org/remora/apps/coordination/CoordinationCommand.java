@@ -21,6 +21,7 @@ import org.remora.admin.ServiceHost;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.Subcommand;
 import org.remora.apps.group.Hosting;
 import org.remora.apps.group.LearnerFile;
@@ -419,12 +420,7 @@ public final class CoordinationCommand extends Subcommand {
     }
     List<String> lines = export.write(copy);
     if (json) {
-      print(
-          JsonText.object(
-              object -> {
-                object.writeFieldName("exported");
-                object.writeArray(lines.toArray(String[]::new), 0, lines.size());
-              }));
+      print(JsonText.object(object -> JsonArrays.strings(object, "exported", lines)));
     } else {
       lines.forEach(this::print);
     }

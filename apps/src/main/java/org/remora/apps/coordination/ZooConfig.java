@@ -22,6 +22,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.coordination.ZooSettings.Answer;
 import org.remora.apps.coordination.ZooSettings.Use;
 import org.remora.group.config.Secrets;
@@ -199,15 +200,15 @@ final class ZooConfig implements SettingSource {
   String toJson(@Nullable String last) {
     return JsonText.object(
         object -> {
-          object.writeArrayFieldStart("settings");
-          for (Answer answer : answers()) {
-            object.writeStartObject();
-            object.writeStringField("name", answer.name());
-            object.writeStringField("use", answer.use().text);
-            object.writeStringField("reason", answer.reason());
-            object.writeEndObject();
-          }
-          object.writeEndArray();
+          JsonArrays.objects(
+              object,
+              "settings",
+              answers(),
+              answer -> {
+                object.writeStringField("name", answer.name());
+                object.writeStringField("use", answer.use().text);
+                object.writeStringField("reason", answer.reason());
+              });
           if (last != null) {
             object.writeStringField("lastTransaction", last);
           }

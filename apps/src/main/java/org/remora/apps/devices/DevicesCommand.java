@@ -139,18 +139,14 @@ public final class DevicesCommand extends Subcommand {
         object -> {
           object.writeBooleanField("ready", readiness.problems().isEmpty());
           object.writeNumberField("lockableBytes", readiness.lockableBytes());
-          object.writeArrayFieldStart("devices");
-          for (Device device : readiness.devices()) {
-            write(device, object);
-          }
-          object.writeEndArray();
+          JsonArrays.objects(
+              object, "devices", readiness.devices(), device -> write(device, object));
           JsonText.write(Map.of("problems", readiness.problems()), object);
           JsonText.write(Map.of("notes", readiness.advice()), object);
         });
   }
 
   private static void write(Device device, JsonGenerator generator) throws IOException {
-    generator.writeStartObject();
     generator.writeStringField("name", device.name());
     generator.writeNumberField("queuePairsMax", device.queuePairsMax());
     generator.writeNumberField("memoryRegionsMax", device.memoryRegionsMax());
@@ -158,17 +154,16 @@ public final class DevicesCommand extends Subcommand {
     generator.writeNumberField("readsMax", device.readsMax());
     generator.writeBooleanField("atomics", device.atomics());
     generator.writeBooleanField("memoryWindows", device.windows());
-    generator.writeArrayFieldStart("ports");
-    for (Device.Port port : device.ports()) {
-      generator.writeStartObject();
-      generator.writeNumberField("number", port.number());
-      generator.writeBooleanField("active", port.active());
-      generator.writeBooleanField("ethernet", port.ethernet());
-      generator.writeNumberField("mtu", port.mtu());
-      JsonArrays.strings(generator, "addresses", port.addresses());
-      generator.writeEndObject();
-    }
-    generator.writeEndArray();
-    generator.writeEndObject();
+    JsonArrays.objects(
+        generator,
+        "ports",
+        device.ports(),
+        port -> {
+          generator.writeNumberField("number", port.number());
+          generator.writeBooleanField("active", port.active());
+          generator.writeBooleanField("ethernet", port.ethernet());
+          generator.writeNumberField("mtu", port.mtu());
+          JsonArrays.strings(generator, "addresses", port.addresses());
+        });
   }
 }

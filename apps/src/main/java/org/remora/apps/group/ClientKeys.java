@@ -20,6 +20,7 @@ import org.remora.admin.AdminException;
 import org.remora.admin.SignedClient;
 import org.remora.admin.signed.Follower;
 import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OutputFile;
 import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.PublicKey;
@@ -162,16 +163,15 @@ final class ClientKeys {
             });
       }
       return parent.print(
-          object -> {
-            object.writeArrayFieldStart("added");
-            for (Map.Entry<Integer, Path> each : added.entrySet()) {
-              object.writeStartObject();
-              object.writeNumberField("client", each.getKey());
-              object.writeStringField("file", each.getValue().toString());
-              object.writeEndObject();
-            }
-            object.writeEndArray();
-          },
+          object ->
+              JsonArrays.objects(
+                  object,
+                  "added",
+                  added.entrySet(),
+                  each -> {
+                    object.writeNumberField("client", each.getKey());
+                    object.writeStringField("file", each.getValue().toString());
+                  }),
           lines(added, (number, file) -> "client " + number + " has the key " + file));
     }
   }

@@ -145,20 +145,20 @@ public final class InspectCommand implements Callable<Integer> {
     object.writeBooleanField(
         "intact", reports.stream().allMatch(report -> report.state() == State.INTACT));
     JsonArrays.strings(object, "logs", logs);
-    object.writeArrayFieldStart("stores");
-    for (StoreReport report : reports) {
-      object.writeStartObject();
-      object.writeStringField("path", report.path().toString());
-      object.writeStringField("kind", Names.of(report.kind()));
-      object.writeStringField("state", Names.of(report.state()));
-      object.writeStringField("log", report.log().isEmpty() ? null : report.log());
-      object.writeNumberField("lastEntry", report.lastEntry());
-      object.writeBooleanField("closed", report.closed());
-      JsonArrays.strings(object, "problems", report.problems());
-      JsonArrays.strings(object, "notes", report.notes());
-      JsonArrays.strings(object, "keptAside", report.keptAside());
-      object.writeEndObject();
-    }
-    object.writeEndArray();
+    JsonArrays.objects(
+        object,
+        "stores",
+        reports,
+        report -> {
+          object.writeStringField("path", report.path().toString());
+          object.writeStringField("kind", Names.of(report.kind()));
+          object.writeStringField("state", Names.of(report.state()));
+          object.writeStringField("log", report.log().isEmpty() ? null : report.log());
+          object.writeNumberField("lastEntry", report.lastEntry());
+          object.writeBooleanField("closed", report.closed());
+          JsonArrays.strings(object, "problems", report.problems());
+          JsonArrays.strings(object, "notes", report.notes());
+          JsonArrays.strings(object, "keptAside", report.keptAside());
+        });
   }
 }

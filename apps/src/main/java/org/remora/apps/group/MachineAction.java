@@ -8,6 +8,7 @@ import org.remora.admin.MachineClient;
 import org.remora.admin.signed.Succession;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.JsonArrays;
 import org.remora.group.Group;
 import org.remora.group.Location;
 import org.remora.group.config.Seat;
@@ -57,17 +58,16 @@ final class MachineAction implements Runnable {
           List<Seat> seats =
               Succession.seats(group).stream().filter(seat -> !seat.isRemoved()).toList();
           return parent.print(
-              object -> {
-                object.writeArrayFieldStart("machines");
-                for (Seat seat : seats) {
-                  object.writeStartObject();
-                  object.writeNumberField("machine", seat.number());
-                  object.writeStringField("name", seat.name());
-                  JsonText.write(seat.addresses(), object);
-                  object.writeEndObject();
-                }
-                object.writeEndArray();
-              },
+              object ->
+                  JsonArrays.objects(
+                      object,
+                      "machines",
+                      seats,
+                      seat -> {
+                        object.writeNumberField("machine", seat.number());
+                        object.writeStringField("name", seat.name());
+                        JsonText.write(seat.addresses(), object);
+                      }),
               seats.stream()
                   .map(seat -> seat.name() + " " + seat.address())
                   .collect(Collectors.joining(System.lineSeparator())));

@@ -254,18 +254,17 @@ public final class CertificatesCommand extends Subcommand {
     if (json) {
       out.print(
           JsonText.line(
-              object -> {
-                object.writeArrayFieldStart("certificates");
-                for (Issued each : issued) {
-                  object.writeStartObject();
-                  object.writeStringField("name", each.holder.name());
-                  JsonArrays.strings(object, "hosts", each.holder.hosts());
-                  JsonArrays.strings(object, "files", each.files);
-                  object.writeStringField("until", each.until.toString());
-                  object.writeEndObject();
-                }
-                object.writeEndArray();
-              }));
+              object ->
+                  JsonArrays.objects(
+                      object,
+                      "certificates",
+                      issued,
+                      each -> {
+                        object.writeStringField("name", each.holder.name());
+                        JsonArrays.strings(object, "hosts", each.holder.hosts());
+                        JsonArrays.strings(object, "files", each.files);
+                        object.writeStringField("until", each.until.toString());
+                      })));
     } else {
       out.println("Wrote certificates that are valid until " + issued.get(0).until + ".");
       out.println("Copy them to each machine with its own files. No restart is needed.");

@@ -571,14 +571,14 @@ public final class InitCommand extends Subcommand {
 
   private static void write(JsonGenerator object, String field, List<NewGroup.Machine> machines)
       throws IOException {
-    object.writeArrayFieldStart(field);
-    for (NewGroup.Machine machine : machines) {
-      object.writeStartObject();
-      object.writeStringField("name", machine.name());
-      JsonArrays.strings(object, "files", machine.files());
-      object.writeStringField("command", "remora " + machine.command());
-      object.writeEndObject();
-    }
-    object.writeEndArray();
+    JsonArrays.objects(
+        object,
+        field,
+        machines,
+        machine -> {
+          object.writeStringField("name", machine.name());
+          JsonArrays.strings(object, "files", machine.files());
+          object.writeStringField("command", "remora " + machine.command());
+        });
   }
 }

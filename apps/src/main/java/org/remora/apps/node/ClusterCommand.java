@@ -18,6 +18,7 @@ import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.RangeConverter;
 import org.remora.crash.HybridSequence.Entry;
@@ -223,15 +224,7 @@ public final class ClusterCommand implements Runnable {
             all.addAll(page);
           }
           return print(
-              object -> {
-                object.writeArrayFieldStart("decisions");
-                for (Entry entry : all) {
-                  object.writeStartObject();
-                  write(entry, object);
-                  object.writeEndObject();
-                }
-                object.writeEndArray();
-              },
+              object -> JsonArrays.objects(object, "decisions", all, entry -> write(entry, object)),
               all.stream().map(ClusterCommand::line).toList());
         });
   }

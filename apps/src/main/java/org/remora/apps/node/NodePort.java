@@ -14,6 +14,7 @@ import org.remora.admin.Response;
 import org.remora.admin.Route;
 import org.remora.admin.text.JsonText;
 import org.remora.admin.text.PrometheusText;
+import org.remora.apps.common.JsonArrays;
 import org.remora.group.sparse.NodeStatus;
 import org.remora.group.sparse.SparseNode;
 import org.remora.memory.Value;
@@ -67,22 +68,22 @@ final class NodePort {
 
   /** Writes the field {@code nodes} into an open object. */
   static void write(Iterable<NodeStatus> all, JsonGenerator json) throws IOException {
-    json.writeArrayFieldStart("nodes");
-    for (NodeStatus status : all) {
-      json.writeStartObject();
-      json.writeNumberField("node", status.node());
-      json.writeStringField("health", status.health().name());
-      json.writeStringField("detail", status.detail());
-      json.writeNumberField("plan", status.plan());
-      json.writeNumberField("size", status.nodes());
-      json.writeNumberField("decided", status.decided());
-      json.writeNumberField("learned", status.learned());
-      json.writeNumberField("waiting", status.waiting());
-      json.writeNumberField("processes", status.processes());
-      json.writeNumberField("voters", status.voters());
-      json.writeEndObject();
-    }
-    json.writeEndArray();
+    JsonArrays.objects(
+        json,
+        "nodes",
+        all,
+        status -> {
+          json.writeNumberField("node", status.node());
+          json.writeStringField("health", status.health().name());
+          json.writeStringField("detail", status.detail());
+          json.writeNumberField("plan", status.plan());
+          json.writeNumberField("size", status.nodes());
+          json.writeNumberField("decided", status.decided());
+          json.writeNumberField("learned", status.learned());
+          json.writeNumberField("waiting", status.waiting());
+          json.writeNumberField("processes", status.processes());
+          json.writeNumberField("voters", status.voters());
+        });
   }
 
   private record Gauge(String name, String help, Function<NodeStatus, Number> value) {}

@@ -4,13 +4,17 @@ import java.awt.Color;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.knowm.xchart.XYChart;
 import org.knowm.xchart.XYChartBuilder;
 import org.knowm.xchart.style.Styler.LegendPosition;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.ChartText;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonArrays;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
 import org.remora.topology.LossReport;
@@ -64,20 +68,14 @@ final class PlanChartCommand extends PlanTask {
     // All requests come first, so that a wrong degree is refused before the long work.
     List<PlanRequest> requests =
         degrees.stream().sorted().distinct().map(degree -> PlanRequest.of(nodes, degree)).toList();
-    List<Integer> x = new ArrayList<>();
-    List<Integer> certified = new ArrayList<>();
-    List<Integer> refuted = new ArrayList<>();
-    List<Integer> universal = new ArrayList<>();
+    Map<Integer, Tolerance> byDegree = new LinkedHashMap<>();
     PrintWriter out = spec.commandLine().getOut();
     StringBuilder rows = new StringBuilder();
     for (PlanRequest request : requests) {
       int degree = request.degree();
       Plan plan = Planner.plan(request.withSeed(output.seed()).withEffort(output.effort()));
       Tolerance t = plan.tolerance();
-      x.add(degree);
-      certified.add(t.certified());
-      refuted.add(t.refuted());
-      universal.add(t.universal());
+      byDegree.put(degree, t);
       rows.append(
           String.format(
               "degree %d: survives any %d crashes (%s); some set of %d crashes stops consensus%n",
@@ -100,25 +98,28 @@ final class PlanChartCommand extends PlanTask {
         .setLegendPosition(LegendPosition.InsideSE)
         .setChartBackgroundColor(Color.WHITE)
         .setSeriesColors(new Color[] {Color.GRAY, new Color(0xD55E00), new Color(0x0072B2)});
-    chart.addSeries("upper bound for all graphs", x, universal);
-    chart.addSeries("fewest crashes known to stop consensus", x, refuted);
-    chart.addSeries("certified", x, certified);
+    List<Integer> x = List.copyOf(byDegree.keySet());
+    Collection<Tolerance> y = byDegree.values();
+    chart.addSeries("upper bound for all graphs", x, y.stream().map(Tolerance::universal).toList());
+    chart.addSeries(
+        "fewest crashes known to stop consensus", x, y.stream().map(Tolerance::refuted).toList());
+    chart.addSeries("certified", x, y.stream().map(Tolerance::certified).toList());
     Terminal.clear(spec.commandLine().getErr());
     if (output.isJson()) {
       out.println(
           JsonText.object(
               generator -> {
                 generator.writeNumberField("nodes", nodes);
-                generator.writeArrayFieldStart("degrees");
-                for (int i = 0; i < x.size(); i++) {
-                  generator.writeStartObject();
-                  generator.writeNumberField("degree", x.get(i));
-                  generator.writeNumberField("certified", certified.get(i));
-                  generator.writeNumberField("refuted", refuted.get(i));
-                  generator.writeNumberField("universal", universal.get(i));
-                  generator.writeEndObject();
-                }
-                generator.writeEndArray();
+                JsonArrays.objects(
+                    generator,
+                    "degrees",
+                    byDegree.entrySet(),
+                    each -> {
+                      generator.writeNumberField("degree", each.getKey());
+                      generator.writeNumberField("certified", each.getValue().certified());
+                      generator.writeNumberField("refuted", each.getValue().refuted());
+                      generator.writeNumberField("universal", each.getValue().universal());
+                    });
               }));
     } else {
       out.print(rows);

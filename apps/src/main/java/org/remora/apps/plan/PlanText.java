@@ -6,7 +6,9 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.text.JsonText;
 import org.remora.apps.common.JsonArrays;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.topology.Certificate;
@@ -310,11 +312,8 @@ final class PlanText {
 
   static void writeLinks(JsonGenerator json, String name, List<PlanDiff.Link> links)
       throws IOException {
-    json.writeArrayFieldStart(name);
-    for (PlanDiff.Link link : links) {
-      json.writeArray(new String[] {link.a(), link.b()}, 0, 2);
-    }
-    json.writeEndArray();
+    List<List<String>> pairs = links.stream().map(link -> List.of(link.a(), link.b())).toList();
+    JsonText.write(Map.of(name, pairs), json);
   }
 
   static void writeOutages(JsonGenerator json, String name, OutageReport outages)
