@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
@@ -19,6 +18,7 @@ import org.remora.apps.common.ConstantConverter;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.RangeConverter;
 import org.remora.apps.common.Subcommand;
+import org.remora.bench.Run;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.AgreePlan;
 import org.remora.checking.AgreeReport;
@@ -164,12 +164,7 @@ public final class AgreeCommand extends Subcommand {
     try {
       return RunningAgreement.run(plan, patience, card, sockets);
     } finally {
-      try (Stream<Path> files = Files.list(sockets)) {
-        for (Path file : files.toList()) {
-          Files.deleteIfExists(file);
-        }
-      }
-      Files.delete(sockets);
+      Run.delete(sockets);
     }
   }
 
@@ -177,9 +172,7 @@ public final class AgreeCommand extends Subcommand {
     if (trace == null) {
       return SimAgreement.run(plan, latencies, null);
     }
-    String title = plan.algorithm().commandName() + ", seed " + plan.seed();
-    return TraceFile.open(trace)
-        .keep(title, plan, events -> SimAgreement.run(plan, latencies, events));
+    return TraceFile.simulate(plan, latencies, trace);
   }
 
   /** The run that the options describe. */

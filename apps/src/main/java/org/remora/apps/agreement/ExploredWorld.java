@@ -64,13 +64,12 @@ record ExploredWorld(
     }
     AgreeAlgorithm runs = world.smallest();
     @Nullable Neighbourhoods graph = world.graph(true);
-    @Nullable String mutation = options.mutation();
     if (runs.needsGraph()) {
-      return hybridBenOr(options, graph, crashRule(mutation));
+      return hybridBenOr(options, graph, options.mutation(Mutation.class));
     } else if (runs instanceof AgreeAlgorithm.Crash) {
-      return rivals(options, crashRule(mutation));
+      return rivals(options, options.mutation(Mutation.class));
     }
-    return ByzantineWorlds.of(options, runs, mutation);
+    return ByzantineWorlds.of(options, runs, options.mutation());
   }
 
   /** Two replicas of the log that both lead. */
@@ -82,9 +81,7 @@ record ExploredWorld(
         world.processCrashes(2).isEmpty() && options.faultyProcesses(1) == null,
         "omit --crash-process and --faulty-processes: for --algorithm log, --exhaustive already"
             + " explores every crash");
-    @Nullable String broken = options.mutation();
-    @Nullable LogMutation mutation =
-        broken == null ? null : Names.constant(LogMutation.class, broken);
+    @Nullable LogMutation mutation = options.mutation(LogMutation.class);
     check(
         mutation == null || LogRivals.RULES.contains(mutation),
         String.format(
@@ -95,10 +92,6 @@ record ExploredWorld(
         world.memories(2) == null ? null : Integer.valueOf(memories(world, 2, 1));
     LogRivals log = LogRivals.smallest(memories, mutation);
     return new ExploredWorld(LogHunt.NAME, 2, log.memories(), 0, true, log::explorer);
-  }
-
-  private static @Nullable Mutation crashRule(@Nullable String mutation) {
-    return mutation == null ? null : Names.constant(Mutation.class, mutation);
   }
 
   private static ExploredWorld rivals(HuntOptions options, @Nullable Mutation mutation) {

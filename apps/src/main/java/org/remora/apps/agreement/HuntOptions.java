@@ -116,6 +116,12 @@ final class HuntOptions {
     return mutation;
   }
 
+  /** The same as a constant of the algorithm's mutations. */
+  <E extends Enum<E>> @Nullable E mutation(Class<E> type) {
+    String name = mutation();
+    return name == null ? null : Names.constant(type, name);
+  }
+
   /** The number of faulty processes, if it is given. */
   @Nullable Integer faultyProcesses(int most) {
     return count("--faulty-processes", faultyProcesses, most);
@@ -205,7 +211,7 @@ final class HuntOptions {
 
   /** The random executions of the replicated log that the options describe. */
   LogHunt log() {
-    @Nullable String broken = mutation();
+    @Nullable LogMutation broken = mutation(LogMutation.class);
     world.checkForLog();
     @Nullable Integer processes = world.processes(true);
     @Nullable Integer memories = world.memories(0);
@@ -223,13 +229,13 @@ final class HuntOptions {
         Given.ofLog(
             processes,
             memories,
-            count("--faulty-processes", faultyProcesses, processCount - 1),
+            faultyProcesses(processCount - 1),
             count("--faulty-memories", faultyMemories, memoryCount),
             adversarial,
             world.latency(),
             processCrashes,
             memoryCrashes),
-        broken == null ? null : Names.constant(LogMutation.class, broken),
+        broken,
         ignorePermissions ? RegionTable.Enforcement.IGNORED : RegionTable.Enforcement.ENFORCED,
         events == null ? 0 : events);
   }

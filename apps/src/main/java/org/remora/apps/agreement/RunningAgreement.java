@@ -175,12 +175,10 @@ final class RunningAgreement {
     // Decisions of crashed processes count too, although the loop above did not wait for them.
     news.forEach(this::note);
     for (int p = 1; p <= plan.processes(); p++) {
-      machine
-          .failure(p)
-          .ifPresent(
-              bug -> {
-                throw new IllegalStateException(bug);
-              });
+      var bug = machine.failure(p);
+      if (bug.isPresent()) {
+        throw new IllegalStateException(bug.get());
+      }
     }
     return new AgreeReport(
         plan,

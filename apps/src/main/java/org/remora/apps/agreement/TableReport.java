@@ -56,7 +56,12 @@ record TableReport(
           "unsafe variant with 50% quorums"
         });
     rows.forEach(row -> cells.add(cells(row)));
-    lines(cells, i -> i == 0 ? List.of() : note(rows.get(i - 1)), text);
+    List<String> lines = Columns.aligned(cells);
+    text.append(lines.get(0)).append('\n');
+    for (int i = 0; i < rows.size(); i++) {
+      text.append(lines.get(i + 1)).append('\n');
+      note(rows.get(i), text);
+    }
     text.append('\n');
     List<String[]> comparison = new ArrayList<>();
     comparison.add(row("", Column::name));
@@ -68,7 +73,7 @@ record TableReport(
     comparison.add(row("connections per memory", c -> c.scale().formula()));
     comparison.add(
         row("largest run", c -> String.format("n = %,d", c.scale().largest().processes())));
-    lines(comparison, i -> List.of(), text);
+    Columns.aligned(comparison).forEach(line -> text.append(line).append('\n'));
     text.append('\n');
     for (Column column : columns) {
       Measurement byzantine = column.forByzantine();
@@ -102,7 +107,7 @@ record TableReport(
           "checked"
         });
     logs.forEach(log -> costs.add(cells(log)));
-    lines(costs, i -> List.of(), text);
+    Columns.aligned(costs).forEach(line -> text.append(line).append('\n'));
     return text.toString();
   }
 
@@ -142,19 +147,15 @@ record TableReport(
         .anyMatch(Evidence::hasAborts);
   }
 
-  private List<String> note(Measurement row) {
-    List<String> notes = new ArrayList<>();
+  private void note(Measurement row, StringBuilder text) {
     if (!row.holds()) {
-      notes.add(
+      text.append(
           "    the measured safety, fault tolerance or delays are not as claimed for this"
-              + " algorithm");
+              + " algorithm\n");
     }
     if (evidence) {
-      StringBuilder lines = new StringBuilder();
-      row.evidence().forEach(each -> line(each, lines));
-      lines.toString().lines().forEach(notes::add);
+      row.evidence().forEach(each -> line(each, text));
     }
-    return notes;
   }
 
   private static void line(Evidence each, StringBuilder text) {
@@ -184,16 +185,6 @@ record TableReport(
     cells.add(name);
     columns.forEach(column -> cells.add(cell.apply(column)));
     return cells.toArray(String[]::new);
-  }
-
-  /** Formats rows with aligned columns, each with its notes below. */
-  private static void lines(
-      List<String[]> rows, Function<Integer, List<String>> notes, StringBuilder text) {
-    List<String> lines = Columns.aligned(rows);
-    for (int r = 0; r < lines.size(); r++) {
-      text.append(lines.get(r)).append('\n');
-      notes.apply(r).forEach(note -> text.append(note).append('\n'));
-    }
   }
 
   String json() throws IOException {

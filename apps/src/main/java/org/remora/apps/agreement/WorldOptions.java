@@ -61,8 +61,6 @@ final class WorldOptions {
     LOCAL
   }
 
-  private record Proposals(List<Value> values) {}
-
   private record Priorities(List<Integer> values) {}
 
   /** A Byzantine process. The behaviour stays a name, because each algorithm has its own. */
@@ -162,9 +160,8 @@ final class WorldOptions {
       description =
           "The proposals of processes 1, 2, .., separated by commas. If there are fewer values than"
               + " processes, the other processes propose nothing, but learn the decision. By"
-              + " default process 1 proposes v1, process 2 v2, and so on.",
-      converter = ProposalsConverter.class)
-  private @Nullable Proposals propose;
+              + " default process 1 proposes v1, process 2 v2, and so on.")
+  private @Nullable String propose;
 
   @Option(
       names = "--crash-process",
@@ -357,7 +354,7 @@ final class WorldOptions {
     if (propose == null) {
       return null;
     }
-    List<Value> values = propose.values();
+    List<Value> values = Arrays.stream(propose.split(",", -1)).map(Value::of).toList();
     checkOnePerProcess("--propose", values, processCount);
     for (int p = 1; p <= values.size(); p++) {
       int length = values.get(p - 1).length();
@@ -547,13 +544,6 @@ final class WorldOptions {
         case "local" -> Coin.LOCAL;
         default -> throw new BadValueException("'shared' or 'local'", text);
       };
-    }
-  }
-
-  static final class ProposalsConverter implements ITypeConverter<Proposals> {
-    @Override
-    public Proposals convert(String text) {
-      return new Proposals(Arrays.stream(text.split(",", -1)).map(Value::of).toList());
     }
   }
 
