@@ -40,15 +40,13 @@ final class BenchResult {
    * A contender under one load.
    *
    * @param median the median of each figure over the successful rounds
-   * @param p50Min the lowest median latency of a round
-   * @param p50Max the highest
+   * @param p50 the median latencies of the rounds
    * @param perSecond the throughputs of the rounds
    */
   private record Row(
       Contender contender,
       Measurement median,
-      double p50Min,
-      double p50Max,
+      DoubleSummaryStatistics p50,
       DoubleSummaryStatistics perSecond) {}
 
   /** Creates the result from the runs of each contender, in the same order. */
@@ -101,7 +99,7 @@ final class BenchResult {
 
   private static Row row(Contender contender, List<Measurement> rounds) {
     Measurement first = rounds.get(0);
-    double[] p50 = sorted(rounds, Measurement::p50);
+    var p50 = rounds.stream().mapToDouble(Measurement::p50).summaryStatistics();
     Measurement median =
         new Measurement(
             first.step(),
@@ -117,17 +115,13 @@ final class BenchResult {
                 (long) median(rounds, round -> round.upkeep().compactions()),
                 (long) median(rounds, round -> round.upkeep().snapshots())));
     var perSecond = rounds.stream().mapToDouble(Measurement::perSecond).summaryStatistics();
-    return new Row(contender, median, p50[0], p50[p50.length - 1], perSecond);
+    return new Row(contender, median, p50, perSecond);
   }
 
   private static <T> double median(List<T> rounds, ToDoubleFunction<T> figure) {
-    double[] sorted = sorted(rounds, figure);
+    double[] sorted = rounds.stream().mapToDouble(figure).sorted().toArray();
     int half = sorted.length / 2;
     return sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
-  }
-
-  private static <T> double[] sorted(List<T> rounds, ToDoubleFunction<T> figure) {
-    return rounds.stream().mapToDouble(figure).sorted().toArray();
   }
 
   /** Whether every round of every contender worked, its replicas agreed and no command failed. */
@@ -155,7 +149,8 @@ final class BenchResult {
         Measurement median = row.median;
         if (median.step().equals(step)) {
           String name = padded(row.contender.name(), width);
-          String range = String.format(Locale.ROOT, "%.1f..%.1f", row.p50Min, row.p50Max);
+          String range =
+              String.format(Locale.ROOT, "%.1f..%.1f", row.p50.getMin(), row.p50.getMax());
           text.format("%s %9.1f %17s %9.1f", name, median.p50(), range, median.p99());
           if (tail) {
             text.format(" %9.0f %9.0f", median.p999(), median.max());
@@ -224,8 +219,8 @@ final class BenchResult {
             generator.writeStringField("operation", Names.of(step.operation()));
             generator.writeNumberField("rate", step.rate());
             generator.writeNumberField("p50Micros", row.median.p50());
-            generator.writeNumberField("p50MicrosMin", row.p50Min);
-            generator.writeNumberField("p50MicrosMax", row.p50Max);
+            generator.writeNumberField("p50MicrosMin", row.p50.getMin());
+            generator.writeNumberField("p50MicrosMax", row.p50.getMax());
             generator.writeNumberField("p99Micros", row.median.p99());
             generator.writeNumberField("p999Micros", row.median.p999());
             generator.writeNumberField("maxMicros", row.median.max());

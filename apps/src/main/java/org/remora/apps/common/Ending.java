@@ -1,6 +1,7 @@
 package org.remora.apps.common;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -74,9 +75,8 @@ public final class Ending implements AutoCloseable {
 
   private void readInput() {
     try {
-      while (System.in.read() >= 0) {
-        // Ignore the input; only its end matters.
-      }
+      // Ignore the input; only its end matters.
+      System.in.transferTo(OutputStream.nullOutputStream());
     } catch (IOException e) {
       // Treat an error like the end of the input.
       told.countDown();

@@ -153,9 +153,8 @@ final class CoordinationOptions {
       description =
           "A comma-separated list of authentication schemes, chosen from sasl, digest and x509. A"
               + " client must authenticate with one of the listed schemes before it does anything"
-              + " else.",
-      converter = SchemesConverter.class)
-  private @Nullable Schemes requireAuth;
+              + " else.")
+  private @Nullable String requireAuth;
 
   @Option(
       names = "--tls-clients",
@@ -242,8 +241,7 @@ final class CoordinationOptions {
     CoordinationSettings by = CoordinationSettings.DEFAULT;
     String section = value("jaas-section", text -> text, JaasFile.SECTION);
     JaasFile logins = jaas == null ? JaasFile.NONE : JaasFile.read(jaas, section);
-    Set<String> schemes =
-        value("require-auth", Schemes.class, Schemes::parse, Schemes.NONE).names();
+    Set<String> schemes = value("require-auth", CoordinationOptions::schemes, Set.of());
     if (schemes.equals(Set.of("sasl")) && jaas == null) {
       throw new BadInputException(
           "clients must log in with SASL (--require-auth), but no users are set: name them with"
@@ -326,13 +324,8 @@ final class CoordinationOptions {
   }
 
   /** The authentication schemes of which a client must use one. */
-  private record Schemes(Set<String> names) {
-    static final Schemes NONE = new Schemes(Set.of());
-
-    static Schemes parse(String text) {
-      return new Schemes(
-          Stream.of(text.split(",", -1)).map(String::strip).collect(Collectors.toSet()));
-    }
+  private static Set<String> schemes(String text) {
+    return Stream.of(text.split(",", -1)).map(String::strip).collect(Collectors.toSet());
   }
 
   /** Whether TLS clients must have a certificate. */
@@ -354,13 +347,6 @@ final class CoordinationOptions {
   static final class DoorConverter extends ParsingConverter<InetSocketAddress> {
     DoorConverter() {
       super(ListenAddress::forClients);
-    }
-  }
-
-  /** Parses the value of the option {@code --require-auth}. */
-  static final class SchemesConverter extends ParsingConverter<Schemes> {
-    SchemesConverter() {
-      super(Schemes::parse);
     }
   }
 

@@ -25,7 +25,6 @@ import org.remora.group.GroupException;
 import org.remora.group.config.MachineListFiles;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
-import org.remora.store.StoreSecurity;
 import org.remora.store.byzantine.ByzantineStoreClient;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -196,10 +195,6 @@ public final class ClientCommand implements Runnable {
       Thread.currentThread().interrupt(); // ends the next wait of the command
       return file;
     }
-  }
-
-  static StoreSecurity security(Group file) {
-    return StoreSecurity.of(Access.ofClient(file));
   }
 
   /** Runs an action that believes a single replica. */
@@ -514,19 +509,13 @@ public final class ClientCommand implements Runnable {
               description = "The largest size of a log entry, in bytes.")
           @Nullable Integer entryBytes) {
     Map<String, Integer> settings = new LinkedHashMap<>();
-    put(settings, "ring", ring);
-    put(settings, "window", window);
-    put(settings, "entry-bytes", entryBytes);
+    Optional.ofNullable(ring).ifPresent(value -> settings.put("ring", value));
+    Optional.ofNullable(window).ifPresent(value -> settings.put("window", value));
+    Optional.ofNullable(entryBytes).ifPresent(value -> settings.put("entry-bytes", value));
     if (settings.isEmpty()) {
       throw new BadInputException("resize needs --ring, --window or --entry-bytes");
     }
     return ask(client -> told(client.resize(settings)));
-  }
-
-  private static void put(Map<String, Integer> settings, String name, @Nullable Integer value) {
-    if (value != null) {
-      settings.put(name, value);
-    }
   }
 
   @Command(
@@ -614,7 +603,7 @@ public final class ClientCommand implements Runnable {
               + " clients read it from the file client.token.",
       footer = {"", "Examples:", "  remora client --group demo/group.yaml token"})
   int token() {
-    String token = security(group()).token();
+    String token = Access.ofClient(group()).token().orElse(null);
     if (token == null) {
       throw new BadInputException(
           "there is no token to print, because this group uses certificates: HTTP clients"

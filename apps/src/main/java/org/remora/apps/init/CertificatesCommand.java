@@ -135,12 +135,14 @@ public final class CertificatesCommand extends Subcommand {
   }
 
   private List<Holder> holders(Group group) throws IOException {
+    List<String> otherNames =
+        aliases == null ? keptAliases(directory) : InitCommand.aliases("--aliases", aliases);
     List<Holder> members =
         Holder.all(
                 group.replicas(),
                 group.memories(),
                 replica -> hostsForClients(group, replica),
-                aliases())
+                otherNames)
             .stream()
             // A removed machine's revoked certificate must not get a valid successor.
             .filter(
@@ -170,13 +172,6 @@ public final class CertificatesCommand extends Subcommand {
         .filter(at -> at.isUnresolved() || !at.getAddress().isAnyLocalAddress())
         .map(InetSocketAddress::getHostString)
         .toList();
-  }
-
-  private List<String> aliases() {
-    if (aliases != null) {
-      return InitCommand.aliases("--aliases", aliases);
-    }
-    return keptAliases(directory);
   }
 
   static List<String> keptAliases(Path directory) {

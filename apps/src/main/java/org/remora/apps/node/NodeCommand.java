@@ -23,6 +23,7 @@ import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OpenFiles;
 import org.remora.apps.common.RangeConverter;
 import org.remora.apps.common.Subcommand;
+import org.remora.apps.group.Hosting;
 import org.remora.crash.Consensus;
 import org.remora.group.GroupException;
 import org.remora.group.config.ListenAddress;
@@ -335,7 +336,8 @@ public final class NodeCommand extends Subcommand {
   private void printStart(SparseCluster cluster, int number) {
     String process = only == Part.MEMORY ? null : text(cluster, cluster.processes(), number);
     String memory = only == Part.PROCESS ? null : text(cluster, cluster.memories(), number);
-    print(
+    Hosting.say(
+        out(),
         json
             ? JsonText.object(
                 object -> {
@@ -356,7 +358,8 @@ public final class NodeCommand extends Subcommand {
   }
 
   private void printDecision(int number, Value value) {
-    print(
+    Hosting.say(
+        out(),
         json
             ? JsonText.object(
                 object -> {
@@ -367,14 +370,8 @@ public final class NodeCommand extends Subcommand {
             : "node " + number + " decided: " + value.asText().replaceAll("\\p{Cc}", "?"));
   }
 
-  private void print(String line) {
-    out().println(line);
-    out().flush();
-  }
-
   private void say(String line) {
-    err().println(spec.qualifiedName() + ": " + line);
-    err().flush();
+    Hosting.say(err(), spec.qualifiedName() + ": " + line);
   }
 
   /** Parses the name of a part. */

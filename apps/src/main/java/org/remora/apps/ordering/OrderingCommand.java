@@ -52,7 +52,6 @@ import picocli.CommandLine.Option;
       "  remora ordering --group group.yaml --number 1 --check-move config.block"
     })
 public final class OrderingCommand extends Subcommand {
-
   @Option(
       names = "--group",
       required = true,

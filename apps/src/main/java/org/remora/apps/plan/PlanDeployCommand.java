@@ -7,7 +7,6 @@ import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
-import org.remora.group.GroupException;
 import org.remora.group.sparse.Deployment;
 import org.remora.group.sparse.SparseCluster;
 import picocli.CommandLine.Command;
@@ -59,8 +58,6 @@ final class PlanDeployCommand extends PlanTask {
     SparseCluster cluster;
     try {
       cluster = deployment.write(listen);
-    } catch (GroupException e) {
-      throw new BadInputException(String.valueOf(e.getMessage()));
     } catch (IOException e) {
       throw new BadInputException("cannot write beside " + file + ": " + OutputFile.reason(e));
     }

@@ -22,6 +22,7 @@ import org.remora.group.Member;
 import org.remora.store.KeyValueClient;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreClient;
+import org.remora.store.StoreSecurity;
 import org.remora.store.StoreServer;
 import org.remora.store.byzantine.ByzantineStoreClient;
 import org.remora.store.byzantine.ByzantineStoreServer;
@@ -40,7 +41,7 @@ class FullStoreTest {
         StoreServer server = StoreServer.start(member)) {
       Duration patience = Duration.ofSeconds(60);
       StoreClient store =
-          new StoreClient(group.clients(), 0, patience, ClientCommand.security(group));
+          new StoreClient(group.clients(), 0, patience, StoreSecurity.of(Access.ofClient(group)));
       for (int key = 10; key < 44; key++) {
         store.set("k" + key, value);
       }
@@ -95,7 +96,8 @@ class FullStoreTest {
         running.push(signed);
         store = signed;
       } else {
-        store = new StoreClient(group.clients(), 0, patience, ClientCommand.security(group));
+        store =
+            new StoreClient(group.clients(), 0, patience, StoreSecurity.of(Access.ofClient(group)));
       }
       store.set("kept", "");
       AtomicInteger stored = new AtomicInteger();
