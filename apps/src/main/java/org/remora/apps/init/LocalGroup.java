@@ -96,7 +96,7 @@ final class LocalGroup implements AutoCloseable {
         addresses.addAll(config.check());
       }
       if (channelBlock().isPresent()) {
-        blocks.add(module.readBlock(channelBlock().get()));
+        blocks.add(module.readBlock(channelBlock().get(), true));
       }
     }
     lock();
@@ -116,7 +116,7 @@ final class LocalGroup implements AutoCloseable {
         List<OrderingModule.Block> joins =
             file.members().replicas().contains(number) ? blocks : List.of();
         OrderingModule.Config config = Objects.requireNonNull(configs.get(number));
-        hosts.add(config.start(starter, false, List.of(), joins, block -> {}).host());
+        hosts.add(config.start(starter, false, false, List.of(), joins, block -> {}).host());
       } else {
         hosts.add(LocalLearners.service(err).start(starter, true));
       }

@@ -122,7 +122,7 @@ final class ByzantineMachineSteps extends MachineSteps {
   Map<String, String> authorize(String path, int replica) {
     return Map.of(
         RestoreRoute.SIGNATURE,
-        NoteSignatures.signOrder(group, ServiceRoutes.signed(path, replica)));
+        NoteSignatures.signOrder(group, RestoreRoute.signed(path, replica)));
   }
 
   @Override

@@ -2,7 +2,6 @@ package org.remora.admin;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,15 +18,9 @@ final class Json {
 
   /** The whole numbers in a list, without its other elements. */
   static List<Long> numbers(Map<String, Object> status, String key) {
-    List<Long> numbers = new ArrayList<>();
-    if (status.get(key) instanceof List<?> list) {
-      for (Object each : list) {
-        if (each instanceof Long number) {
-          numbers.add(number);
-        }
-      }
-    }
-    return numbers;
+    return status.get(key) instanceof List<?> list
+        ? list.stream().filter(Long.class::isInstance).map(Long.class::cast).toList()
+        : List.of();
   }
 
   /** As {@link JsonText#parse(String)}, with an unchecked exception. */

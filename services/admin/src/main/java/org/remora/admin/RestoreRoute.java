@@ -77,8 +77,8 @@ final class RestoreRoute implements AutoCloseable {
   }
 
   /** Names the replica, or a liar could use the signature that it got at the others. */
-  static String signed(String file, int replica) {
-    return file + " at replica " + replica;
+  static String signed(String order, int replica) {
+    return order + " at replica " + replica;
   }
 
   Route route() {

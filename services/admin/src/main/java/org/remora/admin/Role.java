@@ -178,7 +178,7 @@ abstract class Role {
 
     OfReplica(MemberStarter starter, HostedService service) {
       super("replica " + starter.number(), starter.group(), Objects.requireNonNull(service));
-      this.starter = starter.byzantineMachines(SignedMachines::of);
+      this.starter = starter.byzantineMachines(SignedMachines::new);
       self = starter.number();
       // A copy, so that the caller's starter keeps its backup for another host.
       latest = starter.group().toleratesLies() ? starter.in(starter.group()) : starter;

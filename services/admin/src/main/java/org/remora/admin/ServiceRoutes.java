@@ -46,14 +46,10 @@ final class ServiceRoutes {
             .timeout(ORDER_MAX));
   }
 
-  /** Names the replica, or a liar could use the signature that it got at the others. */
-  static String signed(String path, int replica) {
-    return path + " at replica " + replica;
-  }
-
   private Supervision.Service check(String path, Request request) {
     String signature = request.header(RestoreRoute.SIGNATURE).orElse("");
-    if (!rules.acceptsOrder(member, signed(path + request.rest(), member.number()), signature)) {
+    String order = RestoreRoute.signed(path + request.rest(), member.number());
+    if (!rules.acceptsOrder(member, order, signature)) {
       throw new HttpException(403, "only the administrator may give this order");
     }
     return supervision.service().orElseThrow();

@@ -151,7 +151,7 @@ class TypedServicePortTest {
       assertThat(call("POST", path)).startsWith("403");
       for (int replica = 1; replica <= 2; replica++) {
         String signature =
-            NoteSignatures.signOrder(member.group(), ServiceRoutes.signed(path, replica));
+            NoteSignatures.signOrder(member.group(), RestoreRoute.signed(path, replica));
         assertThat(call("POST", path, RestoreRoute.SIGNATURE, signature))
             .startsWith(replica == 1 ? "200" : "403");
         assertThat(call("POST", path + "/3", RestoreRoute.SIGNATURE, signature)).startsWith("403");

@@ -24,13 +24,9 @@ public final class SignedMachines implements Machines {
   private final Platform platform = Platform.current();
   private volatile Group group;
 
-  private SignedMachines(Group group) {
-    this.group = group;
-  }
-
   /** The machines of a group. Nothing is read or connected before the first change. */
-  public static Machines of(Group group) {
-    return new SignedMachines(group);
+  public SignedMachines(Group group) {
+    this.group = group;
   }
 
   @Override

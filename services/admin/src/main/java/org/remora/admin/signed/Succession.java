@@ -130,7 +130,8 @@ public final class Succession {
   /** Plans an empty machine under a name, and generates its keys; empty if that is there. */
   public static Optional<Replacement> replacement(Group group, String name, Location place) {
     Seat old = seat(group, name);
-    Seat next = moved(old, place);
+    Map<String, String> addresses = old.addressesOn(place.host(), place.card(), place.firstPort());
+    Seat next = new Seat(old.number(), 0, 0, false, addresses);
     return old.at().equals(next.at()) ? Optional.empty() : Optional.of(arrival(group, next, null));
   }
 
@@ -168,11 +169,6 @@ public final class Succession {
     int now = group.lyingMemories();
     int most = (memories(group) + change - 1) / 3;
     return now > 0 && now == (memories(group) - 1) / 3 ? most : Math.min(now, most);
-  }
-
-  private static Seat moved(Seat like, Location to) {
-    return new Seat(
-        like.number(), 0, 0, false, like.addressesOn(to.host(), to.card(), to.firstPort()));
   }
 
   private static Replacement arrival(Group group, Seat place, @Nullable Resize resize) {

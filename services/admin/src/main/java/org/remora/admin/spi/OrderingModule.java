@@ -42,13 +42,9 @@ public interface OrderingModule {
   /**
    * Reads and checks a configuration block.
    *
+   * @param toJoin false if any readable configuration will do
    * @throws IOException if no orderer could join a channel with it
    */
-  default Block readBlock(Path file) throws IOException {
-    return readBlock(file, true);
-  }
-
-  /** As {@link #readBlock(Path)}. Without {@code toJoin}, any readable configuration will do. */
   Block readBlock(Path file, boolean toJoin) throws IOException;
 
   /**
@@ -70,9 +66,7 @@ public interface OrderingModule {
    * Writes a backup from the stores of a stopped Byzantine group, as {@link OfflineBackup#write}
    * does. Its notes also have each channel's height, and the steps that continue the channels.
    */
-  default OfflineBackup backUp(Group group, List<Path> stores, Path file) throws IOException {
-    throw new IOException("this ordering service makes no backups");
-  }
+  OfflineBackup backUp(Group group, List<Path> stores, Path file) throws IOException;
 
   /** A configuration block of a channel, from a file. */
   record Block(Path file, String channel, Value bytes) {}
@@ -141,17 +135,6 @@ public interface OrderingModule {
      */
     MoveReport checkMove(Block block, List<String> sources, Progress progress)
         throws IOException, InterruptedException;
-
-    /** Starts the orderer, whose joins assume nothing about other ordering services. */
-    default Running start(
-        MemberStarter member,
-        boolean cutsEarly,
-        List<String> sources,
-        List<Block> blocks,
-        Consumer<Block> joined)
-        throws IOException {
-      return start(member, cutsEarly, false, sources, blocks, joined);
-    }
 
     /**
      * Starts the orderer with its member.

@@ -222,26 +222,19 @@ public final class Restoration {
   /** Splits the entries of a part into pieces that fit into a command. */
   private static List<Value> pieces(Value part, int bytesMax) {
     List<Value> pieces = new ArrayList<>();
-    List<Value> piece = new ArrayList<>();
+    ValueWriter piece = new ValueWriter();
     int bytes = 0;
     for (Map.Entry<String, Value> entry : KeyValueStore.entries(part).entrySet()) {
       if (bytes + StoreBackup.bytes(entry) > bytesMax) {
-        pieces.add(joined(piece, bytes));
-        piece.clear();
+        pieces.add(piece.toValue());
+        piece = new ValueWriter();
         bytes = 0;
       }
-      piece.add(Value.of(entry.getKey()));
-      piece.add(entry.getValue());
+      piece.putValue(Value.of(entry.getKey())).putValue(entry.getValue());
       bytes += StoreBackup.bytes(entry);
     }
-    pieces.add(joined(piece, bytes));
+    pieces.add(piece.toValue());
     return pieces;
-  }
-
-  private static Value joined(List<Value> values, int bytes) {
-    ValueWriter writer = new ValueWriter(bytes);
-    values.forEach(writer::putValue);
-    return writer.toValue();
   }
 
   /** A command in flight. */
