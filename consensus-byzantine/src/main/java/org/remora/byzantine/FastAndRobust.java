@@ -2,7 +2,6 @@ package org.remora.byzantine;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.broadcast.TrustedLinks;
 import org.remora.byzantine.cheapquorum.CheapQuorum;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.byzantine.paxos.LocalEvent;
@@ -87,8 +86,7 @@ final class FastAndRobust extends Participant implements CheapQuorum.Listener {
   private @Nullable PanicReason panic;
   private @Nullable Abort abort;
 
-  /** Preferential Paxos; null until Cheap Quorum has aborted. */
-  private @Nullable TrustedLinks backup;
+  private boolean inBackup;
 
   private boolean joined;
 
@@ -121,7 +119,7 @@ final class FastAndRobust extends Participant implements CheapQuorum.Listener {
   @Override
   void want(Value value, int priority) {
     cheapQuorum.want(value);
-    if (backup != null) {
+    if (inBackup) {
       join();
     }
   }
@@ -146,7 +144,8 @@ final class FastAndRobust extends Participant implements CheapQuorum.Listener {
             (hasBackup ? "enters the backup" : "aborts")
                 + (with == null ? "" : " with " + with.value()));
     if (hasBackup) {
-      backup = link(PreferentialPaxos.maker(this, CheapQuorum.priorities(context)));
+      link(PreferentialPaxos.maker(this, CheapQuorum.priorities(context)));
+      inBackup = true;
       join();
     } else {
       fail(new AbortedException(panic == null ? PanicReason.OTHERS_PANIC : panic, with));
@@ -158,15 +157,12 @@ final class FastAndRobust extends Participant implements CheapQuorum.Listener {
    * is still valid.
    */
   private void join() {
-    TrustedLinks links = backup;
-    Abort with = abort;
-    if (with == null && !cheapQuorum.input().isBottom()) {
-      with = CheapQuorum.bare(cheapQuorum.input());
-      abort = with;
+    if (abort == null && !cheapQuorum.input().isBottom()) {
+      abort = CheapQuorum.bare(cheapQuorum.input());
     }
-    if (links != null && with != null && !joined) {
+    if (abort != null && !joined) {
       joined = true;
-      links.local(new LocalEvent.Input(with.value(), with.priority(), with.evidence()).encode());
+      local(new LocalEvent.Input(abort.value(), abort.priority(), abort.evidence()));
     }
   }
 

@@ -2,6 +2,7 @@ package org.remora.byzantine;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -224,25 +225,24 @@ abstract class Participant implements ByzantineConsensus {
     }
   }
 
-  final boolean isClosed() {
-    return closed;
-  }
-
   /** Starts a protocol over trusted links, and passes it every change of Ω's leader. */
-  final TrustedLinks link(Protocol.Maker maker) {
-    TrustedLinks made = new TrustedLinks(context, maker);
-    links = made;
-    made.start();
-    name(made);
-    listener = () -> name(made);
+  final void link(Protocol.Maker maker) {
+    links = new TrustedLinks(context, maker);
+    links.start();
+    nameLeader();
+    listener = this::nameLeader;
     omega.onChange(listener);
-    return made;
   }
 
-  private void name(TrustedLinks made) {
+  /** Passes an event to the protocol. Only after {@link #link}. */
+  final void local(LocalEvent event) {
+    Objects.requireNonNull(links).local(event.encode());
+  }
+
+  private void nameLeader() {
     // After the decision no leader is needed, and the event would only lengthen the history.
     if (!closed && backupDecision.isBottom()) {
-      made.local(new LocalEvent.Leader(omega.leader()).encode());
+      local(new LocalEvent.Leader(omega.leader()));
     }
   }
 

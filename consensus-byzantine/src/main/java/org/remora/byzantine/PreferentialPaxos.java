@@ -1,9 +1,7 @@
 package org.remora.byzantine;
 
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.broadcast.Protocol;
-import org.remora.byzantine.broadcast.TrustedLinks;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.byzantine.common.Context;
 import org.remora.byzantine.paxos.LocalEvent;
@@ -40,7 +38,6 @@ final class PreferentialPaxos extends Participant {
               Mutation.TOO_FEW_PROCESSES,
               Mutation.JOIN_AGAIN));
 
-  private @Nullable TrustedLinks links;
   private boolean proposed;
 
   PreferentialPaxos(
@@ -50,7 +47,7 @@ final class PreferentialPaxos extends Participant {
 
   @Override
   void start() {
-    links = link(maker(this, PriorityRule.CLAIMED));
+    link(maker(this, PriorityRule.CLAIMED));
   }
 
   /**
@@ -76,10 +73,9 @@ final class PreferentialPaxos extends Participant {
 
   @Override
   void want(Value value, int priority) {
-    TrustedLinks ready = links;
-    if (ready != null && !value.isBottom() && !proposed) {
+    if (!value.isBottom() && !proposed) {
       proposed = true;
-      ready.local(new LocalEvent.Input(value, priority, Value.EMPTY).encode());
+      local(new LocalEvent.Input(value, priority, Value.EMPTY));
     }
   }
 }

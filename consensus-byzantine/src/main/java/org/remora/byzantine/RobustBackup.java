@@ -1,7 +1,6 @@
 package org.remora.byzantine;
 
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.broadcast.TrustedLinks;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.byzantine.paxos.LocalEvent;
@@ -37,7 +36,6 @@ final class RobustBackup extends Participant {
               Mutation.TOO_FEW_PROCESSES,
               Mutation.JOIN_AGAIN));
 
-  private @Nullable TrustedLinks links;
   private boolean proposed;
   private boolean wanted;
 
@@ -48,29 +46,24 @@ final class RobustBackup extends Participant {
 
   @Override
   void start() {
-    links =
-        link(
-            replayed ->
-                new PaxosProtocol(
-                    replayed,
-                    context.instance(),
-                    context.rules(),
-                    value -> backupDecided(replayed.self(), value)));
+    link(
+        replayed ->
+            new PaxosProtocol(
+                replayed,
+                context.instance(),
+                context.rules(),
+                value -> backupDecided(replayed.self(), value)));
   }
 
   @Override
   void want(Value value, int priority) {
-    TrustedLinks ready = links;
-    if (ready == null) {
-      return;
-    }
     if (!value.isBottom() && !proposed) {
       proposed = true;
       wanted = true;
-      ready.local(new LocalEvent.Input(value, 0, Value.EMPTY).encode());
+      local(new LocalEvent.Input(value, 0, Value.EMPTY));
     } else if (!wanted) {
       wanted = true;
-      ready.local(new LocalEvent.Want().encode());
+      local(new LocalEvent.Want());
     }
   }
 }

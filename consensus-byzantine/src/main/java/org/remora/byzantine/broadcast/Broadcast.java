@@ -397,15 +397,7 @@ public final class Broadcast {
       }
       // Safety depends on this order: start to look for other copies only when a majority of
       // memories has this copy. Otherwise two correct processes could miss each other's copies.
-      write(
-          BroadcastRegisters.VALUE,
-          chosen.encode(),
-          () -> {
-            if (stage == Stage.WRITING) {
-              stage = Stage.COPIED;
-              look();
-            }
-          });
+      write(BroadcastRegisters.VALUE, chosen.encode(), () -> written(Stage.COPIED));
     }
 
     private void makeL1(Look look) {
@@ -434,15 +426,7 @@ public final class Broadcast {
     private void writeL1(Signed mine) {
       stage = Stage.WRITING;
       Value signature = signatures.sign(Statement.Kind.L1, number, k, mine.content());
-      write(
-          BroadcastRegisters.L1,
-          signature,
-          () -> {
-            if (stage == Stage.WRITING) {
-              stage = Stage.L1;
-              look();
-            }
-          });
+      write(BroadcastRegisters.L1, signature, () -> written(Stage.L1));
       if (!rules.deliversWithL2()) {
         deliver(mine.content());
       }
@@ -494,6 +478,13 @@ public final class Broadcast {
               then.run();
             }
           });
+    }
+
+    private void written(Stage next) {
+      if (stage == Stage.WRITING) {
+        stage = next;
+        look();
+      }
     }
 
     private void equivocated() {

@@ -181,14 +181,7 @@ public final class CheapQuorum {
                 && proof.content().equals(value)
                 && isUnanimous(proof, instance, signatures, rules);
           }
-          case Abort.SIGNED ->
-              signatures.verify(
-                  CheapQuorumRegisters.LEADER,
-                  Statement.Kind.LEADER_VALUE,
-                  CheapQuorumRegisters.LEADER,
-                  0,
-                  value,
-                  evidence);
+          case Abort.SIGNED -> isLeaderValue(signatures, value, evidence);
           case Abort.BARE -> evidence.length() == 0;
           default -> false;
         };
@@ -198,15 +191,17 @@ public final class CheapQuorum {
       Certificate proof, ByzantineInstance instance, Signatures signatures, ByzantineRules rules) {
     return proof.signatures().size() >= rules.unanimity(instance.processes())
         && proof.signatures().entrySet().stream()
-            .allMatch(
-                s ->
-                    signatures.verify(
-                        s.getKey(),
-                        Statement.Kind.COPY,
-                        CheapQuorumRegisters.LEADER,
-                        0,
-                        proof.content(),
-                        s.getValue()));
+            .allMatch(s -> isCopy(signatures, s.getKey(), proof.content(), s.getValue()));
+  }
+
+  private static boolean isLeaderValue(Signatures signatures, Value value, Value signature) {
+    int leader = CheapQuorumRegisters.LEADER;
+    return signatures.verify(leader, Statement.Kind.LEADER_VALUE, leader, 0, value, signature);
+  }
+
+  private static boolean isCopy(Signatures signatures, int copier, Value value, Value signature) {
+    return signatures.verify(
+        copier, Statement.Kind.COPY, CheapQuorumRegisters.LEADER, 0, value, signature);
   }
 
   /** Starts polling, and so takes part as a follower. */
@@ -328,6 +323,13 @@ public final class CheapQuorum {
     await();
   }
 
+  private void advance(Step finished, Step next) {
+    if (step == finished && !panicked && !stopped) {
+      become(next);
+      look();
+    }
+  }
+
   private void look() {
     if (looking || stopped || panicked) {
       return;
@@ -383,14 +385,7 @@ public final class CheapQuorum {
     List<Signed> valid = new ArrayList<>();
     for (Value content : contents) {
       Signed signed = Signed.decode(content, instance.valueBytes());
-      if (signed != null
-          && signatures.verify(
-              CheapQuorumRegisters.LEADER,
-              Statement.Kind.LEADER_VALUE,
-              CheapQuorumRegisters.LEADER,
-              0,
-              signed.content(),
-              signed.signature())) {
+      if (signed != null && isLeaderValue(signatures, signed.content(), signed.signature())) {
         valid.add(signed);
       }
     }
@@ -424,12 +419,7 @@ public final class CheapQuorum {
     writeOwn(
         CheapQuorumRegisters.VALUE,
         new Signed(value.encode(), signature).encode(),
-        () -> {
-          if (step == Step.WRITE_COPY && !panicked && !stopped) {
-            become(Step.AWAIT_COPIES);
-            look();
-          }
-        });
+        () -> advance(Step.WRITE_COPY, Step.AWAIT_COPIES));
   }
 
   private void prove() {
@@ -445,14 +435,7 @@ public final class CheapQuorum {
         continue;
       }
       Signed value = Signed.decode(copied.content(), instance.valueBytes());
-      if (value == null
-          || !signatures.verify(
-              q,
-              Statement.Kind.COPY,
-              CheapQuorumRegisters.LEADER,
-              0,
-              value.content(),
-              copied.signature())) {
+      if (value == null || !isCopy(signatures, q, value.content(), copied.signature())) {
         continue;
       }
       if (rules.same(mine, value)) {
@@ -472,12 +455,7 @@ public final class CheapQuorum {
       writeOwn(
           CheapQuorumRegisters.PROOF,
           unanimous.encode(),
-          () -> {
-            if (step == Step.WRITE_PROOF && !panicked && !stopped) {
-              become(Step.AWAIT_PROOFS);
-              look();
-            }
-          });
+          () -> advance(Step.WRITE_PROOF, Step.AWAIT_PROOFS));
     }
   }
 
