@@ -4,9 +4,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.core.Core;
 import org.remora.crash.log.CapturedState;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -16,12 +16,11 @@ import org.remora.memory.Value;
  * <p>A reader that trusts no single replica asks all of them for the state after the same entry.
  * The copies of correct replicas are then equal. Used on the event loop.
  */
-final class Captures {
+final class Captures extends ReplicaPart {
   /** The most entries that a replica waits for. It bounds the empty entries that one call adds. */
   static final int AHEAD_MAX = 1 << 16;
 
   private final Core core;
-  private final ProcessContext process;
 
   /** The one copy that waits for its entry; null if there is none. */
   private @Nullable Wanted wanted;
@@ -29,8 +28,8 @@ final class Captures {
   private record Wanted(long index, CompletableFuture<Optional<CapturedState>> copy) {}
 
   Captures(Core core) {
+    super(core.context);
     this.core = core;
-    process = core.context.process();
     core.afterEachEntry(this::check);
   }
 
@@ -89,7 +88,7 @@ final class Captures {
   }
 
   private void capture(CompletableFuture<?> copy, Consumer<CapturedState> taker) {
-    Throwable why = core.status.failure();
+    Throwable why = status.failure();
     if (why != null) {
       copy.completeExceptionally(why); // The state is unknown after a failure.
       return;
@@ -99,7 +98,7 @@ final class Captures {
           new CapturedState(
               core.executor.lastApplied(),
               core.executor.machine.meters.capture(core.machine::capture),
-              core.context.region().name()));
+              region.name()));
     } catch (Throwable thrown) { // goes to the caller: a copy changes nothing
       copy.completeExceptionally(thrown);
     }
@@ -108,14 +107,14 @@ final class Captures {
   /** The pause lets the other replicas get their requests before the log passes the entry. */
   private void fillLater(Wanted goal) {
     if (!goal.copy.isDone()) {
-      process.clock().after(core.context.config().patienceNanos(), () -> fill(goal));
+      clock.after(config.patienceNanos(), () -> fill(goal));
     }
   }
 
   /** Appends empty requests one after the other, because an idle log would not reach the entry. */
   private void fill(Wanted goal) {
     check();
-    if (goal.copy.isDone() || core.status.isStopped()) {
+    if (goal.copy.isDone() || status.isStopped()) {
       return;
     } else if (core.requests.isFull()) {
       fillLater(goal);

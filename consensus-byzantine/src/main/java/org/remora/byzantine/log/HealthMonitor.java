@@ -9,9 +9,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.core.Core;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.log.FaultStatus.Lie;
@@ -25,7 +25,6 @@ import org.remora.log.internal.LeadershipEvents;
 import org.remora.memory.Clock;
 import org.remora.memory.Names;
 import org.remora.memory.Outcome;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -50,7 +49,7 @@ import org.remora.memory.Value;
  * replica falls silent, this replica appends an empty request, whose timeout replaces the actives
  * if need be. Safety never depends on this class. Used on the event loop.
  */
-final class HealthMonitor {
+final class HealthMonitor extends ReplicaPart {
   /** So many checks in a row must find a leader cut off. A busy network can fail one. */
   private static final int CUT_OFF_CHECKS = 2;
 
@@ -61,9 +60,6 @@ final class HealthMonitor {
   private static final int STEPS = 4;
 
   private final Core core;
-  private final Status status;
-  private final Config config;
-  private final ProcessContext process;
   private final LeadershipEvents events = new LeadershipEvents();
 
   /** The callers that wait for the current check, and for the next one. */
@@ -114,10 +110,8 @@ final class HealthMonitor {
   private long announced;
 
   HealthMonitor(Core core) {
+    super(core.context);
     this.core = core;
-    status = core.status;
-    config = core.context.config();
-    process = core.context.process();
     arrivedBefore = new long[config.processes() + 1];
     expected = new boolean[arrivedBefore.length];
     // So the first check waits for every member.
@@ -205,8 +199,8 @@ final class HealthMonitor {
     for (int p : config.replicas().stream().toArray()) {
       expected[p] = hasAnswered(p);
       arrivedBefore[p] = core.arrivedFrom(p);
-      if (p != process.self()) {
-        core.peers.send(p, ping);
+      if (p != self) {
+        peers.send(p, ping);
       }
     }
     for (int memory = 1; memory < pinged.length; memory++) {
@@ -219,9 +213,7 @@ final class HealthMonitor {
 
   private void await(long stepNanos, int steps) {
     deadline =
-        process
-            .clock()
-            .after(stepNanos, steps == 1 ? this::expired : () -> await(stepNanos, steps - 1));
+        clock.after(stepNanos, steps == 1 ? this::expired : () -> await(stepNanos, steps - 1));
   }
 
   private void ping(int memory) {
@@ -230,11 +222,10 @@ final class HealthMonitor {
     }
     pinged[memory] = true;
     // A wish for epoch 0 changes nothing, and a memory answers it in every epoch.
-    core.context
-        .memories()
+    memories
         .get(memory)
         .wish(
-            core.context.region(),
+            region,
             0,
             (outcome, epoch) -> {
               pinged[memory] = false;
@@ -307,14 +298,14 @@ final class HealthMonitor {
     if (!next.isEmpty()) {
       begin();
     } else if (watched && health != Health.ENDED) {
-      pause = process.clock().after(config.patienceNanos(), this::begin);
+      pause = clock.after(config.patienceNanos(), this::begin);
     }
   }
 
   // ---- The findings of the current check.
 
   private boolean hasAnswered(int replica) {
-    return replica == process.self() || core.arrivedFrom(replica) > arrivedBefore[replica];
+    return replica == self || core.arrivedFrom(replica) > arrivedBefore[replica];
   }
 
   private List<Integer> silent() {
@@ -334,7 +325,7 @@ final class HealthMonitor {
   }
 
   private List<Lie> lies() {
-    return core.peers.findings().stream()
+    return peers.findings().stream()
         .map(found -> new Lie(found.process(), Names.of(found.guilt()), found.round()))
         .toList();
   }
@@ -395,7 +386,7 @@ final class HealthMonitor {
       return Health.BEHIND;
     } else if (isServing()) {
       return weaknesses().isEmpty() ? Health.UP : Health.DEGRADED;
-    } else if (!hasSigners() || core.context.memories().loss() != null) {
+    } else if (!hasSigners() || memories.loss() != null) {
       return Health.CUT_OFF;
     } else if (core.reads.awaitsEntries() || status.certified() > core.executor.lastApplied()) {
       return Health.BEHIND;
@@ -409,12 +400,12 @@ final class HealthMonitor {
     if (!silentMemories().isEmpty()) {
       all.add("memories " + silentMemories() + " do not answer");
     }
-    List<Integer> back = core.context.memories().wentBack();
+    List<Integer> back = memories.wentBack();
     if (!back.isEmpty()) {
       all.add(
           "memories " + back + " went back to an older copy: restart them without their stores");
     }
-    List<Integer> emptied = new ArrayList<>(core.context.memories().emptied());
+    List<Integer> emptied = new ArrayList<>(memories.emptied());
     emptied.removeAll(back);
     if (!emptied.isEmpty()) {
       all.add(
@@ -428,11 +419,9 @@ final class HealthMonitor {
   /** The defences that give way now. They are no weakness, because a busy group needs that. */
   private Stream<String> relaxations() {
     long timeout = core.timeoutNanos();
-    List<Integer> disputed = core.context.memories().disputed();
+    List<Integer> disputed = memories.disputed();
     boolean isEpochDue =
-        core.context.memories().wantsChange()
-            && !core.context.memories().isDisputed()
-            && weakMemories().isEmpty();
+        memories.wantsChange() && !memories.isDisputed() && weakMemories().isEmpty();
     return Stream.of(
             isEpochDue ? HealthDetails.EPOCH_IS_DUE : "",
             core.speed.relaxation(),
@@ -476,11 +465,11 @@ final class HealthMonitor {
       case CUT_OFF ->
           hasSigners()
               ? Objects.requireNonNullElse(
-                  core.context.memories().loss(),
+                  memories.loss(),
                   "it reaches no "
                       + (config.lyingMemories() > 0 ? "quorum" : "majority")
                       + " of the memories in its epoch"
-                      + (core.context.memories().emptied().isEmpty()
+                      + (memories.emptied().isEmpty()
                           ? ""
                           : ": " + String.join("; ", weakMemories())))
               : silent + ", and the log needs " + (config.faults() + 1) + " replicas";
@@ -500,7 +489,7 @@ final class HealthMonitor {
         status.countsAsFaulty(),
         ended ? List.of() : silent(),
         ended ? List.of() : silentMemories(),
-        ended ? List.of() : core.context.memories().emptied(),
+        ended ? List.of() : memories.emptied(),
         lies(),
         core.checkpoints.index(),
         core.timeoutNanos());
@@ -509,7 +498,7 @@ final class HealthMonitor {
   private LogStatus status(Health health, String detail) {
     boolean lost = health == Health.CUT_OFF || health == Health.ENDED;
     return new LogStatus(
-        process.self(),
+        self,
         !lost && events.leads(),
         !lost && isLeaderUp() ? status.leader() : 0,
         status.epoch(),

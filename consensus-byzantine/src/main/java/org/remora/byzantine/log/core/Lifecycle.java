@@ -6,8 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.catchup.AnswerLimits;
 import org.remora.byzantine.log.catchup.SavedState;
-import org.remora.byzantine.log.context.Context;
-import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.disk.OwnState;
 import org.remora.byzantine.log.disk.Rejoining;
@@ -24,13 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Starts a replica from its disk, carries out an operator's resolution, and stops it cleanly. */
-public final class Lifecycle {
+public final class Lifecycle extends ReplicaPart {
   private static final Logger LOG = LoggerFactory.getLogger(Lifecycle.class);
   private static final int DOUBLINGS_MAX = 12;
 
   private final Core core;
-  private final Context context;
-  private final Status status;
   private final History history;
   private final Disk disk;
   private final Archive archive;
@@ -66,15 +63,14 @@ public final class Lifecycle {
       Rejoining rejoining,
       AnswerLimits limits,
       RequestExecutor.@Nullable Predecessor beginning) {
+    super(core.context);
     this.core = core;
-    context = core.context;
-    status = core.status;
     history = core.history;
     disk = core.disk;
     this.archive = archive;
     this.rejoining = rejoining;
     this.limits = limits;
-    fillings = new int[context.config().processes() + 1];
+    fillings = new int[config.processes() + 1];
     filledAt = new long[fillings.length];
     ends = new long[fillings.length];
     this.beginning = beginning;
@@ -83,7 +79,7 @@ public final class Lifecycle {
   /** Brings the replica to the state that its disk describes, or stops it. */
   void recover() {
     core.executor.begin();
-    core.executor.machine.allowPauses(archive, () -> context.process().execute(this::pauseEnded));
+    core.executor.machine.allowPauses(archive, () -> process.execute(this::pauseEnded));
     RequestExecutor.Predecessor before = beginning;
     beginning = null;
     if (before != null && !restores(() -> core.executor.succeed(before))) {
@@ -228,9 +224,9 @@ public final class Lifecycle {
 
   private void askForState() {
     if (status.awaitedState() > 0 && !status.isStopped()) {
-      core.peers.broadcast(Note.NEEDS_STATE.with(new ValueWriter().putLong(status.awaitedState())));
+      peers.broadcast(Note.NEEDS_STATE.with(new ValueWriter().putLong(status.awaitedState())));
       core.transfer.begin();
-      context.clock().after(context.config().patienceNanos(), this::askForState);
+      clock.after(config.patienceNanos(), this::askForState);
     }
   }
 
@@ -241,17 +237,17 @@ public final class Lifecycle {
         () -> {
           core.checkpoints.show(from);
           if (core.executor.end() > 0) {
-            core.peers.send(from, Note.ENDED.with(new ValueWriter().putLong(core.executor.end())));
+            peers.send(from, Note.ENDED.with(new ValueWriter().putLong(core.executor.end())));
           }
           return core.checkpoints.proof().length();
         });
     // One short message costs up to an interval of entries, so the pause for its sender doubles.
     long wanted = Math.min(index, history.decided().index + 1);
-    long timeouts = (context.clock().now() - filledAt[from]) / context.config().patienceNanos();
+    long timeouts = (clock.now() - filledAt[from]) / config.patienceNanos();
     if (wanted > Math.max(goal, core.checkpoints.index())
         && (fillings[from] == 0 || timeouts >= 1L << fillings[from])) {
       fillings[from] = Math.min(fillings[from] + 1, DOUBLINGS_MAX);
-      filledAt[from] = context.clock().now();
+      filledAt[from] = clock.now();
       fillUntil(wanted);
     }
   }
@@ -264,7 +260,7 @@ public final class Lifecycle {
     ends[from] = index;
     if (index > 0
         && index < status.awaitedState()
-        && Arrays.stream(ends).filter(end -> end == index).count() > context.config().faults()) {
+        && Arrays.stream(ends).filter(end -> end == index).count() > config.faults()) {
       disk.waive(status.awaitedState());
       disk.owe(index);
       status.awaitState(index);
@@ -286,12 +282,12 @@ public final class Lifecycle {
     if (status.isStopped()) {
       return;
     }
-    if (highest == 0 && hasRecovered && context.rules().forgoesEarlierEpochs()) {
+    if (highest == 0 && hasRecovered && rules.forgoesEarlierEpochs()) {
       // Epoch 1 would begin again with the empty history, and could decide other entries.
       status.stop(
           new IllegalStateException(
               "the store of replica "
-                  + context.self()
+                  + self
                   + " has entries of this log, but the memories know nothing of it. Start the"
                   + " memories with their stores. If those are lost, run 'remora client backup FILE"
                   + " --from-stores', and restore that backup into a new group"));
@@ -303,8 +299,7 @@ public final class Lifecycle {
     rejoining.found(highest);
     // This run signs nothing in that epoch, so an active need not wait for a timeout. The epoch
     // needs no signature of a passive replica.
-    boolean leaves =
-        disk.exists() && highest > 0 && context.sets().actives(highest).contains(context.self());
+    boolean leaves = disk.exists() && highest > 0 && sets.actives(highest).contains(self);
     core.votes.want(leaves ? highest + 1 : Math.max(1, highest));
     core.epoch().maySign();
     if (leaves) {
@@ -331,12 +326,12 @@ public final class Lifecycle {
           fills = false;
           fillUntil(goal);
         };
-    long pause = context.config().patienceNanos();
+    long pause = config.patienceNanos();
     var unused =
         placed.whenComplete(
             (result, full) -> {
               if (!status.isStopped()) {
-                context.clock().after(full == null ? 0 : pause, next);
+                clock.after(full == null ? 0 : pause, next);
               }
             });
     core.requests.append(Value.BOTTOM, placed);
@@ -344,7 +339,7 @@ public final class Lifecycle {
 
   private void resign() {
     if (status.epoch() > 0 && status.isActive()) {
-      core.peers.broadcast(Note.RESIGNS.with(new ValueWriter().putLong(status.epoch())));
+      peers.broadcast(Note.RESIGNS.with(new ValueWriter().putLong(status.epoch())));
     }
   }
 
@@ -385,9 +380,9 @@ public final class Lifecycle {
     }
     String trouble = archive.trouble().isEmpty() ? archive.hang() : archive.trouble();
     if (trouble.isEmpty()) {
-      context.clock().after(context.config().patienceNanos(), () -> watchDisk(why));
+      clock.after(config.patienceNanos(), () -> watchDisk(why));
     } else {
-      LOG.warn("replica {} stops without storing its last state: {}", context.self(), trouble);
+      LOG.warn("replica {} stops without storing its last state: {}", self, trouble);
       core.divergence.conclude();
       status.stop(why);
     }

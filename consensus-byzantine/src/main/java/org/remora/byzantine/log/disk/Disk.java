@@ -595,21 +595,19 @@ public final class Disk extends ReplicaPart {
       return;
     }
     polling = true;
-    process
-        .clock()
-        .after(
-            config.pauseNanos(),
-            () -> {
-              polling = false;
-              if (!status.isStopped()) {
-                // After a failure the archive chooses when to try again.
-                if (kept < awaited && trouble.isEmpty()) {
-                  archive.hurry();
-                }
-                look();
-                pollLater();
-              }
-            });
+    clock.after(
+        config.pauseNanos(),
+        () -> {
+          polling = false;
+          if (!status.isStopped()) {
+            // After a failure the archive chooses when to try again.
+            if (kept < awaited && trouble.isEmpty()) {
+              archive.hurry();
+            }
+            look();
+            pollLater();
+          }
+        });
   }
 
   private void look() {

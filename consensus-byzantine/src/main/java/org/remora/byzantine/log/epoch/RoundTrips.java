@@ -3,21 +3,19 @@ package org.remora.byzantine.log.epoch;
 import java.util.Arrays;
 import java.util.function.LongConsumer;
 import org.remora.byzantine.log.context.Context;
-import org.remora.memory.Clock;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.memory.Outcome;
 
 /**
  * Measures round trips to a quorum of the memories. No leader can be faster than they allow. A
  * correct memory is at least as slow as the quorum, so liars cannot raise this measure.
  */
-final class RoundTrips {
+final class RoundTrips extends ReplicaPart {
   /** A correct leader may need so many round trips for a request. */
   private static final int PER_REQUEST = 8;
 
   private static final long IDLE = Long.MAX_VALUE;
 
-  private final Context context;
-  private final Clock clock;
   private final long timeout;
   private final LongConsumer listener;
 
@@ -33,11 +31,10 @@ final class RoundTrips {
 
   /** {@code listener} gets the duration when an answer completes a round trip to a quorum. */
   RoundTrips(Context context, LongConsumer listener) {
-    this.context = context;
+    super(context);
     this.listener = listener;
-    clock = context.clock();
-    timeout = context.config().patienceNanos();
-    took = new long[context.process().memories()];
+    timeout = config.patienceNanos();
+    took = new long[process.memories()];
     started = new long[took.length];
     Arrays.fill(started, IDLE);
   }
@@ -48,10 +45,7 @@ final class RoundTrips {
       int memory = i;
       if (started[memory] == IDLE) {
         started[memory] = clock.now();
-        context
-            .memories()
-            .get(memory + 1)
-            .wish(context.region(), 0, (outcome, epoch) -> answered(memory, outcome));
+        memories.get(memory + 1).wish(region, 0, (outcome, epoch) -> answered(memory, outcome));
       }
     }
   }
@@ -89,7 +83,7 @@ final class RoundTrips {
       }
     }
     Arrays.sort(ascending);
-    return ascending[context.quorum() - 1];
+    return ascending[quorum - 1];
   }
 
   /**

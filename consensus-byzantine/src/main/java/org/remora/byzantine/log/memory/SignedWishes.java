@@ -4,6 +4,7 @@ import java.util.Arrays;
 import org.remora.byzantine.Signatures;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -21,8 +22,7 @@ import org.remora.memory.ValueWriter;
  *
  * <p>Epoch 1 needs no proof. With trusted memories nothing is signed.
  */
-public final class SignedWishes {
-  private final Context context;
+public final class SignedWishes extends ReplicaPart {
   private final Signatures signer;
   private final Disk disk;
 
@@ -41,21 +41,21 @@ public final class SignedWishes {
 
   /** Knows no wish yet. */
   public SignedWishes(Context context, Disk disk) {
-    this.context = context;
+    super(context);
     this.disk = disk;
-    signer = context.proofs().signatures();
-    epochs = new long[context.config().processes()];
+    signer = proofs.signatures();
+    epochs = new long[config.processes()];
     signatures = new Value[epochs.length];
     Arrays.fill(signatures, Value.EMPTY);
   }
 
   boolean areNeeded() {
-    return !context.config().trustsMemories() && context.rules().provesWishes();
+    return !config.trustsMemories() && rules.provesWishes();
   }
 
   /** Takes the wishes that an earlier run has stored. */
   void recover() {
-    if (context.rules().keepsWishes()) {
+    if (rules.keepsWishes()) {
       add(new ValueReader(disk.wishes()));
     }
   }
@@ -65,10 +65,10 @@ public final class SignedWishes {
     if (!areNeeded()) {
       return Value.EMPTY;
     }
-    int self = context.self() - 1;
-    if (epoch > Math.max(1, epochs[self])) {
-      epochs[self] = epoch;
-      signatures[self] = signer.sign(Statement.Kind.WISH, 0, epoch, Value.EMPTY);
+    int own = self - 1;
+    if (epoch > Math.max(1, epochs[own])) {
+      epochs[own] = epoch;
+      signatures[own] = signer.sign(Statement.Kind.WISH, 0, epoch, Value.EMPTY);
     }
     return encode();
   }
@@ -95,7 +95,7 @@ public final class SignedWishes {
         Value signature = reader.takeValue();
         if (epoch > epochs[i]) {
           if (signature.isBottom()
-              || (context.rules().verifiesWishes()
+              || (rules.verifiesWishes()
                   && !signer.verify(
                       i + 1, Statement.Kind.WISH, 0, epoch, Value.EMPTY, signature))) {
             return false;
@@ -112,7 +112,7 @@ public final class SignedWishes {
 
   /** The highest epoch that f + 1 replicas have signed wishes for, or for later ones. */
   long proven() {
-    return EpochVotes.highestOf(context.config().faults() + 1, epochs);
+    return EpochVotes.highestOf(config.faults() + 1, epochs);
   }
 
   /** Goes on writing the newest proof. Returns whether {@link #kept} has grown. */
