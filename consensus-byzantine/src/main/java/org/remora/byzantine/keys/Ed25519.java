@@ -55,15 +55,10 @@ public interface Ed25519 {
    * than both and is never chosen.
    */
   static Ed25519 best() {
-    for (String className : NativeProviders.CLASSES) {
-      Provider provider = NativeProviders.find(className);
-      if (provider != null) {
-        Ed25519 candidate = SelfTest.strict(new JcaEd25519(provider));
-        if (SelfTest.failure(candidate) == null) {
-          return candidate;
-        }
-      }
-    }
-    return bouncyCastle();
+    return NativeProviders.available()
+        .map(provider -> SelfTest.strict(new JcaEd25519(provider)))
+        .filter(candidate -> SelfTest.failure(candidate) == null)
+        .findFirst()
+        .orElseGet(Ed25519::bouncyCastle);
   }
 }

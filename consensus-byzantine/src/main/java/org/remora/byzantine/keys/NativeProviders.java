@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Finds JCA providers that sign in native code. They are faster than Bouncy Castle. */
 public final class NativeProviders {
   /** Their class names, the fastest first. */
-  static final List<String> CLASSES =
+  private static final List<String> CLASSES =
       List.of(
           "com.amazon.corretto.crypto.provider.AmazonCorrettoCryptoProvider",
           "org.conscrypt.OpenSSLProvider");
@@ -27,7 +27,7 @@ public final class NativeProviders {
   /**
    * The registered provider of that class, or else a new one; null if the class is not available.
    */
-  static @Nullable Provider find(String className) {
+  private static @Nullable Provider find(String className) {
     for (Provider registered : Security.getProviders()) {
       if (registered.getClass().getName().equals(className)) {
         return registered;

@@ -35,59 +35,45 @@ public final class FencedWriter extends ReplicaPart {
    * @param ended gets whether the write took effect. No attempt is in flight after that
    */
   void write(int memory, long epoch, int register, Value value, Consumer<Boolean> ended) {
-    new Write(memory, epoch, register, value, ended).submit();
+    submit(new Write(memory, epoch, register, value, ended), config.pauseNanos());
   }
 
-  private final class Write {
-    private final int memory;
-    private final long epoch;
-    private final int register;
-    private final Value value;
-    private final Consumer<Boolean> ended;
-    private long pause = config.pauseNanos();
+  private record Write(
+      int memory, long epoch, int register, Value value, Consumer<Boolean> ended) {}
 
-    Write(int memory, long epoch, int register, Value value, Consumer<Boolean> ended) {
-      this.memory = memory;
-      this.epoch = epoch;
-      this.register = register;
-      this.value = value;
-      this.ended = ended;
+  /** If the memory refuses the write, it is repeated after {@code pause} nanoseconds. */
+  private void submit(Write write, long pause) {
+    held.submit(write.memory, () -> start(write, pause));
+  }
+
+  private void start(Write write, long pause) {
+    if (status.epoch() != write.epoch || status.isStopped()) {
+      write.ended.accept(false);
+      return;
     }
+    Memory tagged = rules.forWrites(memories.get(write.memory), write.epoch);
+    long started = held.started(write.memory);
+    tagged.write(
+        region,
+        write.register,
+        write.value,
+        outcome -> {
+          held.ended(write.memory, started, outcome == Outcome.ACK);
+          answered(write, pause, outcome);
+        });
+  }
 
-    void submit() {
-      held.submit(memory, this::start);
-    }
-
-    private void start() {
-      if (status.epoch() != epoch || status.isStopped()) {
-        ended.accept(false);
-        return;
-      }
-      Memory tagged = rules.forWrites(memories.get(memory), epoch);
-      long started = held.started(memory);
-      tagged.write(
-          region,
-          register,
-          value,
-          outcome -> {
-            held.ended(memory, started, outcome == Outcome.ACK);
-            answered(outcome);
-          });
-    }
-
-    private void answered(Outcome outcome) {
-      if (outcome == Outcome.ACK) {
-        ended.accept(true);
-      } else if (outcome == Outcome.UNKNOWN && config.trustsMemories()) {
-        submit(); // The write took effect already or never will, so it may be repeated.
-      } else {
-        // The memory is in another epoch, does not count, or lies. A refusal is no answer.
-        refused.accept(memory);
-        clock.after(pause, this::submit);
-        if (!config.trustsMemories()) {
-          pause = Math.min(2 * pause, config.turnNanos()); // Else a liar fills the link.
-        }
-      }
+  private void answered(Write write, long pause, Outcome outcome) {
+    if (outcome == Outcome.ACK) {
+      write.ended.accept(true);
+    } else if (outcome == Outcome.UNKNOWN && config.trustsMemories()) {
+      submit(write, pause); // The write took effect already or never will, so it may be repeated.
+    } else {
+      // The memory is in another epoch, does not count, or lies. A refusal is no answer.
+      refused.accept(write.memory);
+      // Without a growing pause, a lying memory would fill the link.
+      long next = config.trustsMemories() ? pause : Math.min(2 * pause, config.turnNanos());
+      clock.after(pause, () -> submit(write, next));
     }
   }
 

@@ -62,11 +62,8 @@ public final class History {
 
   /** Discards the entries up to an index, all of which are decided. */
   public void forget(long index) {
-    Node node = decided;
-    while (node != null && node.index > index) {
-      node = node.parent;
-    }
-    if (node == null || node == root) {
+    Node node = decided.upTo(index);
+    if (node.index > index || node == root) {
       return;
     }
     root = node;

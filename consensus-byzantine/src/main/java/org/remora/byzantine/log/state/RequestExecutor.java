@@ -151,7 +151,7 @@ public final class RequestExecutor {
     checks = new MachineChecks(config, machine);
     budget = new ResultBudget(config);
     for (int sender = 0; sender <= config.processes(); sender++) {
-      sessions(sender).put(0L, new Applied(AHEAD_MAX));
+      sessions(sender).put(0L, new Applied(AHEAD_MAX, 0));
     }
   }
 
@@ -185,8 +185,9 @@ public final class RequestExecutor {
 
     long all;
 
-    Applied(int aheadMax) {
+    Applied(int aheadMax, long all) {
       this.aheadMax = aheadMax;
+      this.all = all;
     }
 
     /** Answers that the client may not have received yet, by number. */
@@ -309,9 +310,9 @@ public final class RequestExecutor {
 
   private void takeSessions(ValueReader reader, int sender) {
     for (int count = reader.takeInt(); count > 0; count--) {
-      Applied applied = new Applied(aheadMax(sender));
-      sessions(sender).put(reader.takeLong(), applied);
-      applied.all = reader.takeLong();
+      long session = reader.takeLong();
+      Applied applied = new Applied(aheadMax(sender), reader.takeLong());
+      sessions(sender).put(session, applied);
       for (int left = reader.takeInt(); left > 0; left--) {
         applied.answers.put(
             reader.takeLong(),
@@ -414,12 +415,6 @@ public final class RequestExecutor {
     return sessions == null || sessions.isEmpty()
         ? 0
         : sessions.firstEntry().getValue().all & -BASE_STEP;
-  }
-
-  private Applied newSession(int sender, long base) {
-    Applied session = new Applied(aheadMax(sender));
-    session.all = base;
-    return session;
   }
 
   private @Nullable Applied applied(RequestId id) {
@@ -548,7 +543,7 @@ public final class RequestExecutor {
     boolean opens = !sessions.containsKey(id.session());
     Applied applied =
         sessions.computeIfAbsent(
-            id.session(), session -> newSession(id.sender(), base(id.sender())));
+            id.session(), session -> new Applied(aheadMax(id.sender()), base(id.sender())));
     keep(request, id, applied, new Answer(request.run(), result, failure), unsent);
     if (sessions.size() > SESSIONS_MAX) {
       endLowest(id.sender(), sessions);
@@ -662,7 +657,7 @@ public final class RequestExecutor {
       // All earlier requests have numbers below the new base, whichever key has signed them.
       long base = Math.addExact(base(sender), rules.raisesTheBase() ? BASE_STEP : 0);
       endSessions(sender);
-      sessions(sender).put(0L, newSession(sender, base));
+      sessions(sender).put(0L, new Applied(aheadMax(sender), base));
     } else if (outcome.refusal().isEmpty()
         && change.kind() == ClientChange.Kind.REKEY
         && !rules.keepsSessionsWithANewKey()) {
