@@ -2,6 +2,7 @@ package org.remora.byzantine.log;
 
 import org.remora.byzantine.log.liars.AnyEpoch;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Memory;
 import org.remora.memory.ProcessContext;
@@ -36,69 +37,21 @@ public enum BrokenRule {
         }
       }),
   /** An epoch drops entries that only the previous leader has signed. */
-  FORGET_THE_TAIL(
-      new ByzantineLogRules() {
-        @Override
-        public boolean adoptsTheTail() {
-          return false;
-        }
-      }),
+  FORGET_THE_TAIL(Rule.ADOPTS_THE_TAIL),
   /** The longest history wins, not that of the highest epoch. */
-  PREFER_THE_LONGEST(
-      new ByzantineLogRules() {
-        @Override
-        public boolean prefersHigherEpochs() {
-          return false;
-        }
-      }),
+  PREFER_THE_LONGEST(Rule.PREFERS_HIGHER_EPOCHS),
   /** A certificate decides at once, before a quorum of the memories has it. */
-  DECIDE_WITHOUT_MARK(
-      new ByzantineLogRules() {
-        @Override
-        public boolean awaitsMarks() {
-          return false;
-        }
-      }),
+  DECIDE_WITHOUT_MARK(Rule.AWAITS_MARKS),
   /** Positions of the ring are overwritten even if no mark covers their entries. */
-  OVERWRITE_UNCOVERED(
-      new ByzantineLogRules() {
-        @Override
-        public boolean keepsUncovered() {
-          return false;
-        }
-      }),
+  OVERWRITE_UNCOVERED(Rule.KEEPS_UNCOVERED),
   /** A new leader writes entries before its first certificate is at a quorum. */
-  WRITE_BEFORE_MARKING(
-      new ByzantineLogRules() {
-        @Override
-        public boolean marksFirst() {
-          return false;
-        }
-      }),
+  WRITE_BEFORE_MARKING(Rule.MARKS_FIRST),
   /** Several writes to one register are in flight at a memory. */
-  WRITE_TOGETHER(
-      new ByzantineLogRules() {
-        @Override
-        public boolean writesOneByOne() {
-          return false;
-        }
-      }),
+  WRITE_TOGETHER(Rule.WRITES_ONE_BY_ONE),
   /** Memories with an entry and memories with a mark beyond it are counted together. */
-  COUNT_MARKS_WITH_ENTRIES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean countsMarksApart() {
-          return false;
-        }
-      }),
+  COUNT_MARKS_WITH_ENTRIES(Rule.COUNTS_MARKS_APART),
   /** A restarted process signs in an epoch in which its previous run signed. */
-  SIGN_AGAIN(
-      new ByzantineLogRules() {
-        @Override
-        public boolean forgoesEarlierEpochs() {
-          return false;
-        }
-      }),
+  SIGN_AGAIN(Rule.FORGOES_EARLIER_EPOCHS),
   /** One signature makes a checkpoint stable. */
   TRUST_ONE_CHECKPOINT(
       new ByzantineLogRules() {
@@ -108,109 +61,31 @@ public enum BrokenRule {
         }
       }),
   /** An active signs entries that are not on its disk yet. */
-  SIGN_BEFORE_KEPT(
-      new ByzantineLogRules() {
-        @Override
-        public boolean signsOnlyKept() {
-          return false;
-        }
-      }),
+  SIGN_BEFORE_KEPT(Rule.SIGNS_ONLY_KEPT),
   /** The leader's signature goes out before the entry is on its disk. */
-  LEAD_BEFORE_KEPT(
-      new ByzantineLogRules() {
-        @Override
-        public boolean leadsOnlyKept() {
-          return false;
-        }
-      }),
+  LEAD_BEFORE_KEPT(Rule.LEADS_ONLY_KEPT),
   /** The beginning of an epoch is signed before it is on the disk. */
-  BEGIN_BEFORE_KEPT(
-      new ByzantineLogRules() {
-        @Override
-        public boolean beginsOnlyKept() {
-          return false;
-        }
-      }),
+  BEGIN_BEFORE_KEPT(Rule.BEGINS_ONLY_KEPT),
   /** A replica signs after a state transfer, although its disk lacks that state. */
-  SIGN_BEFORE_INSTALLED(
-      new ByzantineLogRules() {
-        @Override
-        public boolean keepsInstalled() {
-          return false;
-        }
-      }),
+  SIGN_BEFORE_INSTALLED(Rule.KEEPS_INSTALLED),
   /** A checkpoint is signed before its entries and their decision are on the disk. */
-  CHECKPOINT_BEFORE_KEPT(
-      new ByzantineLogRules() {
-        @Override
-        public boolean checkpointsOnlyKept() {
-          return false;
-        }
-      }),
+  CHECKPOINT_BEFORE_KEPT(Rule.CHECKPOINTS_ONLY_KEPT),
   /** A state that is not stable replaces the older records on the disk. */
-  REPLACE_BY_UNSTABLE(
-      new ByzantineLogRules() {
-        @Override
-        public boolean replacesByStableOnly() {
-          return false;
-        }
-      }),
+  REPLACE_BY_UNSTABLE(Rule.REPLACES_BY_STABLE_ONLY),
   /** A snapshot on the disk leaves out the signed entries that are not decided yet. */
-  DROP_SIGNED_TAIL(
-      new ByzantineLogRules() {
-        @Override
-        public boolean keepsSignedTail() {
-          return false;
-        }
-      }),
+  DROP_SIGNED_TAIL(Rule.KEEPS_SIGNED_TAIL),
   /** A restarted replica applies all entries on its disk, decided or not. */
-  APPLY_ALL_KEPT(
-      new ByzantineLogRules() {
-        @Override
-        public boolean appliesOnlyDecided() {
-          return false;
-        }
-      }),
+  APPLY_ALL_KEPT(Rule.APPLIES_ONLY_DECIDED),
   /** Chunks of a state are accepted without a check. */
-  TAKE_ANY_CHUNK(
-      new ByzantineLogRules() {
-        @Override
-        public boolean checksChunks() {
-          return false;
-        }
-      }),
+  TAKE_ANY_CHUNK(Rule.CHECKS_CHUNKS),
   /** A process discards entries as soon as it has made a checkpoint, stable or not. */
-  FORGET_BEFORE_STABLE(
-      new ByzantineLogRules() {
-        @Override
-        public boolean forgetsOnlyStable() {
-          return false;
-        }
-      }),
+  FORGET_BEFORE_STABLE(Rule.FORGETS_ONLY_STABLE),
   /** Processes sign entries at any distance from the last stable checkpoint. */
-  SIGN_WITHOUT_LIMIT(
-      new ByzantineLogRules() {
-        @Override
-        public boolean staysNear() {
-          return false;
-        }
-      }),
+  SIGN_WITHOUT_LIMIT(Rule.STAYS_NEAR),
   /** An epoch begins with all entries that its predecessor's leader has signed. */
-  CARRY_EVERYTHING(
-      new ByzantineLogRules() {
-        @Override
-        public boolean cutsTheTail() {
-          return false;
-        }
-      }),
+  CARRY_EVERYTHING(Rule.CUTS_THE_TAIL),
   /** A leader appends entries as soon as it knows a stable checkpoint that allows them. */
-  APPEND_BEFORE_MARKING_CHECKPOINTS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean marksCheckpoints() {
-          return false;
-        }
-      }),
+  APPEND_BEFORE_MARKING_CHECKPOINTS(Rule.MARKS_CHECKPOINTS),
   /** A read is answered at once, without reading the memories. */
   ANSWER_WITHOUT_LOOKING(
       new ByzantineLogRules() {
@@ -228,21 +103,9 @@ public enum BrokenRule {
         }
       }),
   /** A replica keeps any number of bytes of waiting requests and reads. */
-  KEEP_ALL_REQUESTS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean limitsWaitingRequests() {
-          return false;
-        }
-      }),
+  KEEP_ALL_REQUESTS(Rule.LIMITS_WAITING_REQUESTS),
   /** The late requests of others are sent to the leader alone. */
-  FORWARD_TO_THE_LEADER_ONLY(
-      new ByzantineLogRules() {
-        @Override
-        public boolean spreadsAllRequests() {
-          return false;
-        }
-      }),
+  FORWARD_TO_THE_LEADER_ONLY(Rule.SPREADS_ALL_REQUESTS),
   /** A replica whose requests are late gets no certificates from the others. */
   KEEP_CERTIFICATES(
       new ByzantineLogRules() {
@@ -260,37 +123,13 @@ public enum BrokenRule {
         }
       }),
   /** After its help has ended, a replica asks again only with a lead of a whole timeout. */
-  FORGET_THE_HELP(
-      new ByzantineLogRules() {
-        @Override
-        public boolean asksAgainAtOnce() {
-          return false;
-        }
-      }),
+  FORGET_THE_HELP(Rule.ASKS_AGAIN_AT_ONCE),
   /** A leader judges the other actives only when a follower is late. */
-  BEAR_A_FULL_RING(
-      new ByzantineLogRules() {
-        @Override
-        public boolean judgesAFullRing() {
-          return false;
-        }
-      }),
+  BEAR_A_FULL_RING(Rule.JUDGES_A_FULL_RING),
   /** A client waits a timeout for the last answers to a disputed read. */
-  AWAIT_ALL_ANSWERS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean ordersDisputedReads() {
-          return false;
-        }
-      }),
+  AWAIT_ALL_ANSWERS(Rule.ORDERS_DISPUTED_READS),
   /** A client keeps to the actives while they answer within 1/64 of the timeout. */
-  ASK_SLOW_ACTIVES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean avoidsSlowActives() {
-          return false;
-        }
-      }),
+  ASK_SLOW_ACTIVES(Rule.AVOIDS_SLOW_ACTIVES),
   /** A read waits half of the timeout for any entry in the ring. */
   WAIT_FOR_JUNK(
       new ByzantineLogRules() {
@@ -300,13 +139,7 @@ public enum BrokenRule {
         }
       }),
   /** A replica forwards requests at once only while it is late itself. */
-  FORWARD_ONLY_WHEN_LATE(
-      new ByzantineLogRules() {
-        @Override
-        public boolean forwardsForTheLate() {
-          return false;
-        }
-      }),
+  FORWARD_ONLY_WHEN_LATE(Rule.FORWARDS_FOR_THE_LATE),
   /** A replica judges the leader by its oldest request alone. */
   IGNORE_THE_PACE(
       new ByzantineLogRules() {
@@ -332,57 +165,69 @@ public enum BrokenRule {
         }
       }),
   /** After a timeout a replica wishes for the next epoch, even if an active of it is silent. */
-  TRY_EVERY_SET(
+  TRY_EVERY_SET(Rule.SKIPS_SILENT_ACTIVES),
+  /** A client believes the first answer. */
+  BELIEVE_ONE_ANSWER(
       new ByzantineLogRules() {
         @Override
-        public boolean skipsSilentActives() {
+        public int equalAnswers(int faults) {
+          return 1;
+        }
+      }),
+  /** A client takes the highest session number from one replica. */
+  NUMBER_FROM_ONE(
+      new ByzantineLogRules() {
+        @Override
+        public int equalNumbers(int faults) {
+          return 1;
+        }
+      }),
+
+  /** A new session has the next number, without a random step. */
+  TAKE_THE_NEXT_NUMBER(Rule.STEPS_AT_RANDOM),
+
+  /** A client repeats the commands of an ended session in its next one. */
+  REPEAT_ENDED_COMMANDS(Rule.FAILS_ENDED_COMMANDS),
+
+  /** Freeing the session numbers also frees the numbers of requests. */
+  FREE_REQUEST_NUMBERS(Rule.RAISES_THE_BASE),
+
+  /** A client's session that has ended begins anew when an old request of it arrives. */
+  REOPEN_SESSIONS(Rule.ENDS_SESSIONS_FOR_GOOD),
+  /** A request counts as proven only if this replica's table of clients has its key. */
+  PROVE_BY_THE_TABLE(Rule.PROVES_WITHOUT_THE_TABLE),
+  /** A request takes effect whichever key has signed it. */
+  APPLY_FOR_STRANGERS(Rule.SKIPS_STRANGERS),
+  /** A replica checks the key of a question only on arrival, when it may be behind. */
+  READ_FOR_STRANGERS(Rule.READS_FOR_CLIENTS_ONLY),
+  /** A replica keeps waiting for the requests of a key that was removed. */
+  WAIT_FOR_THE_REMOVED(Rule.DROPS_THE_REMOVED),
+  /** Every client can change the table of clients. */
+  CHANGE_FOR_ANY_CLIENT(Rule.CHANGES_CLIENTS_FOR_THE_ADMINISTRATOR),
+  /** An added client may get the number of a removed one. */
+  REUSE_NUMBERS(Rule.USES_NUMBERS_ONCE),
+  /** A new key makes the replicas forget the client's sessions. */
+  REKEY_ENDS_SESSIONS(Rule.KEEPS_SESSIONS_WITH_A_NEW_KEY),
+  /** A successor begins with its founding clients, whatever the administrator has changed. */
+  FORGET_CLIENTS(Rule.KEEPS_CLIENTS),
+  /** Unconfirmed results are kept whatever their size. */
+  KEEP_ALL_RESULTS(Rule.LIMITS_RESULTS),
+  /** Requests take effect after the one that ends the log. */
+  APPLY_AFTER_THE_END(Rule.ENDS_FOR_GOOD),
+  /** Every client can end the log. */
+  END_FOR_ANY_CLIENT(Rule.ENDS_FOR_THE_ADMINISTRATOR),
+  /** Replicas answer reads from the state at the end of the log. */
+  READ_AFTER_THE_END(
+      new ByzantineLogRules() {
+        @Override
+        public boolean leavesReadsToTheSuccessor() {
           return false;
         }
       }),
-  /** A client believes the first answer. */
-  BELIEVE_ONE_ANSWER(BrokenClientRules.BELIEVE_ONE_ANSWER),
-  /** A client takes the highest session number from one replica. */
-  NUMBER_FROM_ONE(BrokenClientRules.NUMBER_FROM_ONE),
-
-  /** A new session has the next number, without a random step. */
-  TAKE_THE_NEXT_NUMBER(BrokenClientRules.TAKE_THE_NEXT_NUMBER),
-
-  /** A client repeats the commands of an ended session in its next one. */
-  REPEAT_ENDED_COMMANDS(BrokenClientRules.REPEAT_ENDED_COMMANDS),
-
-  /** Freeing the session numbers also frees the numbers of requests. */
-  FREE_REQUEST_NUMBERS(BrokenClientRules.FREE_REQUEST_NUMBERS),
-
-  /** A client's session that has ended begins anew when an old request of it arrives. */
-  REOPEN_SESSIONS(BrokenClientRules.REOPEN_SESSIONS),
-  /** A request counts as proven only if this replica's table of clients has its key. */
-  PROVE_BY_THE_TABLE(BrokenClientRules.PROVE_BY_THE_TABLE),
-  /** A request takes effect whichever key has signed it. */
-  APPLY_FOR_STRANGERS(BrokenClientRules.APPLY_FOR_STRANGERS),
-  /** A replica checks the key of a question only on arrival, when it may be behind. */
-  READ_FOR_STRANGERS(BrokenClientRules.READ_FOR_STRANGERS),
-  /** A replica keeps waiting for the requests of a key that was removed. */
-  WAIT_FOR_THE_REMOVED(BrokenClientRules.WAIT_FOR_THE_REMOVED),
-  /** Every client can change the table of clients. */
-  CHANGE_FOR_ANY_CLIENT(BrokenClientRules.CHANGE_FOR_ANY_CLIENT),
-  /** An added client may get the number of a removed one. */
-  REUSE_NUMBERS(BrokenClientRules.REUSE_NUMBERS),
-  /** A new key makes the replicas forget the client's sessions. */
-  REKEY_ENDS_SESSIONS(BrokenClientRules.REKEY_ENDS_SESSIONS),
-  /** A successor begins with its founding clients, whatever the administrator has changed. */
-  FORGET_CLIENTS(BrokenClientRules.FORGET_CLIENTS),
-  /** Unconfirmed results are kept whatever their size. */
-  KEEP_ALL_RESULTS(BrokenClientRules.KEEP_ALL_RESULTS),
-  /** Requests take effect after the one that ends the log. */
-  APPLY_AFTER_THE_END(BrokenClientRules.APPLY_AFTER_THE_END),
-  /** Every client can end the log. */
-  END_FOR_ANY_CLIENT(BrokenClientRules.END_FOR_ANY_CLIENT),
-  /** Replicas answer reads from the state at the end of the log. */
-  READ_AFTER_THE_END(BrokenClientRules.READ_AFTER_THE_END),
   /** A log begins with any certified state of its predecessor. */
-  BEGIN_ANYWHERE(BrokenClientRules.BEGIN_ANYWHERE),
+  BEGIN_ANYWHERE(Rule.BEGINS_WHERE_NAMED),
   /** The sessions of clients end with the log, and begin anew in its successor. */
-  FORGET_SESSIONS(BrokenClientRules.FORGET_SESSIONS),
+  FORGET_SESSIONS(Rule.KEEPS_SESSIONS),
   /** A memory answers a read in any epoch, as if the read had no tag. */
   READ_IN_ANY_EPOCH(
       new ByzantineLogRules() {
@@ -400,85 +245,25 @@ public enum BrokenRule {
         }
       }),
   /** In a certificate, a signature over a history also counts for the prefixes of that history. */
-  CERTIFY_PREFIXES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean certifiesExactly() {
-          return false;
-        }
-      }),
+  CERTIFY_PREFIXES(Rule.CERTIFIES_EXACTLY),
   /** A restarted process writes its mark without having read it. */
-  MARK_WITHOUT_READING(
-      new ByzantineLogRules() {
-        @Override
-        public boolean recallsItsMark() {
-          return false;
-        }
-      }),
+  MARK_WITHOUT_READING(Rule.RECALLS_ITS_MARK),
   /** A read counts the answer of an incarnation that is not in the roster. */
-  READ_THE_EMPTIED(
-      new ByzantineLogRules() {
-        @Override
-        public boolean readsTheRoster() {
-          return false;
-        }
-      }),
+  READ_THE_EMPTIED(Rule.READS_THE_ROSTER),
   /** A write counts the answer of an incarnation that is not in the roster. */
-  WRITE_TO_THE_EMPTIED(
-      new ByzantineLogRules() {
-        @Override
-        public boolean writesToTheRoster() {
-          return false;
-        }
-      }),
+  WRITE_TO_THE_EMPTIED(Rule.WRITES_TO_THE_ROSTER),
   /** An epoch replaces one incarnation of a memory by another in one step. */
-  ADMIT_UNANNOUNCED(
-      new ByzantineLogRules() {
-        @Override
-        public boolean announcesMemories() {
-          return false;
-        }
-      }),
+  ADMIT_UNANNOUNCED(Rule.ANNOUNCES_MEMORIES),
   /** An announced incarnation is admitted before a quorum has the announcement. */
-  ADMIT_UNCOMMITTED(
-      new ByzantineLogRules() {
-        @Override
-        public boolean admitsAfterCommit() {
-          return false;
-        }
-      }),
+  ADMIT_UNCOMMITTED(Rule.ADMITS_AFTER_COMMIT),
   /** An active signs whichever roster the leader proposes. */
-  SIGN_ANY_ROSTER(
-      new ByzantineLogRules() {
-        @Override
-        public boolean checksTheRoster() {
-          return false;
-        }
-      }),
+  SIGN_ANY_ROSTER(Rule.CHECKS_THE_ROSTER),
   /** A memory counts although it has restarted from an older copy. */
-  COUNT_THE_RESTORED(
-      new ByzantineLogRules() {
-        @Override
-        public boolean checksRestartedMemories() {
-          return false;
-        }
-      }),
+  COUNT_THE_RESTORED(Rule.CHECKS_RESTARTED_MEMORIES),
   /** Without a certificate, memories count even if they are known to have restarted. */
-  BEGIN_ON_THE_EMPTIED(
-      new ByzantineLogRules() {
-        @Override
-        public boolean beginsOnFirstIncarnations() {
-          return false;
-        }
-      }),
+  BEGIN_ON_THE_EMPTIED(Rule.BEGINS_ON_FIRST_INCARNATIONS),
   /** A restarted process believes the epoch of a memory that is not in the roster. */
-  BELIEVE_AN_EMPTIED_EPOCH(
-      new ByzantineLogRules() {
-        @Override
-        public boolean distrustsEmptiedEpochs() {
-          return false;
-        }
-      }),
+  BELIEVE_AN_EMPTIED_EPOCH(Rule.DISTRUSTS_EMPTIED_EPOCHS),
   /** A read looks for certificates before it reads the ring. */
   LOOK_AT_THE_MARKS_FIRST(
       new ByzantineLogRules() {
@@ -496,71 +281,41 @@ public enum BrokenRule {
         }
       }),
   /** A mark is always written to the same register, although writes can tear. */
-  MARK_IN_ONE_REGISTER(
-      new ByzantineLogRules() {
-        @Override
-        public boolean alternatesRegisters() {
-          return false;
-        }
-      }),
+  MARK_IN_ONE_REGISTER(Rule.ALTERNATES_REGISTERS),
   /** A learner applies an entry that f replicas report, not f + 1. */
-  LEARN_FROM_ONE(BrokenClientRules.LEARN_FROM_ONE),
+  LEARN_FROM_ONE(
+      new ByzantineLogRules() {
+        @Override
+        public int reportsOfADecision(int faults) {
+          return faults;
+        }
+      }),
   /** A replica reports a history to learners as soon as it has its certificate. */
-  REPORT_CERTIFIED(BrokenClientRules.REPORT_CERTIFIED),
+  REPORT_CERTIFIED(Rule.REPORTS_ONLY_DECIDED),
   /** A learner does not check an entry against the reported hash. */
-  LEARN_ANY_ENTRY(BrokenClientRules.LEARN_ANY_ENTRY),
+  LEARN_ANY_ENTRY(Rule.CHECKS_LEARNED_ENTRIES),
   /** A learner does not check the signatures of a checkpoint. */
-  LEARN_ANY_STATE(BrokenClientRules.LEARN_ANY_STATE),
+  LEARN_ANY_STATE(Rule.PROVES_LEARNED_STATES),
   /** A learner answers a request as soon as f + 1 replicas have. */
-  ANSWER_BEFORE_LEARNING(BrokenClientRules.ANSWER_BEFORE_LEARNING),
+  ANSWER_BEFORE_LEARNING(Rule.ANSWERS_WHAT_IT_HAS_LEARNED),
   /** A learner always fetches entries from the same replica. */
-  KEEP_THE_SOURCE(BrokenClientRules.KEEP_THE_SOURCE),
+  KEEP_THE_SOURCE(Rule.LEAVES_SLOW_SOURCES),
   /** A replica serves learners whose key is not in the table of clients. */
-  FEED_STRANGERS(BrokenClientRules.FEED_STRANGERS),
+  FEED_STRANGERS(Rule.FEEDS_CLIENTS_ONLY),
   /** A replica accepts the ticket that a learner has signed for another replica. */
-  FEED_ANY_TICKET(BrokenClientRules.FEED_ANY_TICKET),
+  FEED_ANY_TICKET(Rule.CHECKS_TICKETS),
   /** A replica answers all polls of learners at once. */
-  FEED_WITHOUT_LIMIT(BrokenClientRules.FEED_WITHOUT_LIMIT),
+  FEED_WITHOUT_LIMIT(Rule.LIMITS_LEARNERS),
   /** A replica enters an epoch as soon as one memory has reached it. */
-  ENTER_WITH_ONE_MEMORY(
-      new ByzantineLogRules() {
-        @Override
-        public boolean entersWithAQuorum() {
-          return false;
-        }
-      }),
+  ENTER_WITH_ONE_MEMORY(Rule.ENTERS_WITH_A_QUORUM),
   /** A majority of the memories suffices, although some may lie. */
-  COUNT_MAJORITIES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean countsQuorums() {
-          return false;
-        }
-      }),
+  COUNT_MAJORITIES(Rule.COUNTS_QUORUMS),
   /** A replica believes the epoch of one memory, although that may lie. */
-  BELIEVE_ONE_MEMORY(
-      new ByzantineLogRules() {
-        @Override
-        public boolean doubtsSingleMemories() {
-          return false;
-        }
-      }),
+  BELIEVE_ONE_MEMORY(Rule.DOUBTS_SINGLE_MEMORIES),
   /** A restarted replica signs above the epoch that b + 1 memories report. */
-  IGNORE_THE_HIGHEST_EPOCH(
-      new ByzantineLogRules() {
-        @Override
-        public boolean usesTheHighestEpoch() {
-          return false;
-        }
-      }),
+  IGNORE_THE_HIGHEST_EPOCH(Rule.USES_THE_HIGHEST_EPOCH),
   /** A replica does not check the mark that it reads back. */
-  BELIEVE_OWN_MARK(
-      new ByzantineLogRules() {
-        @Override
-        public boolean verifiesItsMark() {
-          return false;
-        }
-      }),
+  BELIEVE_OWN_MARK(Rule.VERIFIES_ITS_MARK),
   /** A read waits for entries that the leader has not signed. */
   BELIEVE_RING_ENTRIES(
       new ByzantineLogRules() {
@@ -570,69 +325,21 @@ public enum BrokenRule {
         }
       }),
   /** Memories that may lie get a wish before f + 1 replicas have signed it. */
-  WISH_UNPROVEN(
-      new ByzantineLogRules() {
-        @Override
-        public boolean provesWishes() {
-          return false;
-        }
-      }),
+  WISH_UNPROVEN(Rule.PROVES_WISHES),
   /** A restarted replica has lost the proof of its wish. */
-  FORGET_WISHES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean keepsWishes() {
-          return false;
-        }
-      }),
+  FORGET_WISHES(Rule.KEEPS_WISHES),
   /** The signatures of wishes are not checked. */
-  TAKE_ANY_WISH(
-      new ByzantineLogRules() {
-        @Override
-        public boolean verifiesWishes() {
-          return false;
-        }
-      }),
+  TAKE_ANY_WISH(Rule.VERIFIES_WISHES),
   /** Replicas spend any number of epochs on the seat of a memory. */
-  FOLLOW_EVERY_INCARNATION(
-      new ByzantineLogRules() {
-        @Override
-        public boolean limitsRosterChanges() {
-          return false;
-        }
-      }),
+  FOLLOW_EVERY_INCARNATION(Rule.LIMITS_ROSTER_CHANGES),
   /** A replica that is served well does not repeat the proof of its wish. */
-  SHOW_WISHES_ONCE(
-      new ByzantineLogRules() {
-        @Override
-        public boolean repeatsWishes() {
-          return false;
-        }
-      }),
+  SHOW_WISHES_ONCE(Rule.REPEATS_WISHES),
   /** An idle replica does not notice that the memories have left its epoch. */
-  IGNORE_REPEATED_WISHES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean checksRepeatedWishes() {
-          return false;
-        }
-      }),
+  IGNORE_REPEATED_WISHES(Rule.CHECKS_REPEATED_WISHES),
   /** Writes are held back however often the fastest quorum changes. */
-  WAIT_FOR_THE_STALLING(
-      new ByzantineLogRules() {
-        @Override
-        public boolean avoidsStallingMemories() {
-          return false;
-        }
-      }),
+  WAIT_FOR_THE_STALLING(Rule.AVOIDS_STALLING_MEMORIES),
   /** A replica whose wish waits for its disk fetches no state until it has read the marks. */
-  READ_BEFORE_FETCHING(
-      new ByzantineLogRules() {
-        @Override
-        public boolean fetchesForItsWish() {
-          return false;
-        }
-      }),
+  READ_BEFORE_FETCHING(Rule.FETCHES_FOR_ITS_WISH),
   /** A replica stops when f others contradict it. */
   STOP_FOR_FEWER(
       new ByzantineLogRules() {
@@ -642,40 +349,20 @@ public enum BrokenRule {
         }
       }),
   /** A replica that differs stops before the others know its side. */
-  STOP_IN_SILENCE(
-      new ByzantineLogRules() {
-        @Override
-        public boolean leavesEvidence() {
-          return false;
-        }
-      }),
+  STOP_IN_SILENCE(Rule.LEAVES_EVIDENCE),
   /** A replay ignores the stored outcomes. */
-  REPLAY_UNCHECKED(
-      new ByzantineLogRules() {
-        @Override
-        public boolean checksReplays() {
-          return false;
-        }
-      }),
+  REPLAY_UNCHECKED(Rule.CHECKS_REPLAYS),
   /** A clean stop stores no state of a checkpoint that is not stable. */
-  DROP_UNSTABLE_STATES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean storesUnstableStates() {
-          return false;
-        }
-      }),
+  DROP_UNSTABLE_STATES(Rule.STORES_UNSTABLE_STATES),
   /** The leader decides an entry after one that is missing in its rings, if that one is decided. */
-  DECIDE_PAST_A_GAP(
-      new ByzantineLogRules() {
-        @Override
-        public boolean decidesWithoutGaps() {
-          return false;
-        }
-      });
+  DECIDE_PAST_A_GAP(Rule.DECIDES_WITHOUT_GAPS);
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state
   private final ByzantineLogRules rules;
+
+  BrokenRule(Rule broken) {
+    this(ByzantineLogRules.without(broken));
+  }
 
   BrokenRule(ByzantineLogRules rules) {
     this.rules = rules;

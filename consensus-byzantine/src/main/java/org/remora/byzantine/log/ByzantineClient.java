@@ -20,6 +20,7 @@ import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.format.UsedNumbers;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.SessionEndedException;
 import org.remora.memory.Clock;
@@ -393,7 +394,7 @@ public final class ByzantineClient {
             })
         .thenApply(
             state -> {
-              if (rules.beginsWhereNamed() && !state.names(next)) {
+              if (rules.holds(Rule.BEGINS_WHERE_NAMED) && !state.names(next)) {
                 throw new IllegalStateException(
                     "the current log was already handed over to a different successor log");
               }
@@ -569,7 +570,8 @@ public final class ByzantineClient {
     List<Pending> lost = new ArrayList<>();
     for (Pending call : take(ordered.values())) {
       call.stop();
-      if (call.operation.kind() == Operation.Kind.QUESTION || !rules.failsEndedCommands()) {
+      if (call.operation.kind() == Operation.Kind.QUESTION
+          || !rules.holds(Rule.FAILS_ENDED_COMMANDS)) {
         order(call.operation, call.result);
       } else {
         lost.add(call);

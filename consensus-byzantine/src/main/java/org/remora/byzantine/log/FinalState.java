@@ -10,6 +10,7 @@ import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Clock;
 import org.remora.memory.Signer;
@@ -132,7 +133,7 @@ public final class FinalState implements FinalParts {
       return null;
     }
     Successor successor = RequestExecutor.successor(snapshot.parts().next());
-    return successor == null && rules.beginsWhereNamed()
+    return successor == null && rules.holds(Rule.BEGINS_WHERE_NAMED)
         ? null
         : new FinalState(log, name, proof, List.copyOf(chunks), snapshot, successor);
   }

@@ -9,6 +9,7 @@ import org.remora.byzantine.log.catchup.ChunkFetcher;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
@@ -57,7 +58,7 @@ final class FinalStateFetcher extends ChunkFetcher {
       ByzantineLogRules rules,
       Clock clock,
       Questions questions) {
-    super(log.config(), clock, 0, rules.checksChunks());
+    super(log.config(), clock, 0, rules.holds(Rule.CHECKS_CHUNKS));
     this.log = log;
     this.name = name;
     this.proofs = proofs;

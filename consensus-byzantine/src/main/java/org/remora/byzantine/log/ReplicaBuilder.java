@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.common.GroupChecks;
 import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.ProcessContext;
@@ -104,7 +105,7 @@ public final class ReplicaBuilder {
               : "this log has a predecessor, and must start from the predecessor's final state");
     }
     if (beginning != null
-        && rules.beginsWhereNamed()
+        && rules.holds(Rule.BEGINS_WHERE_NAMED)
         && !beginning.names(log.name(process.signer().group()))) {
       throw new IllegalArgumentException(
           "cannot start this log from the given state: the old log that produced the state named"

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.FeatureSwitch;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.log.internal.ReleaseExchange;
@@ -66,8 +67,8 @@ class FeaturesTest {
       }
 
       @Override
-      public boolean checksFeatureSignatures() {
-        return checksSignatures || release.equals(SILENT);
+      public boolean holds(Rule rule) {
+        return rule != Rule.CHECKS_FEATURE_SIGNATURES || checksSignatures || release.equals(SILENT);
       }
     };
   }

@@ -8,6 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
@@ -68,14 +69,7 @@ class LeadRequestTest {
   void anotherClientCannotChoose() {
     ClientScene scene = scene(ByzantineLogRules.KEPT);
     assertThat(leaderAfter(scene, wish(scene, 2, 2))).isEqualTo(1);
-    ClientScene mutated =
-        scene(
-            new ByzantineLogRules() {
-              @Override
-              public boolean letsOnlyTheAdministratorChoose() {
-                return false;
-              }
-            });
+    ClientScene mutated = scene(ByzantineLogRules.without(Rule.LETS_ONLY_THE_ADMINISTRATOR_CHOOSE));
     assertThat(leaderAfter(mutated, wish(mutated, 2, 2))).isEqualTo(2);
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Value;
 
 /**
@@ -21,22 +22,12 @@ class LongHistoriesTest {
   /** The index with which the last epoch begins at replica 2. */
   private static long beginning(boolean cutsTheTail) {
     ByzantineLogRules rules =
-        new ByzantineLogRules() {
-          @Override
-          public boolean cutsTheTail() {
-            return cutsTheTail;
-          }
-        };
+        cutsTheTail ? ByzantineLogRules.KEPT : ByzantineLogRules.without(Rule.CUTS_THE_TAIL);
     ByzantineLogRules lawless =
         new ByzantineLogRules() {
           @Override
-          public boolean cutsTheTail() {
-            return cutsTheTail;
-          }
-
-          @Override
-          public boolean staysNear() {
-            return false;
+          public boolean holds(Rule rule) {
+            return rules.holds(rule) && rule != Rule.STAYS_NEAR;
           }
         };
     Scene scene =

@@ -15,6 +15,7 @@ import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Clock;
 import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
@@ -288,7 +289,7 @@ class LostDecisionsTest {
     await(scene, 3, "second");
     scene.pass(20);
     assertThat(String.valueOf(scene.model.rejected))
-        .startsWith(rules.certifiesExactly() ? "null" : "a certificate is made");
+        .startsWith(rules.holds(Rule.CERTIFIES_EXACTLY) ? "null" : "a certificate is made");
     return new Applied(scene, 1, 3);
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Value;
 
 /**
@@ -47,7 +48,7 @@ class MajoritiesTest {
     var first = scene.append(1, "first");
     scene.run(() -> scene.replica(1).core.mark.shown().index() == 1, 10_000);
     scene.pass(5);
-    assertThat(first.isDone()).isEqualTo(!rules.countsMarksApart());
+    assertThat(first.isDone()).isEqualTo(!rules.holds(Rule.COUNTS_MARKS_APART));
     scene.endEpoch();
     var second = scene.append(3, "second");
     scene.run(() -> first.isDone() && second.isDone(), 20_000);

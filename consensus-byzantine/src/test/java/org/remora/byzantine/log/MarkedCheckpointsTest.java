@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Value;
 
 /**
@@ -55,7 +56,7 @@ class MarkedCheckpointsTest {
     assertThat(scene.replica(1).core.checkpoints.index()).isPositive();
     CompletableFuture<Value> last = scene.append(1, "beyond");
     scene.pass(5);
-    assertThat(last.isDone()).isEqualTo(!rules.marksCheckpoints());
+    assertThat(last.isDone()).isEqualTo(!rules.holds(Rule.MARKS_CHECKPOINTS));
     scene.endEpoch();
     scene.pass(15);
     slow[0] = false;

@@ -7,6 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.log.format.Note;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.ValueWriter;
 
 /** An active that stops in good order costs no timeout, and no other replica can end an epoch. */
@@ -36,13 +37,7 @@ class ResignationTest {
 
   @Test
   void aPassiveCannotEndTheEpoch() {
-    ByzantineLogRules mutation =
-        new ByzantineLogRules() {
-          @Override
-          public boolean letsOnlyActivesResign() {
-            return false;
-          }
-        };
+    ByzantineLogRules mutation = ByzantineLogRules.without(Rule.LETS_ONLY_ACTIVES_RESIGN);
     assertThat(epochAfterNote(ByzantineLogRules.KEPT, 3, 1)).isEqualTo(1);
     assertThat(epochAfterNote(mutation, 3, 1)).isGreaterThan(1);
   }

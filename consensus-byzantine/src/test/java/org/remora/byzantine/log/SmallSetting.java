@@ -1,6 +1,7 @@
 package org.remora.byzantine.log;
 
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 
 /**
  * The faults of a {@link SmallWorld}, and its rules against a lying memory.
@@ -23,7 +24,7 @@ record SmallSetting(int liar, int memories, int lying, int restarted, boolean re
 
   /** How many correct memories complete a quorum. */
   int needed(ByzantineLogRules rules) {
-    return (memories + (rules.countsQuorums() ? lying : 0)) / 2 + 1 - lying;
+    return (memories + (rules.holds(Rule.COUNTS_QUORUMS) ? lying : 0)) / 2 + 1 - lying;
   }
 
   /**
@@ -34,7 +35,7 @@ record SmallSetting(int liar, int memories, int lying, int restarted, boolean re
    * @param ascending the epochs of the correct memories
    */
   int bound(int[] ascending, ByzantineLogRules rules) {
-    int place = needed(rules) - 1 - (rules.usesTheHighestEpoch() ? 0 : lying);
+    int place = needed(rules) - 1 - (rules.holds(Rule.USES_THE_HIGHEST_EPOCH) ? 0 : lying);
     return place < 0 ? 0 : ascending[place];
   }
 }

@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import java.util.function.IntUnaryOperator;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.ProcessSet;
 
 /**
@@ -226,7 +227,7 @@ final class SmallWorld {
         recall(state, p);
         arrive(state, p);
         sign(state, p);
-        if (!rules.awaitsMarks()) {
+        if (!rules.holds(Rule.AWAITS_MARKS)) {
           for (int history : certificates(state, state[at(p) + EPOCH])) {
             int[] next = state.clone();
             decide(next, history);
@@ -287,7 +288,7 @@ final class SmallWorld {
     Set<Integer> valid = certificates(state, epoch);
     for (int history : valid) {
       for (int shown : tails(state, epoch, history)) {
-        boolean believed = valid.contains(shown) || !rules.verifiesItsMark();
+        boolean believed = valid.contains(shown) || !rules.holds(Rule.VERIFIES_ITS_MARK);
         if (believed && length(shown) <= covered(state, p)) {
           int[] next = state.clone();
           decide(next, shown);
@@ -524,8 +525,8 @@ final class SmallWorld {
     } else if (p == leader) {
       int covered = covered(state, p);
       boolean may =
-          (covered >= 0 || !rules.marksFirst())
-              && (covered >= length(last) || !rules.keepsUncovered());
+          (covered >= 0 || !rules.holds(Rule.MARKS_FIRST))
+              && (covered >= length(last) || !rules.holds(Rule.KEEPS_UNCOVERED));
       if (may && length(last) - length(state[own]) < entries) {
         extend(state, p, extended(last, epoch, isNewRun(state, p) ? 1 : 0));
       }
@@ -583,8 +584,8 @@ final class SmallWorld {
     int longest = highest.certified;
     for (Report each : List.of(one, other)) {
       boolean counts =
-          !rules.prefersHigherEpochs()
-              || (rules.adoptsTheTail()
+          !rules.holds(Rule.PREFERS_HIGHER_EPOCHS)
+              || (rules.holds(Rule.ADOPTS_THE_TAIL)
                   && each.epoch == highest.epoch
                   && continues(each.longest, highest.certified));
       if (counts && length(each.longest) > length(longest)) {
@@ -621,7 +622,7 @@ final class SmallWorld {
   private void writeRing(int[] state, int p, int memory) {
     int epoch = state[at(p) + EPOCH];
     int first = state[of(p, epoch)];
-    boolean marked = state[mark(p, memory)] == epoch || !rules.marksFirst();
+    boolean marked = state[mark(p, memory)] == epoch || !rules.holds(Rule.MARKS_FIRST);
     if (sets.leader(epoch) != p || first == NONE || !marked) {
       return;
     }
@@ -635,7 +636,7 @@ final class SmallWorld {
         for (int each = 0; each < memories; each++) {
           int mark = mark(p, each);
           boolean covered =
-              !rules.countsMarksApart()
+              !rules.holds(Rule.COUNTS_MARKS_APART)
                   && next[mark] == epoch
                   && length(next[mark + 1]) >= length(entry);
           boolean held = next[ring(p, each)] == epoch && next[ring(p, each) + 1] == entry;

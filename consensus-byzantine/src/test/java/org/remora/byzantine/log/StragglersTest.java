@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Value;
 
 /**
@@ -43,7 +44,7 @@ class StragglersTest {
       scene.append(1, "command" + i);
       scene.pass(20);
     }
-    assertThat(scene.decided(1, 5).isBottom()).isEqualTo(rules.writesOneByOne());
+    assertThat(scene.decided(1, 5).isBottom()).isEqualTo(rules.holds(Rule.WRITES_ONE_BY_ONE));
     scene.processes.get(0).releaseWrites(1);
     scene.pass(5);
     scene.endEpoch();

@@ -19,6 +19,7 @@ import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.Decider;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
@@ -179,7 +180,7 @@ public final class Checkpoints extends ReplicaPart {
    * The highest index that may be signed if the checkpoint after entry {@code stable} is stable.
    */
   public long limit(long stable) {
-    return rules.staysNear() ? stable + config.entriesMax() : Long.MAX_VALUE;
+    return rules.holds(Rule.STAYS_NEAR) ? stable + config.entriesMax() : Long.MAX_VALUE;
   }
 
   /**
@@ -329,10 +330,10 @@ public final class Checkpoints extends ReplicaPart {
     if (checkpoint.index() == unsized) {
       sized(snapshot);
     }
-    if (!rules.forgetsOnlyStable()) {
+    if (!rules.holds(Rule.FORGETS_ONLY_STABLE)) {
       history.forget(checkpoint.index());
     }
-    if (!rules.replacesByStableOnly()) {
+    if (!rules.holds(Rule.REPLACES_BY_STABLE_ONLY)) {
       disk.offer(snapshot, Value.EMPTY);
     }
     if (checkpoint.index() > index()) {
@@ -364,7 +365,7 @@ public final class Checkpoints extends ReplicaPart {
     // process must then be able to make the state again, whenever it crashes.
     while (!unsigned.isEmpty()
         && !disk.isRecovering()
-        && (disk.has(unsigned.element().record) || !rules.checkpointsOnlyKept())) {
+        && (disk.has(unsigned.element().record) || !rules.holds(Rule.CHECKPOINTS_ONLY_KEPT))) {
       Checkpoint checkpoint = unsigned.remove().checkpoint;
       Signed own = new Signed(checkpoint, proofs.sign(checkpoint));
       send(own);
@@ -411,7 +412,7 @@ public final class Checkpoints extends ReplicaPart {
     if (own != null && (own.index() >= index() || disk.owed() > 0)) {
       // A replica that is behind stores no stable state. A correct signer of the newest one has it.
       Node base = history.decided().upTo(Math.min(index(), own.index()));
-      long last = rules.storesUnstableStates() ? own.index() : base.index;
+      long last = rules.holds(Rule.STORES_UNSTABLE_STATES) ? own.index() : base.index;
       disk.offer(base, state, proof, snapshots.between(base.index, last), own);
     } else if (stable == null || state != null) {
       disk.offer(state, proof);

@@ -19,6 +19,7 @@ import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Note;
 import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
@@ -199,7 +200,9 @@ public final class Divergence extends ReplicaPart {
       if (disk.isRecovering()) {
         outcomes.put(self, node.index, found, history.root().index);
       }
-    } else if (!node.outcomes.equals(found) && replay.isEmpty() && rules.checksReplays()) {
+    } else if (!node.outcomes.equals(found)
+        && replay.isEmpty()
+        && rules.holds(Rule.CHECKS_REPLAYS)) {
       replay =
           DivergenceText.replay(
               node.index, executor.checks.describe(node.entry, node.outcomes, found));
@@ -361,7 +364,7 @@ public final class Divergence extends ReplicaPart {
       if (!found.fields.isBottom()) {
         // The others need about as long for their fields.
         long nanos = config.patienceNanos() / 2 + clock.now() - found.since;
-        show(found, nanos, rules.leavesEvidence() ? ROUNDS : 0);
+        show(found, nanos, rules.holds(Rule.LEAVES_EVIDENCE) ? ROUNDS : 0);
       }
     }
     if (found != null

@@ -11,6 +11,7 @@ import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.Decider;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
@@ -52,7 +53,11 @@ public final class StateTransfer extends ChunkFetcher {
       Supplier<@Nullable Checkpoint> stable,
       Supplier<Archive.Staging> room,
       Consumer<Snapshot> installer) {
-    super(context.config(), context.clock(), context.self(), context.rules().checksChunks());
+    super(
+        context.config(),
+        context.clock(),
+        context.self(),
+        context.rules().holds(Rule.CHECKS_CHUNKS));
     status = context.status();
     peers = context.peers();
     this.history = history;

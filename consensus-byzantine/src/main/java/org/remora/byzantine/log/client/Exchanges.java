@@ -15,6 +15,7 @@ import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.rules.Detour;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
@@ -293,7 +294,9 @@ public final class Exchanges {
         call.exchange = this;
         call.request = request;
       }
-      if ((detour().take() && rules.avoidsSlowActives()) || first == all || since < allUntil) {
+      if ((detour().take() && rules.holds(Rule.AVOIDS_SLOW_ACTIVES))
+          || first == all
+          || since < allUntil) {
         ask(all);
       } else {
         asked = first;
@@ -395,7 +398,7 @@ public final class Exchanges {
           && asked == all
           && disputedUntil == Long.MIN_VALUE
           && Integer.bitCount(heard) >= config.correct()
-          && rules.ordersDisputedReads()) {
+          && rules.holds(Rule.ORDERS_DISPUTED_READS)) {
         disputed();
       }
     }

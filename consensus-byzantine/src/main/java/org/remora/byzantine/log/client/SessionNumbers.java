@@ -15,6 +15,7 @@ import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.UsedNumbers;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -89,7 +90,7 @@ public final class SessionNumbers {
   /** Finds the numbers of a new session of this client, and gives them to {@code opened}. */
   public void open(int client, Seed seed, Consumer<UsedNumbers> opened) {
     seed.uses++;
-    long step = 1 + (rules.stepsAtRandom() ? seed.below(STEP_MAX) : 0);
+    long step = 1 + (rules.holds(Rule.STEPS_AT_RANDOM) ? seed.below(STEP_MAX) : 0);
     ask(
         client,
         used -> used.base() == 0 && used.session() < seed.byTime(),

@@ -4,6 +4,7 @@ import java.util.function.Consumer;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
@@ -62,7 +63,7 @@ public record Context(
 
   /** The size of a quorum of the memories. */
   public int quorum() {
-    return rules.countsQuorums()
+    return rules.holds(Rule.COUNTS_QUORUMS)
         ? config.quorum(process.memories())
         : Quorum.majority(process.memories() - config.removedMemories().size());
   }

@@ -15,6 +15,7 @@ import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.format.Roster.Seat;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Machine;
 import org.remora.memory.Memory;
@@ -104,7 +105,7 @@ public final class Memories {
           rules.ignored(config.removedMemories()).contains(memory)
               ? new RemovedMemory(memory)
               : process.memory(memory);
-      if (first.connection() != 0 && rules.checksRestartedMemories()) {
+      if (first.connection() != 0 && rules.holds(Rule.CHECKS_RESTARTED_MEMORIES)) {
         first = new WatchedMemory(config, process, first);
       }
       clients.add(new MemoryClient(process, first, status, this));
@@ -179,15 +180,15 @@ public final class Memories {
   }
 
   private boolean isFirst(MemoryClient client) {
-    return !client.hasRestarted() || !rules.beginsOnFirstIncarnations();
+    return !client.hasRestarted() || !rules.holds(Rule.BEGINS_ON_FIRST_INCARNATIONS);
   }
 
   boolean countsRead(int memory) {
-    return counts(memory) || !rules.readsTheRoster();
+    return counts(memory) || !rules.holds(Rule.READS_THE_ROSTER);
   }
 
   boolean countsWrite(int memory) {
-    return counts(memory) || !rules.writesToTheRoster();
+    return counts(memory) || !rules.holds(Rule.WRITES_TO_THE_ROSTER);
   }
 
   /** Takes the roster from registers that were read, if they are marks with a later one. */
@@ -245,9 +246,9 @@ public final class Memories {
     if (client.answeredIn() >= Math.min(recent, status.epoch())
         && answering != seat.incarnation()) {
       boolean first = seat.equals(Roster.FIRST.seat(memory)) && isFirst(client);
-      return new Seat(answering, !first && rules.announcesMemories());
+      return new Seat(answering, !first && rules.holds(Rule.ANNOUNCES_MEMORIES));
     }
-    return committed >= base.since() || !rules.admitsAfterCommit()
+    return committed >= base.since() || !rules.holds(Rule.ADMITS_AFTER_COMMIT)
         ? new Seat(seat.incarnation(), false)
         : seat;
   }
@@ -259,7 +260,7 @@ public final class Memories {
             memory ->
                 !wanted(base, memory).equals(base.seat(memory))
                     && !budgets.get(memory - 1).isPaused());
-    if (!config.trustsMemories() && rules.limitsRosterChanges()) {
+    if (!config.trustsMemories() && rules.holds(Rule.LIMITS_ROSTER_CHANGES)) {
       unsettled.forEach(pursued::set); // A liar could settle its seat again once the vote is cast.
     }
     return unsettled;
@@ -332,7 +333,7 @@ public final class Memories {
               Seat seat = wanted(base, memory);
               return seat.equals(proposed.seat(memory)) ? seat : base.seat(memory);
             });
-    return checked.equals(proposed) || !rules.checksTheRoster();
+    return checked.equals(proposed) || !rules.holds(Rule.CHECKS_THE_ROSTER);
   }
 
   /**

@@ -17,6 +17,7 @@ import org.remora.byzantine.log.format.RequestSignature;
 import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Signer;
@@ -167,7 +168,7 @@ public final class Proofs {
     if (isSigned(process, head, signature)) {
       return true;
     }
-    return !rules.certifiesExactly()
+    return !rules.holds(Rule.CERTIFIES_EXACTLY)
         && history.extensions(head.hash()).stream()
             .map(node -> new LogHead(head.epoch(), node.index, node.hash))
             .anyMatch(longer -> isSigned(process, longer, signature));
@@ -218,7 +219,7 @@ public final class Proofs {
       return false;
     }
     long limit = (stable == null ? 0 : stable.index()) + config.entriesMax();
-    if (rules.cutsTheTail() && last.index() > Math.max(certified.index(), limit)) {
+    if (rules.holds(Rule.CUTS_THE_TAIL) && last.index() > Math.max(certified.index(), limit)) {
       return false;
     }
     boolean proven =
@@ -244,14 +245,14 @@ public final class Proofs {
   /**
    * Whether a request fits in an entry, and is signed by the key that it names. Whether that key
    * belongs to the client is decided when the request is applied; see {@link
-   * ByzantineLogRules#provesWithoutTheTable}.
+   * Rule#PROVES_WITHOUT_THE_TABLE}.
    */
   public boolean isProven(Request request) {
     int client = request.client();
     RequestSignature signed = RequestSignature.decode(request.signature());
     if (signed == null
         || !fits(request)
-        || !(rules.provesWithoutTheTable() || table.test(request))) {
+        || !(rules.holds(Rule.PROVES_WITHOUT_THE_TABLE) || table.test(request))) {
       return false;
     }
     boolean carriesKey = signed.key().length() > 0;

@@ -39,6 +39,7 @@ import org.remora.byzantine.log.request.LearnerFeed;
 import org.remora.byzantine.log.request.Reads;
 import org.remora.byzantine.log.request.RequestPool;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.Decider;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
@@ -344,7 +345,7 @@ public final class Core {
 
     @Override
     public boolean isHelped() {
-      return epoch.relay.isHelped() && context.rules().asksAgainAtOnce();
+      return epoch.relay.isHelped() && context.rules().holds(Rule.ASKS_AGAIN_AT_ONCE);
     }
 
     @Override
@@ -403,9 +404,8 @@ public final class Core {
   /** A state was hashed, or a pause has ended. Continues with what has waited for that. */
   void resume() {
     timeout.pauses.set(executor.machine.isPaused());
-    Node node = deferred;
-    if (node != null) {
-      decide(node);
+    if (deferred != null) {
+      decide(deferred);
     }
     checkpoints.forget();
     checkpoints.store();

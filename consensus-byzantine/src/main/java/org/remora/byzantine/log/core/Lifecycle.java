@@ -13,6 +13,7 @@ import org.remora.byzantine.log.disk.Rejoining;
 import org.remora.byzantine.log.disk.Replay;
 import org.remora.byzantine.log.format.Note;
 import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
@@ -282,7 +283,7 @@ public final class Lifecycle extends ReplicaPart {
     if (status.isStopped()) {
       return;
     }
-    if (highest == 0 && hasRecovered && rules.forgoesEarlierEpochs()) {
+    if (highest == 0 && hasRecovered && rules.holds(Rule.FORGOES_EARLIER_EPOCHS)) {
       // Epoch 1 would begin again with the empty history, and could decide other entries.
       status.stop(
           new IllegalStateException(

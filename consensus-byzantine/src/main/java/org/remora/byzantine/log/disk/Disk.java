@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Archive;
@@ -351,7 +352,7 @@ public final class Disk extends ReplicaPart {
     stateBytes = snapshot.bytes();
     storedIndex = recovering ? stateIndex : storedIndex;
     // Later records continue a state that the disk lacks. Alone they could not be read again.
-    if (exists() && !recovering && rules.keepsInstalled()) {
+    if (exists() && !recovering && rules.holds(Rule.KEEPS_INSTALLED)) {
       openGap(true);
     }
   }
@@ -516,7 +517,7 @@ public final class Disk extends ReplicaPart {
     }
     for (Node node : history.held()) {
       // An undecided entry may be certified, and this replica may be its only correct signer.
-      boolean needed = node.index <= decided.index || rules.keepsSignedTail();
+      boolean needed = node.index <= decided.index || rules.holds(Rule.KEEPS_SIGNED_TAIL);
       if (node.index > applied && node.record > 0 && needed) {
         records.add(Records.entry(node));
       }

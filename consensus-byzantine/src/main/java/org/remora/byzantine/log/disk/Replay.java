@@ -4,6 +4,7 @@ import java.util.Iterator;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Archive;
@@ -118,7 +119,7 @@ public final class Replay implements Archive.Recovery {
     Checkpoint checkpoint = Records.checkpoint(reader);
     if (kind == Records.STATE) {
       proof = reader.takeValue();
-      if (context.rules().replacesByStableOnly()
+      if (context.rules().holds(Rule.REPLACES_BY_STABLE_ONLY)
           && !checkpoint.equals(context.proofs().stable(proof))) {
         throw new MalformedValueException("the signatures of its snapshot are invalid");
       }
@@ -185,7 +186,7 @@ public final class Replay implements Archive.Recovery {
         if (parent != null) {
           Node node = history.extend(parent, entry);
           node.record = number;
-          if (!context.rules().appliesOnlyDecided()) {
+          if (!context.rules().holds(Rule.APPLIES_ONLY_DECIDED)) {
             listener.decide(node);
           }
         }

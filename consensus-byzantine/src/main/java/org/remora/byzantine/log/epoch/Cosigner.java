@@ -12,6 +12,7 @@ import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -131,7 +132,7 @@ final class Cosigner extends ReplicaPart {
   /** More is on the disk. Signs what has waited for that. */
   void kept() {
     Node beginning = unsignedBeginning;
-    if (beginning != null && (disk.has(beginning) || !rules.beginsOnlyKept())) {
+    if (beginning != null && (disk.has(beginning) || !rules.holds(Rule.BEGINS_ONLY_KEPT))) {
       unsignedBeginning = null;
       sign(beginning);
       proposals.retry();
@@ -200,7 +201,7 @@ final class Cosigner extends ReplicaPart {
       // This process may be the only correct signer, so its disk must have the history. A missing
       // signature proves no lie: the leader may wait for its disk, or a later proposal may have
       // overtaken this one. The signature over a later history covers this one.
-      if ((disk.has(each) || !rules.signsOnlyKept())
+      if ((disk.has(each) || !rules.holds(Rule.SIGNS_ONLY_KEPT))
           && signatures.signature(epoch.leader, head(each)) != null) {
         ready.add(each);
       }

@@ -17,6 +17,7 @@ import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.memory.CertificateReader;
 import org.remora.byzantine.log.memory.CertificateWriter;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Value;
@@ -193,7 +194,7 @@ final class EpochChange extends ReplicaPart {
       // checkpoint that allowed its entries, and the marks were read before. Without the limit,
       // each Byzantine leader could make the history longer that the next one begins with.
       long most =
-          rules.cutsTheTail()
+          rules.holds(Rule.CUTS_THE_TAIL)
               ? Math.min(certified.index() + config.ring(), checkpoints.limit())
               : certified.index() + config.ring();
       while (last.index() < most) {

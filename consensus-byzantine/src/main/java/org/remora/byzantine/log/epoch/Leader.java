@@ -24,6 +24,7 @@ import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.memory.CertificateWriter;
 import org.remora.byzantine.log.memory.RingWriter;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.Decider;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
@@ -177,11 +178,14 @@ final class Leader extends ReplicaPart {
     // With this signature the other actives can make a certificate. They may all be Byzantine, so
     // this disk may be the only place where the next epoch finds the history.
     Message first = start;
-    if (first != null && beginning != null && (disk.has(beginning) || !rules.beginsOnlyKept())) {
+    if (first != null
+        && beginning != null
+        && (disk.has(beginning) || !rules.holds(Rule.BEGINS_ONLY_KEPT))) {
       start = null;
       begin(first);
     }
-    while (!unsent.isEmpty() && (disk.has(unsent.element().node) || !rules.leadsOnlyKept())) {
+    while (!unsent.isEmpty()
+        && (disk.has(unsent.element().node) || !rules.holds(Rule.LEADS_ONLY_KEPT))) {
       Signed next = unsent.remove();
       peers.broadcast(
           Message.about(Kind.SIGNED, next.head, Value.EMPTY, next.signature), epoch.actives);
@@ -196,7 +200,7 @@ final class Leader extends ReplicaPart {
     ring.begin(epoch.number, this::acknowledged);
     watch.sent(first.index());
     signatures.add(self, first.head(), first.signature());
-    if (!rules.marksFirst()) {
+    if (!rules.holds(Rule.MARKS_FIRST)) {
       last = beginning;
       append();
     }
@@ -218,7 +222,7 @@ final class Leader extends ReplicaPart {
   boolean hasFullRing() {
     return last != null
         && last.index - mark.shown().index() >= config.ring()
-        && rules.judgesAFullRing();
+        && rules.holds(Rule.JUDGES_A_FULL_RING);
   }
 
   /** A memory has a new mark of this process in this epoch. */
@@ -296,7 +300,8 @@ final class Leader extends ReplicaPart {
   }
 
   private boolean mayAppend(Node node) {
-    boolean free = node.index + 1 - config.ring() <= mark.covered() || !rules.keepsUncovered();
+    boolean free =
+        node.index + 1 - config.ring() <= mark.covered() || !rules.holds(Rule.KEEPS_UNCOVERED);
     return free
         && node.index < limit()
         && node.index - history.decided().index < WINDOW
@@ -309,14 +314,17 @@ final class Leader extends ReplicaPart {
    * must not decide others there alone.
    */
   private long limit() {
-    return rules.marksCheckpoints() ? checkpoints.limit(mark.provenStable()) : checkpoints.limit();
+    return rules.holds(Rule.MARKS_CHECKPOINTS)
+        ? checkpoints.limit(mark.provenStable())
+        : checkpoints.limit();
   }
 
   /** Decides, in order, the entries that a quorum of the memories has. */
   private void acknowledged() {
     // A decided entry may be missing in the rings, if a later epoch has decided it. A reader stops
     // at that gap, and misses all entries after it. So only this epoch's marks can stand for one.
-    long skipped = rules.decidesWithoutGaps() ? mark.covered() : history.decided().index;
+    long skipped =
+        rules.holds(Rule.DECIDES_WITHOUT_GAPS) ? mark.covered() : history.decided().index;
     underWay.headMap(skipped, true).clear();
     Node decided = null;
     while (!underWay.isEmpty() && ring.isAtQuorum(underWay.firstKey())) {

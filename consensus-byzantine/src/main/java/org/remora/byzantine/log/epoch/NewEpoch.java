@@ -13,6 +13,7 @@ import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Roster;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.ProcessSet;
@@ -218,8 +219,8 @@ final class NewEpoch extends ReplicaPart {
       // Entries signed in a lower epoch were abandoned, or are part of the history with which the
       // highest epoch began.
       boolean counts =
-          !rules.prefersHigherEpochs()
-              || (rules.adoptsTheTail()
+          !rules.holds(Rule.PREFERS_HIGHER_EPOCHS)
+              || (rules.holds(Rule.ADOPTS_THE_TAIL)
                   && report.last().epoch() == highest.epoch()
                   && last.continues(certified));
       if (counts && (longest == null || last.index > longest.index)) {

@@ -8,6 +8,7 @@ import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Poll;
 import org.remora.byzantine.log.format.Report;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
@@ -89,7 +90,7 @@ final class EntryFetcher {
     for (int p = 1; p < costs.length; p++) {
       if (Objects.equals(hash, reports.next(p))) {
         source = isFree(p) && (source == 0 || costs[p] < costs[source]) ? p : source;
-        if (!rules.leavesSlowSources()) {
+        if (!rules.holds(Rule.LEAVES_SLOW_SOURCES)) {
           break;
         }
       }

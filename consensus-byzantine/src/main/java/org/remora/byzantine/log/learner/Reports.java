@@ -9,6 +9,7 @@ import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Poll;
 import org.remora.byzantine.log.format.Report;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Value;
 
@@ -145,7 +146,7 @@ final class Reports {
       if (entry == null) {
         continue;
       }
-      if (History.hash(history, entry).equals(hash) || !rules.checksLearnedEntries()) {
+      if (History.hash(history, entry).equals(hash) || !rules.holds(Rule.CHECKS_LEARNED_ENTRIES)) {
         return entry;
       }
       sources.accuse(p, "a false entry");

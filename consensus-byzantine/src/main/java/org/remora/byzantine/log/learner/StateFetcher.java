@@ -10,6 +10,7 @@ import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Poll;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
@@ -40,7 +41,7 @@ final class StateFetcher extends ChunkFetcher {
       Sources sources,
       Reports reports,
       Consumer<Snapshot> installer) {
-    super(config, clock, 0, rules.checksChunks());
+    super(config, clock, 0, rules.holds(Rule.CHECKS_CHUNKS));
     this.config = config;
     this.rules = rules;
     this.proofs = proofs;
@@ -56,7 +57,8 @@ final class StateFetcher extends ChunkFetcher {
     if (claimed != null && stable != null && claimed.index() <= stable.index()) {
       return;
     }
-    if (claimed == null || (rules.provesLearnedStates() && proofs.stable(proof) == null)) {
+    if (claimed == null
+        || (rules.holds(Rule.PROVES_LEARNED_STATES) && proofs.stable(proof) == null)) {
       sources.accuse(replica, "a false checkpoint");
     } else {
       stable = claimed;

@@ -18,6 +18,7 @@ import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestSignature;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.byzantine.log.state.RequestExecutor.Answer;
 import org.remora.crash.log.CommandFailedException;
@@ -321,7 +322,7 @@ public final class Submissions {
       fill(isFilled);
       return;
     }
-    if (!rules.answersWhatItHasLearned()) {
+    if (!rules.holds(Rule.ANSWERS_WHAT_IT_HAS_LEARNED)) {
       submission.result.complete(reply.content());
     }
     submission.timer =

@@ -13,6 +13,7 @@ import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.LogHead;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.Decider;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
@@ -108,7 +109,7 @@ public final class CertificateWriter extends ReplicaPart {
     next = new int[held.length];
     busy = new boolean[held.length];
     recalledAt = new long[held.length];
-    recalls = process.earlierRuns() != EarlierRuns.NONE && rules.recallsItsMark();
+    recalls = process.earlierRuns() != EarlierRuns.NONE && rules.holds(Rule.RECALLS_ITS_MARK);
     if (!recalls) {
       Arrays.fill(held, shown);
     }
@@ -131,7 +132,7 @@ public final class CertificateWriter extends ReplicaPart {
     newest = certificate;
     shown = head;
     status.begun(status.epoch());
-    if (!rules.awaitsMarks()) {
+    if (!rules.holds(Rule.AWAITS_MARKS)) {
       decide(head);
     }
     write();
@@ -185,7 +186,7 @@ public final class CertificateWriter extends ReplicaPart {
     if (certificate == null
         || shown.epoch() != status.epoch()
         || status.isStopped()
-        || (busy[memory] && rules.writesOneByOne())) {
+        || (busy[memory] && rules.holds(Rule.WRITES_ONE_BY_ONE))) {
       return;
     }
     LogHead known = held[memory];
@@ -199,7 +200,7 @@ public final class CertificateWriter extends ReplicaPart {
       writer.write(
           memory,
           writing.epoch(),
-          first + (rules.alternatesRegisters() ? next[memory] : 0),
+          first + (rules.holds(Rule.ALTERNATES_REGISTERS) ? next[memory] : 0),
           new CertificateRecord(certificate, writing, checkpoints.proof()).encode(),
           done -> {
             busy[memory] = false;
@@ -255,7 +256,7 @@ public final class CertificateWriter extends ReplicaPart {
       // Its hash may be decided, so a lying memory must not be able to choose it.
       if (there == null
           || (!config.trustsMemories()
-              && rules.verifiesItsMark()
+              && rules.holds(Rule.VERIFIES_ITS_MARK)
               && proofs.certified(there.certificate()) == null)) {
         continue;
       }

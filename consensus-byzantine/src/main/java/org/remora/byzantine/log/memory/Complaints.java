@@ -10,6 +10,7 @@ import org.remora.byzantine.Signatures;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.ReplicaPart;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.rules.Suspects;
 import org.remora.byzantine.log.rules.Suspects.Complaint;
 import org.remora.memory.MalformedValueException;
@@ -107,7 +108,7 @@ final class Complaints extends ReplicaPart {
   void accuse(int replica) {
     Complaint own = new Complaint(self, replica);
     long epoch = status.epoch();
-    if (isNews(own, epoch) && rules.skipsSilentActives()) {
+    if (isNews(own, epoch) && rules.holds(Rule.SKIPS_SILENT_ACTIVES)) {
       LOG.info("replica {} has waited in vain for replica {} in epoch {}", self, replica, epoch);
       put(own, epoch, signer.sign(Statement.Kind.COMPLAINT, replica, epoch, Value.EMPTY));
     }

@@ -10,6 +10,7 @@ import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.rules.Suspects;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.MalformedValueException;
@@ -112,7 +113,7 @@ public final class EpochVotes extends ReplicaPart {
    */
   public void findEpoch(LongConsumer highest) {
     wishes.recover();
-    if (process.earlierRuns() == EarlierRuns.NONE || !rules.forgoesEarlierEpochs()) {
+    if (process.earlierRuns() == EarlierRuns.NONE || !rules.holds(Rule.FORGOES_EARLIER_EPOCHS)) {
       highest.accept(0);
       return;
     }
@@ -138,7 +139,7 @@ public final class EpochVotes extends ReplicaPart {
   private void searched(long[] found) {
     long believed = believed(found);
     // Only the highest answer is safe: a single correct memory of this quorum may know the epoch.
-    long highest = rules.usesTheHighestEpoch() ? highestOf(1, found) : believed;
+    long highest = rules.holds(Rule.USES_THE_HIGHEST_EPOCH) ? highestOf(1, found) : believed;
     if (highest == believed) {
       searcher.accept(Math.max(highest, unsureUpTo()));
       return;
@@ -157,7 +158,8 @@ public final class EpochVotes extends ReplicaPart {
 
   /** The highest of the memories' epochs that a correct memory has reached. */
   private long believed(long[] reported) {
-    return highestOf(rules.doubtsSingleMemories() ? config.lyingMemories() + 1 : 1, reported);
+    return highestOf(
+        rules.holds(Rule.DOUBTS_SINGLE_MEMORIES) ? config.lyingMemories() + 1 : 1, reported);
   }
 
   /** The highest number that {@code count} of these reach. */
@@ -192,7 +194,7 @@ public final class EpochVotes extends ReplicaPart {
    */
   private long unsureUpTo() {
     boolean sure = counted.entrySet().containsAll(searched.entrySet());
-    return sure || !rules.distrustsEmptiedEpochs() ? 0 : firstRead;
+    return sure || !rules.holds(Rule.DISTRUSTS_EMPTIED_EPOCHS) ? 0 : firstRead;
   }
 
   private void find(Memory memory, LongConsumer answer) {
@@ -228,7 +230,7 @@ public final class EpochVotes extends ReplicaPart {
 
   /** A proof may get lost, while the liars serve this replica so well that it never times out. */
   private void repeatLater() {
-    if (!repeats && wishes.proven() > status.epoch() && rules.repeatsWishes()) {
+    if (!repeats && wishes.proven() > status.epoch() && rules.holds(Rule.REPEATS_WISHES)) {
       repeats = true;
       clock.after(
           config.patienceNanos(),
@@ -391,7 +393,7 @@ public final class EpochVotes extends ReplicaPart {
         && epoch > 0
         && epoch >= status.epoch()
         && told[self] == epoch
-        && (sets.actives(epoch).contains(from) || !rules.letsOnlyActivesResign())) {
+        && (sets.actives(epoch).contains(from) || !rules.holds(Rule.LETS_ONLY_ACTIVES_RESIGN))) {
       want(sets.next(epoch, process -> process != from));
     }
   }
@@ -415,7 +417,9 @@ public final class EpochVotes extends ReplicaPart {
     if (epoch <= told[from]) {
       // The liars may have added their wishes at the memories alone. The sender then waits in an
       // epoch that an idle replica knows nothing of. Once per timeout, since a liar can repeat too.
-      if (epoch > status.epoch() && clock.now() >= nextCheck && rules.checksRepeatedWishes()) {
+      if (epoch > status.epoch()
+          && clock.now() >= nextCheck
+          && rules.holds(Rule.CHECKS_REPEATED_WISHES)) {
         nextCheck = clock.now() + config.patienceNanos();
         askAll();
       }
@@ -467,7 +471,7 @@ public final class EpochVotes extends ReplicaPart {
 
   /** Whether the memories cannot get a proven wish, because its proof is not stored yet. */
   public boolean awaitsTheDisk() {
-    return wishes.proven() > wishes.kept() && rules.fetchesForItsWish();
+    return wishes.proven() > wishes.kept() && rules.holds(Rule.FETCHES_FOR_ITS_WISH);
   }
 
   /** More is on this replica's disk. */
@@ -524,7 +528,7 @@ public final class EpochVotes extends ReplicaPart {
     epochs[memory] = Math.max(epochs[memory], epoch);
     boolean backsMore = backed() > before;
     // With a quorum in the new epoch, the replicas in the old one are refused, and follow.
-    reached.accept(rules.entersWithAQuorum() ? highestOf(quorum, epochs) : epoch);
+    reached.accept(rules.holds(Rule.ENTERS_WITH_A_QUORUM) ? highestOf(quorum, epochs) : epoch);
     if (believed(epochs) > told[self]) {
       // A correct memory serves no earlier epoch, and a correct process has wished for this one.
       want(believed(epochs));

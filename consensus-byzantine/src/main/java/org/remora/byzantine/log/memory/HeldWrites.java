@@ -8,6 +8,7 @@ import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.Detour;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Clock;
 
 /**
@@ -53,7 +54,7 @@ final class HeldWrites extends ReplicaPart {
 
   HeldWrites(Context context) {
     super(context);
-    distrusts = !config.trustsMemories() && rules.avoidsStallingMemories();
+    distrusts = !config.trustsMemories() && rules.holds(Rule.AVOIDS_STALLING_MEMORIES);
     for (int memory = 1, present = 0; memory <= process.memories(); memory++) {
       Connection connection = new Connection();
       boolean isRemoved = config.removedMemories().contains(memory);

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.ReplicaPart;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Value;
 
 /**
@@ -84,7 +85,7 @@ public final class RingWriter extends ReplicaPart {
   public void write(int memory) {
     if (epoch != status.epoch()
         || status.isStopped()
-        || (rules.marksFirst() && !mark.isAt(memory))) {
+        || (rules.holds(Rule.MARKS_FIRST) && !mark.isAt(memory))) {
       return;
     }
     Iterator<Map.Entry<Long, Value>> entries = waiting.get(memory).entrySet().iterator();
@@ -92,7 +93,7 @@ public final class RingWriter extends ReplicaPart {
       Map.Entry<Long, Value> entry = entries.next();
       long index = entry.getKey();
       int position = (int) (index % config.ring());
-      if (!busy[memory][position] || !rules.writesOneByOne()) {
+      if (!busy[memory][position] || !rules.holds(Rule.WRITES_ONE_BY_ONE)) {
         entries.remove();
         write(memory, position, index, entry.getValue());
       }
@@ -131,7 +132,7 @@ public final class RingWriter extends ReplicaPart {
     int count = 0;
     for (int memory = 1; memory < found.length; memory++) {
       boolean marked = mark.isAt(memory) && mark.coveredAt(memory) >= index;
-      if (found[memory] || (marked && !rules.countsMarksApart())) {
+      if (found[memory] || (marked && !rules.holds(Rule.COUNTS_MARKS_APART))) {
         count++;
       }
     }

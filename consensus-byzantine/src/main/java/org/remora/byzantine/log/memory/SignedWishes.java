@@ -6,6 +6,7 @@ import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -50,12 +51,12 @@ public final class SignedWishes extends ReplicaPart {
   }
 
   boolean areNeeded() {
-    return !config.trustsMemories() && rules.provesWishes();
+    return !config.trustsMemories() && rules.holds(Rule.PROVES_WISHES);
   }
 
   /** Takes the wishes that an earlier run has stored. */
   void recover() {
-    if (rules.keepsWishes()) {
+    if (rules.holds(Rule.KEEPS_WISHES)) {
       add(new ValueReader(disk.wishes()));
     }
   }
@@ -95,7 +96,7 @@ public final class SignedWishes extends ReplicaPart {
         Value signature = reader.takeValue();
         if (epoch > epochs[i]) {
           if (signature.isBottom()
-              || (rules.verifiesWishes()
+              || (rules.holds(Rule.VERIFIES_WISHES)
                   && !signer.verify(
                       i + 1, Statement.Kind.WISH, 0, epoch, Value.EMPTY, signature))) {
             return false;

@@ -19,6 +19,7 @@ import org.remora.byzantine.log.format.Replies;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.Successor;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -198,7 +199,7 @@ public final class Clients extends ReplicaPart {
               boolean answers =
                   thrown == null
                       && !executor.machine.isPaused()
-                      && (executor.knows(request) || !rules.readsForClientsOnly());
+                      && (executor.knows(request) || !rules.holds(Rule.READS_FOR_CLIENTS_ONLY));
               // If the log has ended, the key is removed or the machine pauses, the client gets the
               // same from all replicas when it orders the question.
               reply.complete(answers ? answer(request).encode() : Reply.LATER.encode());
@@ -207,7 +208,7 @@ public final class Clients extends ReplicaPart {
   }
 
   private Reply lead(int client, long epoch) {
-    if (client != config.administrator() && rules.letsOnlyTheAdministratorChoose()) {
+    if (client != config.administrator() && rules.holds(Rule.LETS_ONLY_THE_ADMINISTRATOR_CHOOSE)) {
       return Reply.refused("only the administrator may choose the leader");
     }
     chosen.accept(epoch);

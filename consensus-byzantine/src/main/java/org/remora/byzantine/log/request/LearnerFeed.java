@@ -20,6 +20,7 @@ import org.remora.byzantine.log.format.Poll;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Report;
 import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
@@ -158,14 +159,15 @@ public final class LearnerFeed extends ReplicaPart {
     if (ticket == null) {
       return null;
     }
-    boolean isForThis = ticket.command().equals(Poll.admission(self)) || !rules.checksTickets();
+    boolean isForThis =
+        ticket.command().equals(Poll.admission(self)) || !rules.holds(Rule.CHECKS_TICKETS);
     return isForThis && ticket.number() == 0 && ticket.client() > config.processes()
         ? ticket
         : null;
   }
 
   private boolean mayLearn(Request ticket) {
-    return executor.knows(ticket) || !rules.feedsClientsOnly();
+    return executor.knows(ticket) || !rules.holds(Rule.FEEDS_CLIENTS_ONLY);
   }
 
   private boolean isGone(Learner learner) {
@@ -220,7 +222,8 @@ public final class LearnerFeed extends ReplicaPart {
   /** The longest history that this replica reports. */
   private Node reported() {
     // The next epoch may drop a history whose certificate is not at a quorum of the memories.
-    Node node = rules.reportsOnlyDecided() ? null : history.find(certified.get().hash());
+    Node node =
+        rules.holds(Rule.REPORTS_ONLY_DECIDED) ? null : history.find(certified.get().hash());
     return node == null || node.index < history.decided().index ? history.decided() : node;
   }
 
@@ -242,7 +245,7 @@ public final class LearnerFeed extends ReplicaPart {
     if (!serves && !due.isEmpty()) {
       serves = true;
       Runnable limited = () -> limits.serve(AnswerLimits.LEARNERS, this::serveSome);
-      process.execute(rules.limitsLearners() ? limited : this::serveSome);
+      process.execute(rules.holds(Rule.LIMITS_LEARNERS) ? limited : this::serveSome);
     }
   }
 

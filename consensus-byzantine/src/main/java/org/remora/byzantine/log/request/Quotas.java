@@ -5,6 +5,7 @@ import java.util.Map;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 
 /**
  * Counts the requests that wait at a replica, by their source. Each source may have {@link
@@ -37,7 +38,7 @@ final class Quotas {
   }
 
   boolean hasRoom(int source) {
-    if (!rules.limitsWaitingRequests()) {
+    if (!rules.holds(Rule.LIMITS_WAITING_REQUESTS)) {
       return true;
     }
     long half = Math.max(config.checkpointBytes(), config.waitingBytes());

@@ -27,6 +27,7 @@ import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestId;
 import org.remora.byzantine.log.format.Successor;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Value;
 
@@ -255,7 +256,9 @@ public final class RequestPool extends ReplicaPart {
     waiting.bytesThen = listener.decidedBytes();
     // The leader may ignore the late replica. Many copies would add to an overload, though.
     boolean helps =
-        listener.isAnyLate() && held.bytes() <= HELPED_BYTES && rules.forwardsForTheLate();
+        listener.isAnyLate()
+            && held.bytes() <= HELPED_BYTES
+            && rules.holds(Rule.FORWARDS_FOR_THE_LATE);
     boolean isLate = listener.spreadsAtOnce(answer != null);
     waiting.spreads = helps || isLate ? 1 : 0;
     // A late leader needs the votes of followers, which judge by the requests that they know.
@@ -468,7 +471,8 @@ public final class RequestPool extends ReplicaPart {
       waiting.sent = true;
       waiting.hasLeft = true;
       sentBytes += waiting.bytes;
-      if (waiting.spreads > 0 && (waiting.answer != null || rules.spreadsAllRequests())) {
+      if (waiting.spreads > 0
+          && (waiting.answer != null || rules.holds(Rule.SPREADS_ALL_REQUESTS))) {
         if (waiting.bytes > COPIED_BYTES) {
           int doublings = Math.min(waiting.broadcasts++, DOUBLINGS_MAX);
           waiting.travelsUntil = clock.now() + ((4 * config.patienceNanos()) << doublings);
@@ -554,7 +558,7 @@ public final class RequestPool extends ReplicaPart {
   /** Drops the requests of removed keys. Their clients learn the reason when they ask again. */
   private void dropStrangers() {
     for (Waiting waiting : List.copyOf(known.values())) {
-      if (rules.dropsTheRemoved() && !executor.knows(waiting.request)) {
+      if (rules.holds(Rule.DROPS_THE_REMOVED) && !executor.knows(waiting.request)) {
         remove(id(waiting.request));
         if (waiting.reply != null) {
           waiting.reply.complete(Reply.LATER.encode());

@@ -1,6 +1,6 @@
 /**
- * The safety rules with their reasons ({@code ByzantineLogRules}), and who leads and signs in each
- * epoch ({@code ActiveSets}).
+ * The safety rules with their reasons ({@code ByzantineLogRules}, {@code Rule}), and who leads and
+ * signs in each epoch ({@code ActiveSets}).
  */
 @NullMarked
 package org.remora.byzantine.log.rules;

@@ -10,6 +10,7 @@ import org.remora.byzantine.log.format.ClientChange.Outcome;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.RequestSignature;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -110,10 +111,12 @@ public final class ClientTable {
       return Outcome.refused("the table of clients is full: it has " + changed.size() + " entries");
     }
     int highest = changed.isEmpty() ? 0 : changed.lastKey();
-    while (!rules.usesNumbersOnce() && highest > 0 && !contains(highest)) {
+    while (!rules.holds(Rule.USES_NUMBERS_ONCE) && highest > 0 && !contains(highest)) {
       highest--;
     }
-    return rekey(1 + (rules.usesNumbersOnce() ? last : Math.max(highest, config.clients())), key);
+    return rekey(
+        1 + (rules.holds(Rule.USES_NUMBERS_ONCE) ? last : Math.max(highest, config.clients())),
+        key);
   }
 
   private Outcome rekey(int client, Value key) {
@@ -205,7 +208,7 @@ public final class ClientTable {
   /** Takes over the changes of the predecessor's table. */
   void succeed(ClientTable old) {
     last = Math.max(last, old.last);
-    if (rules.keepsClients()) {
+    if (rules.holds(Rule.KEEPS_CLIENTS)) {
       old.changed.forEach(this::put);
     }
   }

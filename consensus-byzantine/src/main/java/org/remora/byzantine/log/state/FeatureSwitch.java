@@ -7,6 +7,7 @@ import org.remora.byzantine.Signatures;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.crash.log.machine.Applier;
 import org.remora.log.internal.FeatureTable;
 import org.remora.memory.MalformedValueException;
@@ -75,7 +76,7 @@ public final class FeatureSwitch {
       return null;
     }
     boolean isProven =
-        !rules.checksFeatureSignatures()
+        !rules.holds(Rule.CHECKS_FEATURE_SIGNATURES)
             || config.replicas().stream().allMatch(replica -> hasSigned(replica, certificate));
     return isProven ? certificate.content().asText() : null;
   }

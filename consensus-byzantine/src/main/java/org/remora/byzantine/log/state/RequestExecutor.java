@@ -23,6 +23,7 @@ import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.format.UsedNumbers;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.machine.Applier;
 import org.remora.log.Origin;
@@ -347,7 +348,7 @@ public final class RequestExecutor {
     if (machine.checked != null) {
       machine.checked.beginSuccessor();
     }
-    if (rules.keepsSessions()) {
+    if (rules.holds(Rule.KEEPS_SESSIONS)) {
       int shift = config.processes() - old.config.processes();
       IntPredicate stays = sender -> clients.contains(sender - old.config.processes());
       old.bySender.forEach(
@@ -457,7 +458,7 @@ public final class RequestExecutor {
   /** Whether the session of a request has ended, so that the request can no longer take effect. */
   public boolean hasEnded(RequestId id) {
     NavigableMap<Long, Applied> sessions = bySender.get(id.sender());
-    return rules.endsSessionsForGood()
+    return rules.holds(Rule.ENDS_SESSIONS_FOR_GOOD)
         && sessions != null
         && ((sessions.size() >= SESSIONS_MAX && id.session() < sessions.firstKey())
             || id.number() <= base(id.sender()));
@@ -468,7 +469,7 @@ public final class RequestExecutor {
    * #knows known}.
    */
   public boolean isOpen(RequestId id) {
-    if ((successor != null && rules.endsForGood())
+    if ((successor != null && rules.holds(Rule.ENDS_FOR_GOOD))
         || id.sender() < 1
         || id.number() < 1
         || hasEnded(id)) {
@@ -502,7 +503,7 @@ public final class RequestExecutor {
       return;
     }
     for (Request request : entry.requests()) {
-      boolean isKnown = knows(request) || !rules.skipsStrangers();
+      boolean isKnown = knows(request) || !rules.holds(Rule.SKIPS_STRANGERS);
       int unsent = 0;
       // No part of a batch changes the table of clients.
       for (Request part : Batch.parts(request, config)) {
@@ -577,7 +578,7 @@ public final class RequestExecutor {
         answers.remove();
       }
     }
-    if (rules.limitsResults()) {
+    if (rules.holds(Rule.LIMITS_RESULTS)) {
       for (RequestId excess = budget.excess(id.sender(), unsent);
           excess != null;
           excess = budget.excess(id.sender(), unsent)) {
@@ -642,7 +643,8 @@ public final class RequestExecutor {
   }
 
   private Value change(int client, Value content) {
-    if (client != config.administrator() && rules.changesClientsForTheAdministrator()) {
+    if (client != config.administrator()
+        && rules.holds(Rule.CHANGES_CLIENTS_FOR_THE_ADMINISTRATOR)) {
       throw new MalformedValueException("only the administrator may list or change the clients");
     }
     ClientChange change = ClientChange.decode(content);
@@ -655,12 +657,12 @@ public final class RequestExecutor {
         && change.client() != client
         && used(sender).areScarce()) {
       // All earlier requests have numbers below the new base, whichever key has signed them.
-      long base = Math.addExact(base(sender), rules.raisesTheBase() ? BASE_STEP : 0);
+      long base = Math.addExact(base(sender), rules.holds(Rule.RAISES_THE_BASE) ? BASE_STEP : 0);
       endSessions(sender);
       sessions(sender).put(0L, new Applied(aheadMax(sender), base));
     } else if (outcome.refusal().isEmpty()
         && change.kind() == ClientChange.Kind.REKEY
-        && !rules.keepsSessionsWithANewKey()) {
+        && !rules.holds(Rule.KEEPS_SESSIONS_WITH_A_NEW_KEY)) {
       bySender.remove(sender);
     }
     closes = change.kind() != ClientChange.Kind.ADD && change.kind() != ClientChange.Kind.LIST;
@@ -677,7 +679,8 @@ public final class RequestExecutor {
 
   private Value end(long index, int client, Value content) {
     Successor next = Successor.decode(content);
-    if (next == null || (client != config.administrator() && rules.endsForTheAdministrator())) {
+    if (next == null
+        || (client != config.administrator() && rules.holds(Rule.ENDS_FOR_THE_ADMINISTRATOR))) {
       throw new MalformedValueException(
           "a request to close the log permanently must come from the administrator client,"
               + " and must name a successor log");
