@@ -87,41 +87,17 @@ public enum BrokenRule {
   /** A leader appends entries as soon as it knows a stable checkpoint that allows them. */
   APPEND_BEFORE_MARKING_CHECKPOINTS(Rule.MARKS_CHECKPOINTS),
   /** A read is answered at once, without reading the memories. */
-  ANSWER_WITHOUT_LOOKING(
-      new ByzantineLogRules() {
-        @Override
-        public boolean looksBeforeAnswering() {
-          return false;
-        }
-      }),
+  ANSWER_WITHOUT_LOOKING(Rule.LOOKS_BEFORE_ANSWERING),
   /** A read checks the marks but not the leader's ring. */
-  OVERLOOK_THE_RING(
-      new ByzantineLogRules() {
-        @Override
-        public boolean looksAtTheRing() {
-          return false;
-        }
-      }),
+  OVERLOOK_THE_RING(Rule.LOOKS_AT_THE_RING),
   /** A replica keeps any number of bytes of waiting requests and reads. */
   KEEP_ALL_REQUESTS(Rule.LIMITS_WAITING_REQUESTS),
   /** The late requests of others are sent to the leader alone. */
   FORWARD_TO_THE_LEADER_ONLY(Rule.SPREADS_ALL_REQUESTS),
   /** A replica whose requests are late gets no certificates from the others. */
-  KEEP_CERTIFICATES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean relaysCertificates() {
-          return false;
-        }
-      }),
+  KEEP_CERTIFICATES(Rule.RELAYS_CERTIFICATES),
   /** A leader never votes against actives that sign late. */
-  TRUST_THE_ACTIVES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean judgesTheActives() {
-          return false;
-        }
-      }),
+  TRUST_THE_ACTIVES(Rule.JUDGES_THE_ACTIVES),
   /** After its help has ended, a replica asks again only with a lead of a whole timeout. */
   FORGET_THE_HELP(Rule.ASKS_AGAIN_AT_ONCE),
   /** A leader judges the other actives only when a follower is late. */
@@ -131,39 +107,15 @@ public enum BrokenRule {
   /** A client keeps to the actives while they answer within 1/64 of the timeout. */
   ASK_SLOW_ACTIVES(Rule.AVOIDS_SLOW_ACTIVES),
   /** A read waits half of the timeout for any entry in the ring. */
-  WAIT_FOR_JUNK(
-      new ByzantineLogRules() {
-        @Override
-        public boolean ordersLateReads() {
-          return false;
-        }
-      }),
+  WAIT_FOR_JUNK(Rule.ORDERS_LATE_READS),
   /** A replica forwards requests at once only while it is late itself. */
   FORWARD_ONLY_WHEN_LATE(Rule.FORWARDS_FOR_THE_LATE),
   /** A replica judges the leader by its oldest request alone. */
-  IGNORE_THE_PACE(
-      new ByzantineLogRules() {
-        @Override
-        public boolean judgesEachSender() {
-          return false;
-        }
-      }),
+  IGNORE_THE_PACE(Rule.JUDGES_EACH_SENDER),
   /** A replica relays only the certificates that it has made itself. */
-  RELAY_ONLY_OWN(
-      new ByzantineLogRules() {
-        @Override
-        public boolean relaysWhatIsRelayed() {
-          return false;
-        }
-      }),
+  RELAY_ONLY_OWN(Rule.RELAYS_WHAT_IS_RELAYED),
   /** A replica ignores a relayed certificate whose entries it lacks. */
-  DROP_BARE_CERTIFICATES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean fetchesWhatIsRelayed() {
-          return false;
-        }
-      }),
+  DROP_BARE_CERTIFICATES(Rule.FETCHES_WHAT_IS_RELAYED),
   /** After a timeout a replica wishes for the next epoch, even if an active of it is silent. */
   TRY_EVERY_SET(Rule.SKIPS_SILENT_ACTIVES),
   /** A client believes the first answer. */
@@ -217,13 +169,7 @@ public enum BrokenRule {
   /** Every client can end the log. */
   END_FOR_ANY_CLIENT(Rule.ENDS_FOR_THE_ADMINISTRATOR),
   /** Replicas answer reads from the state at the end of the log. */
-  READ_AFTER_THE_END(
-      new ByzantineLogRules() {
-        @Override
-        public boolean leavesReadsToTheSuccessor() {
-          return false;
-        }
-      }),
+  READ_AFTER_THE_END(Rule.LEAVES_READS_TO_THE_SUCCESSOR),
   /** A log begins with any certified state of its predecessor. */
   BEGIN_ANYWHERE(Rule.BEGINS_WHERE_NAMED),
   /** The sessions of clients end with the log, and begin anew in its successor. */
@@ -265,21 +211,9 @@ public enum BrokenRule {
   /** A restarted process believes the epoch of a memory that is not in the roster. */
   BELIEVE_AN_EMPTIED_EPOCH(Rule.DISTRUSTS_EMPTIED_EPOCHS),
   /** A read looks for certificates before it reads the ring. */
-  LOOK_AT_THE_MARKS_FIRST(
-      new ByzantineLogRules() {
-        @Override
-        public boolean looksAtTheRingFirst() {
-          return false;
-        }
-      }),
+  LOOK_AT_THE_MARKS_FIRST(Rule.LOOKS_AT_THE_RING_FIRST),
   /** An active's read ignores the entries that it has signed. */
-  LOOK_PAST_OWN_SIGNATURES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean looksAtItsSignatures() {
-          return false;
-        }
-      }),
+  LOOK_PAST_OWN_SIGNATURES(Rule.LOOKS_AT_ITS_SIGNATURES),
   /** A mark is always written to the same register, although writes can tear. */
   MARK_IN_ONE_REGISTER(Rule.ALTERNATES_REGISTERS),
   /** A learner applies an entry that f replicas report, not f + 1. */
@@ -317,13 +251,7 @@ public enum BrokenRule {
   /** A replica does not check the mark that it reads back. */
   BELIEVE_OWN_MARK(Rule.VERIFIES_ITS_MARK),
   /** A read waits for entries that the leader has not signed. */
-  BELIEVE_RING_ENTRIES(
-      new ByzantineLogRules() {
-        @Override
-        public boolean verifiesRingEntries() {
-          return false;
-        }
-      }),
+  BELIEVE_RING_ENTRIES(Rule.VERIFIES_RING_ENTRIES),
   /** Memories that may lie get a wish before f + 1 replicas have signed it. */
   WISH_UNPROVEN(Rule.PROVES_WISHES),
   /** A restarted replica has lost the proof of its wish. */

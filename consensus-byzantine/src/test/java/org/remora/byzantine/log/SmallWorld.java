@@ -311,11 +311,12 @@ final class SmallWorld {
     if (valid.isEmpty()) {
       return Integer.MAX_VALUE;
     }
-    boolean usesRing = rules.looksAtTheRing() && (p != leader || signed == NONE);
+    boolean usesRing = rules.holds(Rule.LOOKS_AT_THE_RING) && (p != leader || signed == NONE);
     int index = lowest(state, epoch, memory -> ring(leader, memory));
     index = usesRing || index == Integer.MAX_VALUE ? index : 0;
     if (signed != NONE) {
-      return Math.max(index, p == leader || rules.looksAtItsSignatures() ? length(signed) : 0);
+      return Math.max(
+          index, p == leader || rules.holds(Rule.LOOKS_AT_ITS_SIGNATURES) ? length(signed) : 0);
     }
     for (int q = 1; q <= PROCESSES; q++) {
       int owner = q;

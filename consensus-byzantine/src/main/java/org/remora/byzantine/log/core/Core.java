@@ -328,7 +328,8 @@ public final class Core {
       return requests.since();
     }
     boolean judges =
-        (epoch.relay.isAsked() || epoch.hasFullRing()) && context.rules().judgesTheActives();
+        (epoch.relay.isAsked() || epoch.hasFullRing())
+            && context.rules().holds(Rule.JUDGES_THE_ACTIVES);
     return judges ? timer.uncoveredSince() : Long.MAX_VALUE;
   }
 

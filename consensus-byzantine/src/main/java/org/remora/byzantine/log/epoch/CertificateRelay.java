@@ -12,6 +12,7 @@ import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.memory.CertificateWriter;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -124,8 +125,8 @@ public final class CertificateRelay extends ReplicaPart {
     }
     pace.certified(head.index());
     mark.show(certificate, head);
-    boolean passes = from == self || rules.relaysWhatIsRelayed();
-    if (passes && isAsked() && rules.relaysCertificates()) {
+    boolean passes = from == self || rules.holds(Rule.RELAYS_WHAT_IS_RELAYED);
+    if (passes && isAsked() && rules.holds(Rule.RELAYS_CERTIFICATES)) {
       Message message = Message.of(Kind.CERTIFIED, epoch, certificate.encode());
       for (int process = 1; process < until.length; process++) {
         if (process != self && process != from && clock.now() < until[process]) {
@@ -166,7 +167,7 @@ public final class CertificateRelay extends ReplicaPart {
 
   /** The leader is not asked: if it is correct, its proposals are under way already. */
   private boolean fetchesFrom(int process) {
-    return process != status.leader() && isHelped() && rules.fetchesWhatIsRelayed();
+    return process != status.leader() && isHelped() && rules.holds(Rule.FETCHES_WHAT_IS_RELAYED);
   }
 
   private void fetch(int from, Relayed relayed) {

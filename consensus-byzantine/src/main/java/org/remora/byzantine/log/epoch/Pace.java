@@ -6,6 +6,7 @@ import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.memory.CertificateWriter;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
@@ -119,7 +120,7 @@ public final class Pace extends ReplicaPart {
   boolean sample(long roundTripNanos, boolean isLoadAsHigh) {
     factor = (clock.now() - relaxedAt) / RELAXED_TIMEOUTS > config.patienceNanos() ? 1 : factor;
     isRelaxed = isLoadAsHigh;
-    boolean found = starved && rules.judgesEachSender();
+    boolean found = starved && rules.holds(Rule.JUDGES_EACH_SENDER);
     roundTrip = roundTripNanos;
     // A step that was measured in a busy moment must not excuse a liar for good.
     boolean isOld = step > 0 && clock.now() - began >= config.patienceNanos();
@@ -165,7 +166,7 @@ public final class Pace extends ReplicaPart {
 
   /** This process leads, has proposed an entry, and judges the other actives by its certificate. */
   void proposed(long index) {
-    if (proposed == NONE && rules.judgesTheActives()) {
+    if (proposed == NONE && rules.holds(Rule.JUDGES_THE_ACTIVES)) {
       proposed = index;
       proposedAt = clock.now();
       proposedAfter = history.decided().bytes;

@@ -4,6 +4,7 @@ import java.util.Arrays;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.memory.EpochVotes;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.ProcessSet;
 
 /**
@@ -58,7 +59,7 @@ final class SignerWatch extends ReplicaPart {
     this.signatures = signatures;
     votes = parts.votes();
     enteredAt = clock.now();
-    judges = rules.judgesTheActives() && !epoch.cosigners.isEmpty();
+    judges = rules.holds(Rule.JUDGES_THE_ACTIVES) && !epoch.cosigners.isEmpty();
     sentAt = new long[status.leads() ? config.ring() + 1 : 0];
     signed = new long[config.processes() + 1];
     heardAt = new long[signed.length];

@@ -12,6 +12,7 @@ import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.RingEntry;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Value;
 
@@ -102,13 +103,13 @@ public final class ReadIndex extends ReplicaPart {
       this.found = found;
       active = signed >= 0;
       known =
-          rules.looksAtItsSignatures()
+          rules.holds(Rule.LOOKS_AT_ITS_SIGNATURES)
               ? Math.max(signed, history.decided().index)
               : history.decided().index;
     }
 
     void begin() {
-      if (rules.looksAtTheRingFirst()) {
+      if (rules.holds(Rule.LOOKS_AT_THE_RING_FIRST)) {
         readRing(known, 1, this::certified);
       } else {
         certified(early -> readRing(known, 1, then -> then.accept(early)));
@@ -128,7 +129,7 @@ public final class ReadIndex extends ReplicaPart {
           config.ringRegister(leader, first),
           count,
           registers -> {
-            long written = rules.looksAtTheRing() ? highest(registers, after) : 0;
+            long written = rules.holds(Rule.LOOKS_AT_THE_RING) ? highest(registers, after) : 0;
             if (written == NOTHING) {
               found.accept(NOTHING);
               return;
@@ -165,7 +166,7 @@ public final class ReadIndex extends ReplicaPart {
     /** Finds an index that no certificate of this epoch at a quorum of the memories exceeds. */
     private void certified(LongConsumer index) {
       if (active) {
-        index.accept(rules.looksAtItsSignatures() ? proofs.signedIn(epoch) : known);
+        index.accept(rules.holds(Rule.LOOKS_AT_ITS_SIGNATURES) ? proofs.signedIn(epoch) : known);
       } else {
         marks.read(
             read -> index.accept(read.head().epoch() == epoch ? read.head().index() : NOTHING));
@@ -207,7 +208,9 @@ public final class ReadIndex extends ReplicaPart {
    * that does so, but no memory.
    */
   private boolean isOfTheLeader(RingEntry entry) {
-    if (config.trustsMemories() || !rules.verifiesRingEntries() || entry.index() <= verified) {
+    if (config.trustsMemories()
+        || !rules.holds(Rule.VERIFIES_RING_ENTRIES)
+        || entry.index() <= verified) {
       return true;
     }
     boolean valid =

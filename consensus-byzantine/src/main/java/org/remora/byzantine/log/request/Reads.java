@@ -12,6 +12,7 @@ import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.memory.ReadIndex;
 import org.remora.byzantine.log.rules.Detour;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Clock;
@@ -113,7 +114,7 @@ public final class Reads extends ReplicaPart {
     Throwable end = status.failure();
     if (end != null) {
       question.answer.completeExceptionally(Status.stopped(end));
-    } else if (!rules.looksBeforeAnswering()) {
+    } else if (!rules.holds(Rule.LOOKS_BEFORE_ANSWERING)) {
       query(question);
     } else {
       waiting.add(question);
@@ -186,7 +187,7 @@ public final class Reads extends ReplicaPart {
     long nanos = (clock.now() - began) / (status.isActive() ? 1 : 2);
     boolean isSlow = !status.leads() && nanos > limit.getAsLong() && !isExplained.test(nanos);
     slowLooks = Math.max(0, Math.min(2 * SLOW_LOOKS, slowLooks + (isSlow ? 1 : -1)));
-    if (isSlow && slowLooks >= SLOW_LOOKS && rules.ordersLateReads()) {
+    if (isSlow && slowLooks >= SLOW_LOOKS && rules.holds(Rule.ORDERS_LATE_READS)) {
       detour.tried(false);
     }
   }
@@ -194,7 +195,7 @@ public final class Reads extends ReplicaPart {
   /** A look has ended after so many nanoseconds. The entries that it has found may be junk. */
   private void awaitEntries(long looked) {
     long wait = Math.max(looked, limit.getAsLong() - looked);
-    if (timer != null && history.decided().index < reach && rules.ordersLateReads()) {
+    if (timer != null && history.decided().index < reach && rules.holds(Rule.ORDERS_LATE_READS)) {
       timer.cancel();
       timer =
           clock.after(
@@ -274,7 +275,7 @@ public final class Reads extends ReplicaPart {
   private void answer() {
     Successor successor = executor.successor();
     for (Question each : end()) {
-      if (successor != null && rules.leavesReadsToTheSuccessor()) {
+      if (successor != null && rules.holds(Rule.LEAVES_READS_TO_THE_SUCCESSOR)) {
         each.answer.completeExceptionally(failures.ended(successor));
       } else {
         query(each);

@@ -74,22 +74,6 @@ public class ByzantineLogRules {
   }
 
   /**
-   * Whether a read looks for certificates after it has read the ring. Otherwise it misses an entry
-   * that is certified and torn by an overwrite in between.
-   */
-  public boolean looksAtTheRingFirst() {
-    return true;
-  }
-
-  /**
-   * Whether an active's read waits for the entries that it has signed. It reads no marks, and a
-   * certificate may have decided entries that are not in the ring.
-   */
-  public boolean looksAtItsSignatures() {
-    return true;
-  }
-
-  /**
    * How many replicas must sign a checkpoint: n − f. Then a correct replica has that state, and the
    * correct replicas alone are enough to make the checkpoint stable.
    *
@@ -97,77 +81,6 @@ public class ByzantineLogRules {
    */
   public int checkpointSigners(int all) {
     return all;
-  }
-
-  /**
-   * Whether a read is answered only after this replica has applied every entry that may have been
-   * decided before the read arrived.
-   */
-  public boolean looksBeforeAnswering() {
-    return true;
-  }
-
-  /**
-   * Whether a read also checks the leader's ring. The leader may have decided the entries in it.
-   */
-  public boolean looksAtTheRing() {
-    return true;
-  }
-
-  /**
-   * Whether replicas send their certificates to one whose requests are late. Otherwise an active
-   * could delay its signatures towards at most f correct replicas, and never get f + 1 votes.
-   */
-  public boolean relaysCertificates() {
-    return true;
-  }
-
-  /**
-   * Whether a leader votes against an epoch whose certificates are late. Otherwise an active could
-   * delay all its signatures: the correct followers alone may have only f votes.
-   */
-  public boolean judgesTheActives() {
-    return true;
-  }
-
-  /**
-   * Whether a read is ordered as soon as the entries that it waits for are late. Otherwise junk in
-   * the ring delays each read by half of the timeout.
-   */
-  public boolean ordersLateReads() {
-    return true;
-  }
-
-  /**
-   * Whether a replica compares the requests of each sender with its own pace. Otherwise a leader
-   * could delay each request by 1/32 of the timeout.
-   */
-  public boolean judgesEachSender() {
-    return true;
-  }
-
-  /**
-   * Whether a replica passes on the certificates that it receives. Otherwise an active could keep
-   * the leader content with certificates, and give the others nothing.
-   */
-  public boolean relaysWhatIsRelayed() {
-    return true;
-  }
-
-  /**
-   * Whether a late replica fetches the entries of a relayed certificate at once. Otherwise a leader
-   * that sends it nothing delays each of its decisions by half of the timeout.
-   */
-  public boolean fetchesWhatIsRelayed() {
-    return true;
-  }
-
-  /**
-   * Whether a read checks the leader's signature in the ring. Otherwise a lying memory delays every
-   * read.
-   */
-  public boolean verifiesRingEntries() {
-    return true;
   }
 
   /** How many replicas must contradict this one before it stops. Fewer may all be liars. */
@@ -193,14 +106,6 @@ public class ByzantineLogRules {
   /** The equal answers that name a client's highest session. One liar could use up the numbers. */
   public int equalNumbers(int faults) {
     return faults + 1;
-  }
-
-  /**
-   * Whether a replica answers no reads once it has applied the end of the log. The successor may
-   * have changed the state since.
-   */
-  public boolean leavesReadsToTheSuccessor() {
-    return true;
   }
 
   /**

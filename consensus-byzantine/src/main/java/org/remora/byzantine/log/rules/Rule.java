@@ -212,6 +212,77 @@ public enum Rule {
   LIMITS_WAITING_REQUESTS,
 
   /**
+   * Whether a read looks for certificates after it has read the ring. Otherwise it misses an entry
+   * that is certified and torn by an overwrite in between.
+   */
+  LOOKS_AT_THE_RING_FIRST,
+
+  /**
+   * Whether an active's read waits for the entries that it has signed. It reads no marks, and a
+   * certificate may have decided entries that are not in the ring.
+   */
+  LOOKS_AT_ITS_SIGNATURES,
+
+  /**
+   * Whether a read is answered only after this replica has applied every entry that may have been
+   * decided before the read arrived.
+   */
+  LOOKS_BEFORE_ANSWERING,
+
+  /**
+   * Whether a read also checks the leader's ring. The leader may have decided the entries in it.
+   */
+  LOOKS_AT_THE_RING,
+
+  /**
+   * Whether replicas send their certificates to one whose requests are late. Otherwise an active
+   * could delay its signatures towards at most f correct replicas, and never get f + 1 votes.
+   */
+  RELAYS_CERTIFICATES,
+
+  /**
+   * Whether a leader votes against an epoch whose certificates are late. Otherwise an active could
+   * delay all its signatures: the correct followers alone may have only f votes.
+   */
+  JUDGES_THE_ACTIVES,
+
+  /**
+   * Whether a read is ordered as soon as the entries that it waits for are late. Otherwise junk in
+   * the ring delays each read by half of the timeout.
+   */
+  ORDERS_LATE_READS,
+
+  /**
+   * Whether a replica compares the requests of each sender with its own pace. Otherwise a leader
+   * could delay each request by 1/32 of the timeout.
+   */
+  JUDGES_EACH_SENDER,
+
+  /**
+   * Whether a replica passes on the certificates that it receives. Otherwise an active could keep
+   * the leader content with certificates, and give the others nothing.
+   */
+  RELAYS_WHAT_IS_RELAYED,
+
+  /**
+   * Whether a late replica fetches the entries of a relayed certificate at once. Otherwise a leader
+   * that sends it nothing delays each of its decisions by half of the timeout.
+   */
+  FETCHES_WHAT_IS_RELAYED,
+
+  /**
+   * Whether a read checks the leader's signature in the ring. Otherwise a lying memory delays every
+   * read.
+   */
+  VERIFIES_RING_ENTRIES,
+
+  /**
+   * Whether a replica answers no reads once it has applied the end of the log. The successor may
+   * have changed the state since.
+   */
+  LEAVES_READS_TO_THE_SUCCESSOR,
+
+  /**
    * Whether a replica sends the late requests of others to all replicas, and not only to the
    * leader. Otherwise a leader could ignore for ever a request that has reached at most f correct
    * replicas.
