@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.remora.apps.Main;
 import org.remora.byzantine.log.Liar;
 import org.remora.byzantine.log.core.Core;
@@ -107,6 +108,14 @@ public final class Starvation {
     for (Member member : correct) {
       member.awaitReady(Duration.ofMinutes(1));
     }
+    // The first epochs end while the members start. Without this, the liar may have no role.
+    Core any = core(correct.get(0));
+    long now = ask(correct.get(0), any.status::epoch);
+    long epoch = now + Math.floorMod(1 - now, any.context.sets().cycle());
+    for (Member member : correct) {
+      Core core = core(member);
+      member.node().execute(() -> core.votes.chosen(epoch));
+    }
     switches.putInt(GARBLES, lie.equals(TEARS) ? liar : 0);
     List<long[]> took = new ArrayList<>();
     for (Member member : correct) {
@@ -149,17 +158,19 @@ public final class Starvation {
   }
 
   private static String role(Member member) throws Exception {
+    var status = core(member).status;
+    return ask(
+        member, () -> status.leads() ? "the leader" : status.isActive() ? "a signer" : "a passive");
+  }
+
+  private static Core core(Member member) throws Exception {
     Field core = member.log().getClass().getDeclaredField("core"); // No API tells who signs.
     core.setAccessible(true);
-    var status = ((Core) core.get(member.log())).status;
-    CompletableFuture<String> role = new CompletableFuture<>();
-    member
-        .node()
-        .execute(
-            () ->
-                role.complete(
-                    status.leads() ? "the leader" : status.isActive() ? "a signer" : "a passive"));
-    return role.get(1, TimeUnit.MINUTES);
+    return (Core) core.get(member.log());
+  }
+
+  private static <T> T ask(Member member, Supplier<T> question) throws Exception {
+    return CompletableFuture.supplyAsync(question, member.node()::execute).get(1, TimeUnit.MINUTES);
   }
 
   private Path init() throws Exception {

@@ -90,12 +90,13 @@ class CommonCaseTest {
   }
 
   /** The next entry in the ring is a false one, which will never be decided. */
-  @Test
-  void aLyingLeaderDelaysAReadButDoesNotHoldIt() {
+  @ParameterizedTest
+  @CsvSource({"2, 12", "1000000, 2"})
+  void aLyingLeaderDelaysAReadButDoesNotHoldIt(long index, double delays) {
     append(1, "first");
     settle(1);
     Config log = replicas.get(0).core.context.config();
-    Value lie = new RingEntry(1, 1_000_000, Value.EMPTY, Value.EMPTY, Value.EMPTY).encode();
+    Value lie = new RingEntry(1, index, Value.EMPTY, Value.EMPTY, Value.EMPTY).encode();
     for (int memory = 1; memory <= 3; memory++) {
       world
           .process(1)
@@ -105,7 +106,7 @@ class CommonCaseTest {
     }
     double start = world.delays();
     assertThat(read(2).word()).isEqualTo(1);
-    assertThat(world.delays() - start).isEqualTo(12);
+    assertThat(world.delays() - start).isEqualTo(delays);
     assertThat(replicas.get(1).core.status.epoch()).isEqualTo(1);
   }
 

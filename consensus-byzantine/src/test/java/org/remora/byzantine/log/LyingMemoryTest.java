@@ -242,8 +242,8 @@ class LyingMemoryTest {
           DiskScene scene = scene(rules, face(Reads.FORGED, Wishes.TRUE), List.of());
           assertThat(scene.completes(2, "command")).isTrue();
           scene.pass(10);
-          var answer = scene.replicas.get(2).read(Value.EMPTY);
-          scene.pass(3);
+          var answer = scene.replicas.get(3).read(Value.EMPTY); // An active ignores far entries.
+          scene.pass(5);
           return answer.isDone();
         });
   }

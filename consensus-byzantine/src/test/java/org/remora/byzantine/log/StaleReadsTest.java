@@ -10,6 +10,7 @@ import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
@@ -107,6 +108,55 @@ class StaleReadsTest {
     scene.run(read::isDone, 10_000);
     assertThat(read).isCompleted();
     return read.join().word();
+  }
+
+  /**
+   * The leader fills its ring alone, because proposal i takes 50 i delays. Returns the delays of a
+   * read at the other active.
+   */
+  private static double readOfAFullRing(ByzantineLogRules rules) {
+    SimWorld world = SimWorld.of(3, 3).build();
+    MessageInterceptor.Script late =
+        (from, to, message, send) -> {
+          if (message.kind() != Kind.PROPOSE) {
+            return message;
+          }
+          world.after(50 * message.index() * Clock.DELAY_NANOS, send);
+          return null;
+        };
+    Scene scene =
+        new Scene(
+            LOG,
+            world,
+            process -> new Delays(new MessageInterceptor(process, late), new Delays.Script() {}),
+            process -> rules);
+    scene.pass(60);
+    // A memory's forgery must not take the place of the real entry.
+    Value forged = Value.of("forged");
+    world
+        .process(2)
+        .execute(
+            () ->
+                scene
+                    .replica(2)
+                    .core
+                    .epoch()
+                    .written(new RingEntry(1, 1, forged, forged, Value.EMPTY)));
+    scene.run(scene.append(1, "first")::isDone, 10_000);
+    scene.run(scene.append(1, "second")::isDone, 10_000);
+    double began = world.delays();
+    var read = scene.replica(2).read(Value.EMPTY);
+    scene.run(read::isDone, 10_000);
+    assertThat(read).isCompletedWithValue(Value.ofWord(2));
+    assertThat(scene.replica(2).core.peers.findings()).isEmpty();
+    return world.delays() - began;
+  }
+
+  @Test
+  void anActiveSignsTheEntriesThatItsReadWaitsFor() {
+    assertThat(readOfAFullRing(ByzantineLogRules.KEPT)).isLessThanOrEqualTo(6);
+    assertThat(readOfAFullRing(ByzantineLogRules.without(Rule.SIGNS_FROM_THE_RING)))
+        .isGreaterThan(90);
   }
 
   @Test

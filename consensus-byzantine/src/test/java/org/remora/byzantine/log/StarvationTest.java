@@ -132,12 +132,14 @@ class StarvationTest {
     }
   }
 
-  /** Keeps an unsigned, far entry after the last real one. */
-  private static void plantJunk(Core liar) {
-    Value junk = new RingEntry(1, 1L << 40, Value.EMPTY, Value.EMPTY, Value.EMPTY).encode();
+  /** Keeps an unsigned entry after the last real one. Its index is so much too high. */
+  private static void plantJunk(Core liar, long excess) {
     liar.afterEachEntry(
         () -> {
-          int register = liar.context.config().ringRegister(1, liar.epoch().lastSigned().index + 1);
+          long next = liar.epoch().lastSigned().index + 1;
+          Value junk =
+              new RingEntry(1, next + excess, Value.EMPTY, Value.EMPTY, Value.EMPTY).encode();
+          int register = liar.context.config().ringRegister(1, next);
           for (int memory = 1; memory <= 3; memory++) {
             liar.context
                 .process()
@@ -186,7 +188,7 @@ class StarvationTest {
             1,
             reads,
             8,
-            late((to, kind) -> 0, 0, StarvationTest::plantJunk)),
+            late((to, kind) -> 0, 0, core -> plantJunk(core, 1L << 40))),
         arguments(
             BrokenRule.ASK_SLOW_ACTIVES, 2, "command at client", 8, late((to, kind) -> 0, 24)),
         arguments(
@@ -220,20 +222,22 @@ class StarvationTest {
 
   /**
    * The leader ignores replica 3 and the clients, plants junk, and is as slow as it may be. A read
-   * at the other active then takes as long as a command: 10 delays in place of 2.
+   * at the other active then takes as long as a command, 10 delays in place of 2, unless it can
+   * tell the junk by its index.
    */
   @Search
   @ParameterizedTest
   @CsvSource({
-    "command at client, 4",
-    "command at learner, 4",
-    "command at replica 2, 4",
-    "command at replica 3, 4",
-    "read at replica 3, 4",
-    "read at client, 4",
-    "read at replica 2, 5"
+    "command at client, 1000000, 4",
+    "command at learner, 1000000, 4",
+    "command at replica 2, 1000000, 4",
+    "command at replica 3, 1000000, 4",
+    "read at replica 3, 1000000, 4",
+    "read at client, 1000000, 4",
+    "read at replica 2, 1000000, 1",
+    "read at replica 2, 0, 5"
   })
-  void allAttacksTogetherAreBounded(String call, double most) {
+  void allAttacksTogetherAreBounded(String call, long excess, double most) {
     assertThat(
             IntStream.of(4, 6, 7, 8, 12)
                 .mapToObj(
@@ -246,7 +250,7 @@ class StarvationTest {
                             late(
                                 (to, kind) -> to == 3 ? NEVER : delays,
                                 NEVER,
-                                StarvationTest::plantJunk))))
+                                core -> plantJunk(core, excess)))))
         .allMatch(slowdown -> slowdown <= most);
   }
 

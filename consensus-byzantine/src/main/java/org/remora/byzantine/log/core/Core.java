@@ -29,6 +29,7 @@ import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.memory.CertificateWriter;
 import org.remora.byzantine.log.memory.EpochVotes;
 import org.remora.byzantine.log.memory.FencedWriter;
+import org.remora.byzantine.log.memory.ReadIndex;
 import org.remora.byzantine.log.memory.RingWriter;
 import org.remora.byzantine.log.memory.RosterWatch;
 import org.remora.byzantine.log.memory.SignedWishes;
@@ -226,7 +227,14 @@ public final class Core {
     timeout = new Timeout(context);
     reads =
         new Reads(
-            context, history, executor, requests, failures, pace::limitNanos, timeout::explains);
+            context,
+            history,
+            executor,
+            requests,
+            failures,
+            pace::limitNanos,
+            timeout::explains,
+            () -> new ReadIndex(context, history, epoch()::written));
     feed =
         new LearnerFeed(context, history, executor, checkpoints, disk, reads, answers, mark::shown);
     clients =

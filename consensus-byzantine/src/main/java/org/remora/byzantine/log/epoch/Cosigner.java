@@ -12,7 +12,9 @@ import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.rules.Rule;
+import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -166,6 +168,30 @@ final class Cosigner extends ReplicaPart {
     if (signed != null && !due) {
       due = true;
       process.execute(this::signNewest);
+    }
+  }
+
+  /** Takes an entry of the ring as the leader's proposal, unless that has arrived. */
+  void written(RingEntry entry) {
+    Node last = newest == null ? signed : newest;
+    long index = entry.index();
+    if (status.epoch() != epoch.number
+        || status.isStopped()
+        || last == null
+        || index <= epoch.settled()
+        || index > last.index + 1
+        || (index <= last.index
+            && signatures.signature(epoch.leader, head(last.upTo(index))) != null)) {
+      return;
+    }
+    Value before = last.upTo(index - 1).hash;
+    LogHead head = new LogHead(epoch.number, index, History.hash(before, entry.entry()));
+    // Checked first: a forgery would take the place of the real proposal, and blame the leader.
+    if (proofs.isSigned(epoch.leader, head, entry.signature())) {
+      proposals.add(
+          new Message(Kind.PROPOSE, epoch.number, index, before, entry.entry(), Value.EMPTY));
+      signatures.add(epoch.leader, head, entry.signature());
+      retry();
     }
   }
 

@@ -11,9 +11,11 @@ import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.memory.CertificateWriter;
 import org.remora.byzantine.log.memory.EpochVotes;
 import org.remora.byzantine.log.memory.RingWriter;
+import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.Decider;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
@@ -262,6 +264,13 @@ public final class Epoch extends ReplicaPart {
       case CERTIFIED -> relay.received(from, message.body());
       default ->
           throw new AssertionError("an Epoch does not handle this kind of message: " + message);
+    }
+  }
+
+  /** A read has found this entry in the leader's ring. A memory may have forged it. */
+  public void written(RingEntry entry) {
+    if (cosigner != null && rules.holds(Rule.SIGNS_FROM_THE_RING)) {
+      process.execute(() -> cosigner.written(entry));
     }
   }
 

@@ -59,6 +59,7 @@ public final class ReadIndex extends ReplicaPart {
   private static final int CHECKS_MAX = 6;
 
   private final History history;
+  private final Consumer<RingEntry> listener;
   private final long epoch;
   private final int leader;
   private final CertificateReader marks;
@@ -67,9 +68,13 @@ public final class ReadIndex extends ReplicaPart {
   /** The highest index for which the leader's signature was found in its ring. */
   private long verified;
 
-  /** For looks in the current epoch, which must not be 0. */
-  public ReadIndex(Context context, History history) {
+  /**
+   * For looks in the current epoch, which must not be 0. The listener gets the new entries that
+   * they read, unchecked and in order.
+   */
+  public ReadIndex(Context context, History history, Consumer<RingEntry> listener) {
     super(context);
+    this.listener = listener;
     this.history = history;
     epoch = status.epoch();
     leader = status.leader();
@@ -185,15 +190,24 @@ public final class ReadIndex extends ReplicaPart {
    * many forgeries.
    */
   private long highest(List<List<Value>> registers, long known) {
+    // A correct leader is at most one ring ahead of each active's signature, and only a correct
+    // leader's decisions count without a certificate. The signature must be taken after the read.
+    long signed = proofs.signedIn(epoch);
+    long limit = signed < 0 ? Long.MAX_VALUE : signed + config.ring();
     List<RingEntry> later = new ArrayList<>();
     for (List<Value> register : registers) {
       for (Value value : register) {
         RingEntry entry = RingEntry.decode(value);
-        if (entry != null && entry.epoch() == epoch && entry.index() > known) {
+        if (entry != null
+            && entry.epoch() == epoch
+            && entry.index() > known
+            && entry.index() <= limit) {
           later.add(entry);
         }
       }
     }
+    later.sort(Comparator.comparingLong(RingEntry::index));
+    later.forEach(listener);
     later.sort(Comparator.comparingLong(RingEntry::index).reversed());
     for (RingEntry entry : later.subList(0, Math.min(later.size(), CHECKS_MAX))) {
       if (isOfTheLeader(entry)) {

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.ReplicaPart;
@@ -34,7 +35,7 @@ public final class Reads extends ReplicaPart {
   /** Looks are avoided once so many more of them were slow than not. A busy machine delays some. */
   private static final int SLOW_LOOKS = 3;
 
-  private final Context context;
+  private final Supplier<ReadIndex> readIndexes;
   private final History history;
   private final RequestExecutor executor;
   private final RequestPool requests;
@@ -81,11 +82,12 @@ public final class Reads extends ReplicaPart {
       RequestPool requests,
       Failures failures,
       LongSupplier limit,
-      LongPredicate isExplained) {
+      LongPredicate isExplained,
+      Supplier<ReadIndex> readIndexes) {
     super(context);
     this.isExplained = isExplained;
     this.limit = limit;
-    this.context = context;
+    this.readIndexes = readIndexes;
     this.history = history;
     this.executor = executor;
     this.requests = requests;
@@ -159,7 +161,7 @@ public final class Reads extends ReplicaPart {
       peers.await();
     }
     if (readIndex == null) {
-      readIndex = new ReadIndex(context, history);
+      readIndex = readIndexes.get();
     }
     readIndex.begin(
         index -> {

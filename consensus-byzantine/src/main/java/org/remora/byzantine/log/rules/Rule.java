@@ -253,6 +253,12 @@ public enum Rule {
   ORDERS_LATE_READS,
 
   /**
+   * Whether an active takes the entries that its reads find in the ring as proposals. Otherwise a
+   * leader delays each read by holding back its messages.
+   */
+  SIGNS_FROM_THE_RING,
+
+  /**
    * Whether a replica compares the requests of each sender with its own pace. Otherwise a leader
    * could delay each request by 1/32 of the timeout.
    */
