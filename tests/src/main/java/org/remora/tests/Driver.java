@@ -2,6 +2,7 @@ package org.remora.tests;
 
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -15,19 +16,31 @@ import org.remora.memory.Value;
 
 /**
  * Submits operations from a conformance test's thread to the event loops of the processes under
- * test, and waits for each result.
+ * test, and waits for each result. Closing it stops the machine.
  */
-final class Driver {
-  private final TestMachine test;
+final class Driver implements AutoCloseable {
+  final TestMachine test;
   private final UnaryOperator<Memory> tag;
-
-  Driver(TestMachine test) {
-    this(test, UnaryOperator.identity());
-  }
 
   private Driver(TestMachine test, UnaryOperator<Memory> tag) {
     this.test = test;
     this.tag = tag;
+  }
+
+  /** Takes over a machine, and defines these regions at all its memories. */
+  static Driver of(TestMachine test, Region... regions) {
+    try {
+      List.of(regions).forEach(test.machine()::defineEverywhere);
+    } catch (Throwable thrown) {
+      test.close();
+      throw thrown;
+    }
+    return new Driver(test, UnaryOperator.identity());
+  }
+
+  @Override
+  public void close() {
+    test.close();
   }
 
   /** A driver whose reads and writes are tagged with {@code epoch}. */
@@ -105,18 +118,10 @@ final class Driver {
    * Runs {@code code} on a process's event loop, and returns its result or throws its exception.
    */
   <T> T call(int process, Function<ProcessContext, T> code) {
-    ProcessContext context = test.machine().process(process);
-    AtomicReference<@Nullable Ended<T>> ended = new AtomicReference<>();
-    context.execute(
-        () -> {
-          try {
-            ended.set(new Ended<>(code.apply(context), null));
-          } catch (RuntimeException thrown) {
-            ended.set(new Ended<>(null, thrown));
-          }
-        });
-    test.await("the task of process " + process, () -> ended.get() != null);
-    return result(ended);
+    return await(
+        "the task of process " + process,
+        process,
+        (context, done) -> done.accept(code.apply(context)));
   }
 
   /** Runs {@code code} on a process's event loop, and waits until it has run. */
@@ -129,20 +134,25 @@ final class Driver {
         });
   }
 
-  private <T> T operation(int process, int memory, Submission<T> submission) {
+  private <T> T operation(int process, int memory, BiConsumer<Memory, Consumer<T>> submission) {
+    return await(
+        "the answer of memory " + memory + " to process " + process,
+        process,
+        (context, done) -> submission.accept(tag.apply(context.memory(memory)), done));
+  }
+
+  private <T> T await(String what, int process, BiConsumer<ProcessContext, Consumer<T>> work) {
     ProcessContext context = test.machine().process(process);
     AtomicReference<@Nullable Ended<T>> ended = new AtomicReference<>();
     context.execute(
         () -> {
           try {
-            submission.submit(
-                tag.apply(context.memory(memory)), result -> ended.set(new Ended<>(result, null)));
+            work.accept(context, result -> ended.set(new Ended<>(result, null)));
           } catch (RuntimeException thrown) {
             ended.set(new Ended<>(null, thrown));
           }
         });
-    test.await(
-        "the answer of memory " + memory + " to process " + process, () -> ended.get() != null);
+    test.await(what, () -> ended.get() != null);
     return result(ended);
   }
 
@@ -161,9 +171,4 @@ final class Driver {
   }
 
   private record Ended<T>(@Nullable T result, @Nullable RuntimeException thrown) {}
-
-  @FunctionalInterface
-  private interface Submission<T> {
-    void submit(Memory way, Consumer<T> done);
-  }
 }

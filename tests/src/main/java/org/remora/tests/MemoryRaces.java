@@ -20,71 +20,46 @@ final class MemoryRaces {
   private MemoryRaces() {}
 
   /** Process 2 takes the permission while writes of process 1 are in flight. */
-  static void revokeDuringWrites(Region slots, TestMachine test, Driver driver, int rounds) {
+  static void revokeDuringWrites(Region slots, Driver driver, int rounds) {
     AtomicInteger acknowledged = new AtomicInteger();
     for (int round = 0; round < rounds; round++) {
       driver.change(1, 1, slots, Permission.soleWriter(1, 2));
       WriteStream stream = new WriteStream(slots, round, acknowledged);
-      driver.run(1, stream::start);
+      driver.run(1, context -> stream.start(context.memory(1)));
       int before = acknowledged.get();
-      test.await("a write of the stream", () -> acknowledged.get() > before);
+      driver.test.await("a write of the stream", () -> acknowledged.get() > before);
       assertEquals(Outcome.ACK, driver.change(2, 1, slots, Permission.soleWriter(2, 2)));
-      Value left = driver.read(2, 1, slots, 0).value();
-      for (int again = 0; again < 3; again++) {
-        assertEquals(
-            left,
-            driver.read(2, 1, slots, 0).value(),
-            "a write took effect after its permission was revoked");
-      }
-      stream.stopped.set(true);
-      test.await("the end of the stream", () -> stream.inFlight.get() == 0);
-      assertEquals(
-          left,
-          driver.read(2, 1, slots, 0).value(),
-          "a write took effect after its permission was revoked");
+      stream.assertShutOut(driver);
     }
   }
 
   /** Three processes take the permission from each other. */
-  static void contendForPermission(Region slots, TestMachine test, Driver driver, int rounds) {
+  static void contendForPermission(Region slots, Driver driver, int rounds) {
     AtomicInteger ended = new AtomicInteger();
     for (int process = 1; process <= 3; process++) {
       Contender contender = new Contender(slots, rounds, ended);
       driver.run(process, contender::start);
     }
-    test.await("the contenders", () -> ended.get() == 3);
+    driver.test.await("the contenders", () -> ended.get() == 3);
   }
 
   /** Processes 2 and 3 raise the epoch while writes of process 1 are in flight. */
-  static void raiseFenceDuringWrites(Region region, TestMachine test, Driver driver, int rounds) {
+  static void raiseFenceDuringWrites(Region region, Driver driver, int rounds) {
     AtomicInteger acknowledged = new AtomicInteger();
     for (int round = 0; round < rounds; round++) {
       long epoch = round;
       WriteStream stream = new WriteStream(region, round, acknowledged);
       int before = acknowledged.get();
       driver.run(1, context -> stream.start(context.memory(1).at(epoch)));
-      test.await("a write of the stream", () -> acknowledged.get() > before);
+      driver.test.await("a write of the stream", () -> acknowledged.get() > before);
       driver.wish(2, 1, region, epoch + 1);
       assertEquals(epoch + 1, driver.wish(3, 1, region, epoch + 1));
-      Driver next = driver.at(epoch + 1);
-      Value left = next.read(2, 1, region, 0).value();
-      for (int again = 0; again < 3; again++) {
-        assertEquals(
-            left,
-            next.read(2, 1, region, 0).value(),
-            "a write took effect after its permission was revoked");
-      }
-      stream.stopped.set(true);
-      test.await("the end of the stream", () -> stream.inFlight.get() == 0);
-      assertEquals(
-          left,
-          next.read(2, 1, region, 0).value(),
-          "a write took effect after its permission was revoked");
+      stream.assertShutOut(driver.at(epoch + 1));
     }
   }
 
   /** Processes 1 and 2 write the registers that processes 3 and 4 read. */
-  static void readDuringWrites(Region slots, TestMachine test, Driver driver, int rounds) {
+  static void readDuringWrites(Region slots, Driver driver, int rounds) {
     AtomicInteger ended = new AtomicInteger();
     for (int writer = 1; writer <= 2; writer++) {
       driver.run(writer, context -> writeOn(context, slots, rounds, ended));
@@ -92,14 +67,14 @@ final class MemoryRaces {
     for (int reader = 3; reader <= 4; reader++) {
       driver.run(reader, context -> readOn(context, slots, rounds, ended));
     }
-    test.await("the writers and readers", () -> ended.get() == 4);
+    driver.test.await("the writers and readers", () -> ended.get() == 4);
     Value last = Patterned.of(50, 7);
     driver.write(1, 1, slots, 0, last);
     assertEquals(last, driver.read(2, 1, slots, 0).value());
   }
 
   /** Three processes increment one word by compare-and-swap. */
-  static void incrementTogether(Region words, TestMachine test, Driver driver, int rounds) {
+  static void incrementTogether(Region words, Driver driver, int rounds) {
     if (!assertSwaps(new Driver.Swap(Outcome.ACK, 0), driver, 1, words, 0, 0)) {
       return;
     }
@@ -107,7 +82,7 @@ final class MemoryRaces {
     for (int process = 1; process <= 3; process++) {
       driver.run(process, context -> increment(context, words, 0, rounds, ended));
     }
-    test.await("the increments", () -> ended.get() == 3);
+    driver.test.await("the increments", () -> ended.get() == 3);
     assertEquals(3L * rounds, driver.read(1, 1, words, 2).value().word());
   }
 
@@ -117,8 +92,8 @@ final class MemoryRaces {
 
     private final Region slots;
     private final AtomicInteger acknowledged;
-    final AtomicBoolean stopped = new AtomicBoolean();
-    final AtomicInteger inFlight = new AtomicInteger();
+    private final AtomicBoolean stopped = new AtomicBoolean();
+    private final AtomicInteger inFlight = new AtomicInteger();
     private long number;
 
     WriteStream(Region slots, int round, AtomicInteger acknowledged) {
@@ -127,14 +102,22 @@ final class MemoryRaces {
       number = (long) round << 32;
     }
 
-    void start(ProcessContext context) {
-      start(context.memory(1));
-    }
-
     void start(Memory memory) {
       for (int i = 0; i < IN_FLIGHT; i++) {
         next(memory);
       }
+    }
+
+    /** Stops the stream, and checks that process 2 sees none of its writes from now on. */
+    void assertShutOut(Driver driver) {
+      String late = "a write took effect after its permission was revoked";
+      Value left = driver.read(2, 1, slots, 0).value();
+      for (int again = 0; again < 3; again++) {
+        assertEquals(left, driver.read(2, 1, slots, 0).value(), late);
+      }
+      stopped.set(true);
+      driver.test.await("the end of the stream", () -> inFlight.get() == 0);
+      assertEquals(left, driver.read(2, 1, slots, 0).value(), late);
     }
 
     private void next(Memory memory) {

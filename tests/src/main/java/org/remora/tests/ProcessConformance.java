@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.Clock;
@@ -364,9 +364,7 @@ public abstract class ProcessConformance {
                 for (List<Integer> order : orders) {
                   assertEquals(tasks, order.size());
                   if (test.runsInParallel()) {
-                    List<Integer> sorted = new ArrayList<>(order);
-                    Collections.sort(sorted);
-                    assertEquals(sorted, order);
+                    assertEquals(order.stream().sorted().toList(), order);
                   }
                 }
               });
@@ -515,20 +513,12 @@ public abstract class ProcessConformance {
 
   // Helpers
 
-  private void each(int memories, Body body) {
+  private void each(int memories, BiConsumer<TestMachine, Driver> body) {
     for (int machine = 0; machine < machines(); machine++) {
-      try (TestMachine test = machine(3, memories, machine)) {
-        for (Region region : List.of(SLOTS, WORDS, FORBIDDEN)) {
-          test.machine().defineEverywhere(region);
-        }
-        body.run(test, new Driver(test));
+      try (Driver driver = Driver.of(machine(3, memories, machine), SLOTS, WORDS, FORBIDDEN)) {
+        body.accept(driver.test, driver);
       }
     }
-  }
-
-  @FunctionalInterface
-  private interface Body {
-    void run(TestMachine test, Driver driver);
   }
 
   private static Links links(ProcessContext context, int channel) {
