@@ -9,6 +9,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.hash.Sha256;
 
 /**
  * The time that a majority of the replicas' clocks has reached, and the seed of the random numbers.
@@ -74,7 +75,7 @@ final class AgreedTime {
             .findFirst()
             .orElse(0L);
     now = Math.max(now, Math.max(reached, voters.timeFrom(report)));
-    seed = Control.hash(new ValueWriter().putValue(seed).putLong(report.random).toValue());
+    seed = Sha256.of(new ValueWriter().putValue(seed).putLong(report.random).toValue());
 
     // Last, because the timers have used up the time that has passed in a quiet group.
     resetting.keySet().removeIf(replica -> replica == from || !members.contains(replica));

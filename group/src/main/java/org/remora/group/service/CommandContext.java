@@ -15,6 +15,7 @@ import org.remora.log.Origin;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.hash.Sha256;
 
 /** The context of one command or migration. */
 final class CommandContext implements Context {
@@ -107,7 +108,7 @@ final class CommandContext implements Context {
 
   private ValueReader draw(int number) {
     return new ValueReader(
-        Control.hash(
+        Sha256.of(
             new ValueWriter()
                 .putValue(frame().time.seed)
                 .putLong(frame.position)

@@ -7,7 +7,6 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
-import org.remora.memory.hash.Sha256;
 
 /**
  * The commands with which members manage their service: {@link #MARK}, a kind, the replica, and the
@@ -91,9 +90,5 @@ final class Control {
   static Value takeCopy(ValueReader in) {
     Value value = in.takeValue();
     return value.isBottom() ? value : Value.of(value.toBytes());
-  }
-
-  static Value hash(Value bytes) {
-    return Sha256.of(bytes);
   }
 }

@@ -1,10 +1,12 @@
 package org.remora.group.service;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.parts.Parts;
 
 /**
  * What a service replicates beside the application's state. A snapshot of format 2 is the CBOR
@@ -148,12 +150,7 @@ public final class Frame {
   }
 
   static Value join(Value prefix, Value state) {
-    return prefix.length() == 0
-        ? state
-        : new ValueWriter(Math.addExact(prefix.length(), state.length()))
-            .putBytes(prefix)
-            .putBytes(state)
-            .toValue();
+    return prefix.length() == 0 ? state : Parts.join(List.of(prefix, state));
   }
 
   /** The frame of a snapshot of either format. */

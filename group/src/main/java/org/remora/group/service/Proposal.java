@@ -5,6 +5,7 @@ import java.util.Map;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.hash.Sha256;
 
 /**
  * A program that a member wants its group to run.
@@ -44,7 +45,7 @@ record Proposal(int version, Value shape, Value snapshot, Value backup) {
           new ProposalVotes.Part(
                   ProposalVotes.Part.PROPOSAL, bytes.slice(end - length, length), next)
               .encode();
-      next = Control.hash(part);
+      next = Sha256.of(part);
       byHash.put(next, part);
     }
     return new Parts(next, byHash);

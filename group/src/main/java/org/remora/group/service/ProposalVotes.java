@@ -11,6 +11,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.hash.Sha256;
 import org.remora.memory.parts.Parts;
 
 /**
@@ -90,11 +91,11 @@ final class ProposalVotes {
 
     /** The ids of data follow from these hashes, so a replica need not hold the data for them. */
     Value contentHash() {
-      return Control.hash(new ValueWriter().putByte(kind).putBytes(content).toValue());
+      return Sha256.of(new ValueWriter().putByte(kind).putBytes(content).toValue());
     }
 
     static Value id(Value contentHash, Value next) {
-      return Control.hash(
+      return Sha256.of(
           new ValueWriter().putInt(DATA_MARK).putBytes(contentHash).putBytes(next).toValue());
     }
   }
@@ -145,7 +146,7 @@ final class ProposalVotes {
     if (chosen == null) {
       return null;
     }
-    Value hash = Control.hash(encoded);
+    Value hash = Sha256.of(encoded);
     Part part = Part.decode(encoded);
     if (part == null
         || !needed(chosen)

@@ -17,6 +17,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
+import org.remora.memory.hash.Sha256;
 
 /**
  * The replicated part of every typed service: its {@link Frame} and its {@link ApplicationState}.
@@ -405,7 +406,7 @@ public final class ServiceCore {
     subscribers.clear();
     isUsed = true;
     if (!hasJoined) {
-      backup = Control.hash(snapshot);
+      backup = Sha256.of(snapshot);
     }
     listener.run();
   }

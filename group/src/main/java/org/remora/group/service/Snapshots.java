@@ -23,6 +23,7 @@ import org.remora.log.internal.UnsavableStateException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.disk.StateFile;
+import org.remora.memory.hash.Sha256;
 import org.remora.memory.parts.Parts;
 import org.remora.memory.platform.Platform;
 
@@ -326,9 +327,9 @@ final class Snapshots {
     SortedMap<String, Long> hashes =
         core.program.schema().fieldHashes(new PartsInput(Frame.stateOf(head), parts));
     Frame frame = Frame.of(head);
-    hashes.put("(timers)", new ValueReader(Control.hash(frame.timers.encode())).takeLong());
+    hashes.put("(timers)", new ValueReader(Sha256.of(frame.timers.encode())).takeLong());
     if (frame.events.last > 0) {
-      hashes.put("(events)", new ValueReader(Control.hash(frame.events.encode())).takeLong());
+      hashes.put("(events)", new ValueReader(Sha256.of(frame.events.encode())).takeLong());
     }
     return hashes;
   }

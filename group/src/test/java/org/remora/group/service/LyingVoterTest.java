@@ -13,6 +13,7 @@ import org.remora.log.Origin;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.hash.Sha256;
 import org.remora.memory.release.Release;
 import org.remora.tests.support.Seeds;
 
@@ -90,7 +91,7 @@ class LyingVoterTest {
     vote(2, ProcessSet.of(1, 2));
     send(
         LIAR,
-        new ProposalVotes.Vote(ProposalVotes.Kind.RESTORE, Control.hash(shape), ProcessSet.none())
+        new ProposalVotes.Vote(ProposalVotes.Kind.RESTORE, Sha256.of(shape), ProcessSet.none())
             .put(Control.of(Control.VOTE, 3)));
     assertThat(push(parts)).isEqualTo(2);
   }
@@ -213,8 +214,7 @@ class LyingVoterTest {
     assertThat(
             HexFormat.of()
                 .formatHex(
-                    Control.hash(Frame.join(voteOf(1, ALL).toValue(), machine.snapshot()))
-                        .toBytes()))
+                    Sha256.of(Frame.join(voteOf(1, ALL).toValue(), machine.snapshot())).toBytes()))
         .isEqualTo("f4e4003c8bb01583337510182ac3e841a033f5eb6da258486364caabfaa93f98");
   }
 }
