@@ -19,7 +19,8 @@ import org.remora.memory.Value;
  * Answers the commands of ZooKeeper's admin server, {@code /commands/NAME}, with the fields of its
  * JSON objects. Used on the event loop.
  */
-final class AdminCommands {
+record AdminCommands(
+    Clients clients, SessionTracker tracker, Figures figures, FourLetterCommands words) {
   /** The names of each command: first the full one, last that of the four-letter command. */
   static final List<List<String>> NAMES =
       List.of(
@@ -43,19 +44,6 @@ final class AdminCommands {
           List.of("watches", "wchc"),
           List.of("watches_by_path", "wchp"),
           List.of("zabstate"));
-
-  private final Clients clients;
-  private final SessionTracker tracker;
-  private final Figures figures;
-  private final FourLetterCommands words;
-
-  AdminCommands(
-      Clients clients, SessionTracker tracker, Figures figures, FourLetterCommands words) {
-    this.clients = clients;
-    this.tracker = tracker;
-    this.figures = figures;
-    this.words = words;
-  }
 
   /**
    * The answer, with the fields {@code command} and {@code error}; the latter null if all is well.
@@ -85,7 +73,7 @@ final class AdminCommands {
     // These commands need no login, and the port may be open to more hosts than the client port.
     // System properties may contain passwords.
     if ((ServerSettings.showsClients(word) || word.endsWith("rst") || word.equals("sysp"))
-        && !clients.settings().lists(word)) {
+        && !clients.settings.lists(word)) {
       return word + " is not executed because it is not in the whitelist";
     }
     if (words.serves() || List.of("envi", "gtmk", "sysp", "zabstate").contains(word)) {
@@ -114,7 +102,7 @@ final class AdminCommands {
       case "cons" -> addConnections(fields, true);
       case "dump" -> {
         Map<String, Object> paths = new TreeMap<>();
-        for (Session session : clients.state().sessions()) {
+        for (Session session : clients.state.sessions()) {
           if (!session.ephemerals.isEmpty()) {
             paths.put(Long.toString(session.id), List.copyOf(session.ephemerals));
           }
@@ -122,7 +110,7 @@ final class AdminCommands {
         fields.put("session_id_to_ephemeral_paths", paths);
       }
       case "envi" -> fields.putAll(FourLetterCommands.environment());
-      case "gtmk" -> fields.put("tracemask", clients.trace().mask);
+      case "gtmk" -> fields.put("tracemask", clients.trace.mask);
       case "isro" -> fields.put("read_only", clients.isCutOff());
       case "lead" -> {
         fields.put("is_leader", tracker.leads());
@@ -162,7 +150,7 @@ final class AdminCommands {
   private List<Integer> voters() {
     return figures.isAlone()
         ? List.of()
-        : ConfigNode.participants(Tree.get(clients.state().root(), Paths.CONFIG).data());
+        : ConfigNode.participants(Tree.get(clients.state.root(), Paths.CONFIG).data());
   }
 
   private Map<Integer, Object> votingView() {
@@ -185,7 +173,7 @@ final class AdminCommands {
     if (monitor.get("peer_state") instanceof String state) {
       fields.put("myid", figures.self());
       fields.put("is_leader", tracker.leads());
-      fields.put("last_zxid", "0x" + Long.toHexString(clients.state().zxid()));
+      fields.put("last_zxid", "0x" + Long.toHexString(clients.state.zxid()));
       // Probes take "broadcast" to mean that the server serves clients.
       String idle = clients.waitsFor().isEmpty() ? "election" : "synchronization";
       fields.put("zabstate", words.serves() ? state.substring(state.lastIndexOf(' ') + 1) : idle);
@@ -198,14 +186,14 @@ final class AdminCommands {
   }
 
   private void addServer(Map<String, Object> fields) {
-    Traffic traffic = clients.traffic();
-    Map<String, Object> stats = counts(traffic, clients.batches().size());
+    Traffic traffic = clients.traffic;
+    Map<String, Object> stats = counts(traffic, clients.batches.size());
     addLatencies(stats, traffic);
     stats.put("server_state", tracker.mode());
     stats.put("uptime", figures.uptimeMillis());
-    stats.put("last_processed_zxid", clients.state().zxid());
+    stats.put("last_processed_zxid", clients.state.zxid());
     stats.put("num_alive_client_connections", clients.all().size());
-    stats.put("auth_failed_count", clients.counts().failedLogins);
+    stats.put("auth_failed_count", clients.counts.failedLogins);
     Map<String, Object> sizes = new LinkedHashMap<>();
     sizes.put("last_buffer_size", traffic.sent.last);
     sizes.put("min_buffer_size", traffic.sent.min);
@@ -214,16 +202,16 @@ final class AdminCommands {
     fields.put("read_only", clients.isCutOff());
     fields.put("server_stats", stats);
     fields.put("client_response", sizes);
-    fields.put("node_count", clients.state().nodes());
+    fields.put("node_count", clients.state.nodes());
   }
 
   private void addConnections(Map<String, Object> fields, boolean detailed) {
     List<Object> plain = new ArrayList<>();
     List<Object> secure = new ArrayList<>();
     for (Client client : words.shownClients()) {
-      Traffic traffic = client.traffic();
+      Traffic traffic = client.traffic;
       Map<String, Object> info = counts(traffic, client.outstanding());
-      info.put("remote_socket_address", client.connection().toString().substring(1));
+      info.put("remote_socket_address", client.connection.toString().substring(1));
       if (detailed) {
         info.put("session_id", client.session());
         info.put("last_operation", traffic.lastOperation());
@@ -235,7 +223,7 @@ final class AdminCommands {
         info.put("last_latency", Traffic.millis(traffic.latency.last));
         addLatencies(info, traffic);
       }
-      (client.connection().isEncrypted() ? secure : plain).add(info);
+      (client.connection.isEncrypted() ? secure : plain).add(info);
     }
     fields.put("connections", plain);
     fields.put("secure_connections", secure);

@@ -55,7 +55,7 @@ final class Batches {
   private final ProcessContext process;
   private final Log replica;
   private final LongSupplier wallClock;
-  private final GroupClock clock;
+  final GroupClock clock;
   private final BatchWait wait;
   private long gatherNanosMax;
   private LongUnaryOperator dating = LongUnaryOperator.identity();
@@ -103,10 +103,6 @@ final class Batches {
     confirmed = process.clock().now();
     wait = new BatchWait(process.clock(), this::flush);
     clock = new GroupClock(process, replica, wallClock, this::flush);
-  }
-
-  GroupClock clock() {
-    return clock;
   }
 
   /**

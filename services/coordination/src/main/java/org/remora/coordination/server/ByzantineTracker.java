@@ -41,7 +41,7 @@ final class ByzantineTracker extends SessionTracker {
   private @Nullable Forger forger;
 
   ByzantineTracker(ProcessContext process, Log replica, Clients clients) {
-    super(process, replica, clients, tickNanosMax(clients.settings()));
+    super(process, replica, clients, tickNanosMax(clients.settings));
     batches.gatherFor(GATHER_NANOS_MAX);
     if (state.trust().keeps(Rule.LEASE)) {
       clients.limitLeases(millis -> batches.unconfirmedNanos() < 2_000_000L * millis / 3);
@@ -55,7 +55,7 @@ final class ByzantineTracker extends SessionTracker {
 
   @Override
   String mode() {
-    return clients.self().kind() == Origin.Kind.CLIENT ? "observer" : "follower";
+    return clients.self.kind() == Origin.Kind.CLIENT ? "observer" : "follower";
   }
 
   @Override
@@ -73,7 +73,7 @@ final class ByzantineTracker extends SessionTracker {
 
   /** Closes the server to clients while it lacks the right or a current time. */
   private void admit() {
-    boolean isAdmitted = state.rights().admits(clients.self());
+    boolean isAdmitted = state.rights().admits(clients.self);
     String obstacle = "";
     if (!isAdmitted) {
       obstacle = "the administrator has not allowed this server to open sessions";
@@ -89,7 +89,7 @@ final class ByzantineTracker extends SessionTracker {
       clients.closeAllButNew(obstacle); // a new one is refused when it asks for a session
     }
     // A replica that is not meant to have clients is healthy.
-    clients.waitFor(!isAdmitted && clients.self().kind() == Origin.Kind.REPLICA ? "" : obstacle);
+    clients.waitFor(!isAdmitted && clients.self.kind() == Origin.Kind.REPLICA ? "" : obstacle);
   }
 
   @Override
@@ -103,7 +103,7 @@ final class ByzantineTracker extends SessionTracker {
   @Override
   void watch() {
     super.watch();
-    if (clients.self().kind() == Origin.Kind.REPLICA) {
+    if (clients.self.kind() == Origin.Kind.REPLICA) {
       vote();
     }
   }
@@ -141,7 +141,7 @@ final class ByzantineTracker extends SessionTracker {
             forger = new Forger(process, replica, state, batches::millis, clients);
             state.observe(forger);
           }
-          forger.repeat(lie, 1_000_000L * clients.settings().tickMillis() / ROUNDS_PER_TICK);
+          forger.repeat(lie, 1_000_000L * clients.settings.tickMillis() / ROUNDS_PER_TICK);
         });
   }
 

@@ -61,7 +61,7 @@ final class Client {
 
   private final Clients server;
   private final Batches batches;
-  private final Connection connection;
+  final Connection connection;
   private final Queue<Value> arrived = new ArrayDeque<>();
 
   /** Unanswered writes and the reads that wait for them, in order. */
@@ -76,12 +76,12 @@ final class Client {
   private boolean heard;
   private @Nullable SaslLogin login;
 
-  private final Traffic traffic;
+  final Traffic traffic;
 
   Client(Clients server, Connection connection, InetAddress from) {
     this.server = server;
-    batches = server.batches();
-    traffic = new Traffic(server.traffic());
+    batches = server.batches;
+    traffic = new Traffic(server.traffic);
     this.connection = connection;
     identities = List.of(new Identity("ip", from.getHostAddress()));
   }
@@ -89,7 +89,7 @@ final class Client {
   /** Adds an identity that TLS or SASL has authenticated. */
   void proven(Identity identity) {
     identities = Credentials.add(identities, identity);
-    if (server.settings().superUsers().contains(identity)) {
+    if (server.settings.superUsers().contains(identity)) {
       identities = Credentials.add(identities, Identity.SUPER);
     }
   }
@@ -105,14 +105,6 @@ final class Client {
 
   int timeoutMillis() {
     return timeoutMillis;
-  }
-
-  Connection connection() {
-    return connection;
-  }
-
-  Traffic traffic() {
-    return traffic;
   }
 
   /** The number of requests that were received and not answered yet. */
@@ -227,7 +219,7 @@ final class Client {
     }
     int xid = reader.takeInt();
     int op = reader.takeInt();
-    server.trace().request(this, xid, op);
+    server.trace.request(this, xid, op);
     Value body = frame.slice(2 * Integer.BYTES, frame.length() - 2 * Integer.BYTES);
     if (op != Ops.AUTH && op != Ops.SASL && !isKnownEnough()) {
       reply(xid, 0, Errors.AUTH_REQUIRED, Value.EMPTY);
@@ -235,12 +227,12 @@ final class Client {
       return;
     }
     if (op == Ops.PING) {
-      reply(xid, server.state().zxid(), Errors.OK, Value.EMPTY); // never waits for a write
-      traffic.noted(op, xid, server.state().zxid());
+      reply(xid, server.state.zxid(), Errors.OK, Value.EMPTY); // never waits for a write
+      traffic.noted(op, xid, server.state.zxid());
     } else if (op == Ops.AUTH) {
       authenticate(xid, new ValueReader(body));
     } else if (phase == Phase.READ_ONLY && (Ops.isLogged(op) || op == Ops.RECONFIG)) {
-      reply(xid, server.state().zxid(), Errors.NOT_READ_ONLY, Value.EMPTY);
+      reply(xid, server.state.zxid(), Errors.NOT_READ_ONLY, Value.EMPTY);
       if (op == Ops.CLOSE_SESSION) {
         close();
       }
@@ -268,7 +260,7 @@ final class Client {
     }
     var request = new ClientRequest(xid, op, body, identities, Platform.current().nanoTime());
     line.add(request);
-    if (!server.state().room().admitsRequest(body.length())) {
+    if (!server.state.room().admitsRequest(body.length())) {
       // A refused batch would close all connections. The empty command keeps the answers in order.
       batches.addBarrier(
           answer ->
@@ -277,16 +269,16 @@ final class Client {
     }
     batches.add(
         new Command.Request(
-            session, number, identities, op, body, server.settings().enforcesQuotas()),
+            session, number, identities, op, body, server.settings.enforcesQuotas()),
         answer -> {
           // Also if the connection has closed meanwhile: the change has taken effect.
-          server.audit().answered(session, request, answer);
+          server.audit.answered(session, request, answer);
           answered(request, answer);
         });
   }
 
   private boolean isKnownEnough() {
-    Set<String> schemes = server.settings().requiredSchemes();
+    Set<String> schemes = server.settings.requiredSchemes();
     return schemes.isEmpty()
         || identities.stream().anyMatch(identity -> schemes.contains(identity.scheme()));
   }
@@ -294,7 +286,7 @@ final class Client {
   private void connect(ValueReader reader, int bytes) {
     int version = reader.takeInt();
     long zxid = reader.takeLong();
-    int timeout = server.settings().timeoutMillis(reader.takeInt());
+    int timeout = server.settings.timeoutMillis(reader.takeInt());
     long id = reader.takeLong();
     Value password = Records.takeCopy(reader);
     // Old clients do not send the read-only flag, and do not expect it in the answer.
@@ -324,15 +316,15 @@ final class Client {
     phase = Phase.OPENING;
     timeoutMillis = timeout;
     if (id == 0) {
-      server.earlier().whenReady(() -> open(zxid, asksReadOnly));
+      server.earlier.whenReady(() -> open(zxid, asksReadOnly));
     } else {
       resume(id, password, zxid, asksReadOnly);
     }
   }
 
   private void open(long seen, boolean asksReadOnly) {
-    Value password = server.passwords().generate();
-    Command open = new Command.Open(server.passwords().verifier(password), timeoutMillis, seen);
+    Value password = server.passwords.generate();
+    Command open = new Command.Open(server.passwords.verifier(password), timeoutMillis, seen);
     batches.add(open, answer -> connected(answer, password, seen, asksReadOnly));
   }
 
@@ -356,7 +348,7 @@ final class Client {
 
   /** The verifier of a session; empty if the session is unknown, or has another password. */
   private Value verified(long id, Value password) {
-    Session known = server.state().session(id);
+    Session known = server.state.session(id);
     return known != null && known.accepts(password) ? known.verifier : Value.EMPTY;
   }
 
@@ -365,16 +357,16 @@ final class Client {
    * answers again. A client without one gets a temporary id that no session has.
    */
   private void connectReadOnly(long id, Value password, int timeout, long seen) {
-    Session known = server.state().session(id);
+    Session known = server.state.session(id);
     boolean isTemporary = id <= 0 && known == null;
-    if (seen > server.state().zxid()
-        || server.state().zxid() == 0 // this replica has applied nothing yet
+    if (seen > server.state.zxid()
+        || server.state.zxid() == 0 // this replica has applied nothing yet
         || (!isTemporary && (known == null || !known.accepts(password)))) {
       close(); // another server may be more up to date
       return;
     }
-    Value proof = id == 0 ? server.passwords().generate() : password;
-    session = id == 0 ? server.passwords().temporaryId() : id;
+    Value proof = id == 0 ? server.passwords.generate() : password;
+    session = id == 0 ? server.passwords.temporaryId() : id;
     timeoutMillis = timeout;
     phase = Phase.READ_ONLY;
     server.opened(this);
@@ -416,16 +408,16 @@ final class Client {
       greeting.putBoolean(phase == Phase.READ_ONLY);
     }
     connection.send(greeting.toFrame());
-    traffic.noted(Traffic.CONNECT, 0, server.state().zxid());
+    traffic.noted(Traffic.CONNECT, 0, server.state.zxid());
   }
 
   private void authenticate(int xid, ValueReader reader) {
     reader.takeInt();
     String scheme = Records.takePath(reader);
     List<Identity> proven =
-        Credentials.check(scheme, reader.takeValue(), server.settings().superDigest(), identities);
+        Credentials.check(scheme, reader.takeValue(), server.settings.superDigest(), identities);
     if (proven.isEmpty() || !server.mayAssert(this, identities, proven)) {
-      server.counts().failedLogins++;
+      server.counts.failedLogins++;
       reply(xid, 0, Errors.AUTH_FAILED, Value.EMPTY);
       close();
     } else {
@@ -439,7 +431,7 @@ final class Client {
   /** Handles a message of a SASL login. */
   private void logIn(ClientRequest request) {
     try {
-      SaslLogin current = login == null ? new SaslLogin(server.settings()) : login;
+      SaslLogin current = login == null ? new SaslLogin(server.settings) : login;
       login = current;
       Value answer = current.respond(new ValueReader(request.body()).takeValue());
       if (current.isComplete()) {
@@ -452,7 +444,7 @@ final class Client {
       }
       reply(request.xid(), 0, Errors.OK, new RecordWriter().putValue(answer).toValue());
     } catch (SaslException | MalformedValueException refused) {
-      server.counts().failedLogins++;
+      server.counts.failedLogins++;
       LOG.warn(
           "closing the connection {}: its login failed: {}{}",
           connection,
@@ -466,19 +458,19 @@ final class Client {
   private void reconfigure(int xid, Value record) {
     var unused =
         server
-            .reconfiguration()
+            .reconfiguration
             .perform(record, identities)
             .whenComplete(
                 (reply, failure) -> {
-                  server.audit().reconfigured(session, identities, failure == null);
+                  server.audit.reconfigured(session, identities, failure == null);
                   if (phase != Phase.WAITING) {
                     return;
                   }
                   phase = Phase.OPEN;
                   if (failure == null) {
-                    reply(xid, server.state().zxid(), Errors.OK, reply);
+                    reply(xid, server.state.zxid(), Errors.OK, reply);
                   } else {
-                    reply(xid, server.state().zxid(), Reconfiguration.error(failure), Value.EMPTY);
+                    reply(xid, server.state.zxid(), Reconfiguration.error(failure), Value.EMPTY);
                   }
                   proceed();
                 });
@@ -515,15 +507,15 @@ final class Client {
   }
 
   private void read(ClientRequest request) {
-    if (request.op() == Ops.SASL && server.settings().hasSasl()) {
+    if (request.op() == Ops.SASL && server.settings.hasSasl()) {
       logIn(request);
       return;
     }
-    long zxid = server.state().zxid();
+    long zxid = server.state.zxid();
     Reply reply = new Reply(RecordWriter.reply(request.xid(), zxid, Errors.OK, 128));
     int error;
     try {
-      server.reads().perform(this, request, reply);
+      server.reads.perform(this, request, reply);
       reply.sendTo(connection);
       traffic.answered(request, zxid);
       return;
@@ -545,7 +537,7 @@ final class Client {
 
   /** Sends a watch event, ahead of any answer that reflects the change. */
   void event(ByteBuffer frame) {
-    server.trace().event(this);
+    server.trace.event(this);
     connection.sendEvent(frame);
   }
 

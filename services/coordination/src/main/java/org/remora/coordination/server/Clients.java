@@ -46,27 +46,36 @@ final class Clients implements StateObserver {
     long expiredSessions;
   }
 
-  private final Counts counts = new Counts();
-  private final Audit audit;
+  final Counts counts = new Counts();
+  final Audit audit;
   private volatile String waitsFor = "";
   private long refusedAt = System.nanoTime() - CLOSED_NANOS;
   private volatile boolean cutOff;
   private String closedWhy = "";
   private long closedAt;
   private IntPredicate lease = timeoutMillis -> true;
-  private final Origin self;
-  private final EarlierReleases earlier;
-  private final Passwords passwords;
-  private final ReplicatedState state;
-  private final Batches batches;
-  private final ServerSettings settings;
+
+  /** This server as the sender of commands. */
+  final Origin self;
+
+  final EarlierReleases earlier;
+  final Passwords passwords;
+  final ReplicatedState state;
+  final Batches batches;
+  final ServerSettings settings;
   private List<InetSocketAddress> servers;
-  private final Budget budget;
-  private final Watches watches = new Watches(this::trimWatches);
-  private final Trace trace = new Trace();
-  private final Reads reads;
-  private final Reconfiguration reconfiguration;
-  private final Traffic traffic = new Traffic(null);
+
+  /** The bounds of all connections together. May be used on any thread. */
+  final Budget budget;
+
+  final Watches watches = new Watches(this::trimWatches);
+  final Trace trace = new Trace();
+  final Reads reads;
+  final Reconfiguration reconfiguration;
+
+  /** The traffic of all clients, including those that have disconnected. */
+  final Traffic traffic = new Traffic(null);
+
   private final Set<Client> all = new LinkedHashSet<>();
   private final Map<Long, Client> bySession = new HashMap<>();
 
@@ -95,41 +104,15 @@ final class Clients implements StateObserver {
     audit = new Audit(settings.audits());
   }
 
-  /** This server as the sender of commands. */
-  Origin self() {
-    return self;
-  }
-
-  /** The bounds of all connections together. May be used on any thread. */
-  Budget budget() {
-    return budget;
-  }
-
   /** Closes clients while their watches and logins take too much of the heap. */
   void trimWatches() {
     List<Budget.Account> evicted = budget.trimWatches();
     if (!evicted.isEmpty()) {
       all.stream()
-          .filter(client -> evicted.contains(client.connection().account))
+          .filter(client -> evicted.contains(client.connection.account))
           .toList()
           .forEach(Client::close);
     }
-  }
-
-  EarlierReleases earlier() {
-    return earlier;
-  }
-
-  Passwords passwords() {
-    return passwords;
-  }
-
-  Counts counts() {
-    return counts;
-  }
-
-  Audit audit() {
-    return audit;
   }
 
   /** Why no sessions are accepted yet; empty once they are. May be called on any thread. */
@@ -155,7 +138,7 @@ final class Clients implements StateObserver {
     long now = System.nanoTime();
     if (now - refusedAt >= CLOSED_NANOS) {
       refusedAt = now;
-      LOG.warn("refusing the client {}: {}", client.connection(), why);
+      LOG.warn("refusing the client {}: {}", client.connection, why);
     }
   }
 
@@ -203,14 +186,6 @@ final class Clients implements StateObserver {
     close(which, "the replicated log answers too slowly to keep their sessions from expiring");
   }
 
-  ReplicatedState state() {
-    return state;
-  }
-
-  Batches batches() {
-    return batches;
-  }
-
   /** The present client address of each server. */
   List<InetSocketAddress> servers() {
     return servers;
@@ -219,31 +194,6 @@ final class Clients implements StateObserver {
   void setServers(List<InetSocketAddress> newest) {
     servers = newest;
     reconfiguration.use(newest);
-  }
-
-  ServerSettings settings() {
-    return settings;
-  }
-
-  Watches watches() {
-    return watches;
-  }
-
-  Trace trace() {
-    return trace;
-  }
-
-  Reads reads() {
-    return reads;
-  }
-
-  Reconfiguration reconfiguration() {
-    return reconfiguration;
-  }
-
-  /** The traffic of all clients, including those that have disconnected. */
-  Traffic traffic() {
-    return traffic;
   }
 
   Collection<Client> all() {
@@ -276,7 +226,7 @@ final class Clients implements StateObserver {
 
   /** Registers a client under its session. */
   void opened(Client client) {
-    trace.session(client.session(), "is connected from " + client.connection());
+    trace.session(client.session(), "is connected from " + client.connection);
     bySession.put(client.session(), client);
     trimWatches(); // each connection leaves less room for them
   }
@@ -344,7 +294,7 @@ final class Clients implements StateObserver {
       // Reading from a held client may have paused, so its pings may not have been read.
       if (client.wasHeard()
           || held.contains(client)
-          || (client.isOpen() && client.connection().account.waits())) {
+          || (client.isOpen() && client.connection.account.waits())) {
         heard.add(client.session());
       }
     }

@@ -117,9 +117,9 @@ class Connection {
     this.sockets = sockets;
     this.channel = channel;
     this.key = key;
-    frames = new FrameReader(clients.settings().requestBytesMax());
+    frames = new FrameReader(clients.settings.requestBytesMax());
     this.from = from;
-    budget = clients.budget();
+    budget = clients.budget;
     account =
         budget
         .new Account(
@@ -153,7 +153,7 @@ class Connection {
   /** Sends a frame of this length in parts. */
   void send(List<Part> parts, int length) {
     greeted = true;
-    client.traffic().sent(length);
+    client.traffic.sent(length);
     long own = 0;
     for (Part part : parts) {
       own += PART_BYTES + part.ownBytes;

@@ -32,9 +32,9 @@ final class CrashTracker extends SessionTracker {
 
   CrashTracker(ProcessContext process, Log replica, Clients clients) {
     super(process, replica, clients, Long.MAX_VALUE);
-    batches.dateBy(batches.clock()::forChanges);
+    batches.dateBy(batches.clock::forChanges);
     if (process.processes() > 1) {
-      clients.earlier().requireNotes();
+      clients.earlier.requireNotes();
     }
   }
 
@@ -42,7 +42,7 @@ final class CrashTracker extends SessionTracker {
   void start() {
     batches.onBegin(this::batchBegins);
     if (process.processes() > 1) {
-      batches.clock().awaitOthers();
+      batches.clock.awaitOthers();
     }
     super.start();
   }
@@ -89,7 +89,7 @@ final class CrashTracker extends SessionTracker {
     idleRounds = isIdle ? Math.min(idleRounds + 1, ROUNDS_UNTIL_QUIET) : 0;
     isHealthy = false;
     if (isQuiet() && batches.isIdle()) {
-      batches.clock().forgetIfOld(batches.unconfirmedNanos() / 1_000_000);
+      batches.clock.forgetIfOld(batches.unconfirmedNanos() / 1_000_000);
     }
   }
 
@@ -111,8 +111,8 @@ final class CrashTracker extends SessionTracker {
 
   @Override
   void sweepIfDue(long now) {
-    if (leads() && batches.clock().isKnown() && isSweepDue(now)) {
-      sweep(now, batches.clock().forSweeps());
+    if (leads() && batches.clock.isKnown() && isSweepDue(now)) {
+      sweep(now, batches.clock.forSweeps());
     } else if (isQuiet() && now - Math.max(sweptAt, lookedAt) >= sweepNanos) {
       lookedAt = now;
       // Each server looks, because the leader's clock may be slow. The leader sweeps as soon as it

@@ -90,16 +90,16 @@ final class Figures {
     values.put("server_state", tracker.mode());
     values.put("uptime", uptimeMillis());
     values.put("num_alive_connections", clients.all().size());
-    values.put("connection_request_count", clients.counts().connections);
-    Budget budget = clients.budget();
+    values.put("connection_request_count", clients.counts.connections);
+    Budget budget = clients.budget;
     values.putAll(budget.port.refusals());
     values.put("connection_bytes", budget.bytes());
     values.put("connection_bytes_limit", budget.bytesMax);
-    values.put("auth_failed_count", clients.counts().failedLogins);
-    values.put("stale_sessions_expired", clients.counts().expiredSessions);
-    values.put("outstanding_requests", clients.batches().size());
-    values.put("batches_appended", clients.batches().appended());
-    Traffic traffic = clients.traffic();
+    values.put("auth_failed_count", clients.counts.failedLogins);
+    values.put("stale_sessions_expired", clients.counts.expiredSessions);
+    values.put("outstanding_requests", clients.batches.size());
+    values.put("batches_appended", clients.batches.appended());
+    Traffic traffic = clients.traffic;
     addLatency(values, "latency", traffic.latency);
     addSummary(values, "readlatency", traffic.reads);
     addSummary(values, "updatelatency", traffic.writes);
@@ -110,14 +110,14 @@ final class Figures {
     values.put("last_client_response_size", traffic.sent.last);
     values.put("min_client_response_size", traffic.sent.min);
     values.put("max_client_response_size", traffic.sent.max);
-    values.put("znode_count", clients.state().nodes());
-    values.put("watch_count", clients.watches().data.size() + clients.watches().children.size());
-    values.put("global_sessions", clients.state().sessions().size());
+    values.put("znode_count", clients.state.nodes());
+    values.put("watch_count", clients.watches.data.size() + clients.watches.children.size());
+    values.put("global_sessions", clients.state.sessions().size());
     values.put("local_sessions", 0);
     values.put(
         "ephemerals_count",
-        clients.state().sessions().stream().mapToInt(each -> each.ephemerals.size()).sum());
-    values.put("approximate_data_size", Footprint.ofData(clients.state().root()));
+        clients.state.sessions().stream().mapToInt(each -> each.ephemerals.size()).sum());
+    values.put("approximate_data_size", Footprint.ofData(clients.state.root()));
   }
 
   private static void addLatency(Map<String, Object> values, String name, Series nanos) {

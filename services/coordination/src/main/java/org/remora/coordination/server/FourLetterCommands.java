@@ -31,7 +31,12 @@ import org.remora.memory.ValueReader;
  * Answers ZooKeeper's four-letter commands, such as {@code stat}, with which operators and some
  * clients query the status of a server. Used on the event loop.
  */
-final class FourLetterCommands {
+record FourLetterCommands(
+    ProcessContext process,
+    Clients clients,
+    SessionTracker tracker,
+    Figures figures,
+    IntSupplier port) {
   /**
    * Operators use these words to check whether a server works. So they fail while the log does not
    * answer.
@@ -42,29 +47,10 @@ final class FourLetterCommands {
 
   private static final String NOT_LISTED = " is not executed because it is not in the whitelist.\n";
 
-  private final Clients clients;
-  private final SessionTracker tracker;
-  private final ProcessContext process;
-  private final IntSupplier port;
-  private final Figures figures;
-
-  FourLetterCommands(
-      ProcessContext process,
-      Clients clients,
-      SessionTracker tracker,
-      Figures figures,
-      IntSupplier port) {
-    this.process = process;
-    this.clients = clients;
-    this.tracker = tracker;
-    this.figures = figures;
-    this.port = port;
-  }
-
   /** Sends the text and closes the connection. */
   void answer(Client client, String word, Value argument) {
     CompletableFuture<String> later;
-    if (!clients.settings().answers(word)) {
+    if (!clients.settings.answers(word)) {
       send(client, word + NOT_LISTED);
       return;
     } else if (ASK_THE_LOG.contains(word) && !serves()) {
@@ -96,13 +82,13 @@ final class FourLetterCommands {
   }
 
   private static void send(Client client, String text) {
-    client.connection().send(ByteBuffer.wrap(text.getBytes(UTF_8)));
+    client.connection.send(ByteBuffer.wrap(text.getBytes(UTF_8)));
     client.close();
   }
 
   /** The sizes of the stores. Runs on another thread: a slow disk must not hold up the log. */
   CompletableFuture<Map<String, Object>> stores() {
-    ServerSettings settings = clients.settings();
+    ServerSettings settings = clients.settings;
     return figures.inBackground(
         () ->
             new TreeMap<>(
@@ -137,17 +123,17 @@ final class FourLetterCommands {
           "%s connections watching %s paths\nTotal watches:%s\n".formatted(watchCounts().toArray());
       case "wchc" -> watchList(true);
       case "wchp" -> watchList(false);
-      case "gtmk" -> Long.toString(clients.trace().mask);
+      case "gtmk" -> Long.toString(clients.trace.mask);
       case "stmk" -> {
-        clients.trace().mask = new ValueReader(argument).takeLong();
-        yield Long.toString(clients.trace().mask);
+        clients.trace.mask = new ValueReader(argument).takeLong();
+        yield Long.toString(clients.trace.mask);
       }
       case "srst" -> {
-        clients.traffic().reset();
+        clients.traffic.reset();
         yield "Server stats reset.\n";
       }
       case "crst" -> {
-        clients.all().forEach(client -> client.traffic().reset());
+        clients.all().forEach(client -> client.traffic.reset());
         yield "Connection stats reset.\n";
       }
       default -> word + NOT_LISTED;
@@ -159,7 +145,7 @@ final class FourLetterCommands {
   }
 
   private String server() {
-    Traffic traffic = clients.traffic();
+    Traffic traffic = clients.traffic;
     return "Latency min/avg/max: "
         + Traffic.millis(traffic.latency.min)
         + "/"
@@ -173,26 +159,26 @@ final class FourLetterCommands {
         + "\nConnections: "
         + clients.all().size()
         + "\nOutstanding: "
-        + clients.batches().size()
+        + clients.batches.size()
         + "\nZxid: 0x"
-        + Long.toHexString(clients.state().zxid())
+        + Long.toHexString(clients.state.zxid())
         + "\nMode: "
         + tracker.mode()
         + "\nNode count: "
-        + clients.state().nodes()
+        + clients.state.nodes()
         + "\n";
   }
 
   /** The clients that {@code stat} and {@code cons} list. */
   Collection<Client> shownClients() {
-    return clients.settings().showsConnections() ? clients.all() : List.of();
+    return clients.settings.showsConnections() ? clients.all() : List.of();
   }
 
   private String connections(boolean detailed) {
     StringBuilder text = new StringBuilder();
     for (Client client : shownClients()) {
-      Traffic traffic = client.traffic();
-      text.append(" " + client.connection() + (client.isOpen() ? "[1]" : "[0]"))
+      Traffic traffic = client.traffic;
+      text.append(" " + client.connection + (client.isOpen() ? "[1]" : "[0]"))
           .append("(queued=" + client.outstanding())
           .append(",recved=" + traffic.received.count)
           .append(",sent=" + traffic.sent.count);
@@ -224,7 +210,7 @@ final class FourLetterCommands {
   }
 
   Map<String, Object> settings() {
-    ServerSettings settings = clients.settings();
+    ServerSettings settings = clients.settings;
     Map<String, Object> values = new LinkedHashMap<>();
     values.put("clientPort", port.getAsInt());
     values.put("tickTime", settings.tickMillis());
@@ -236,7 +222,7 @@ final class FourLetterCommands {
   }
 
   private String configuration() {
-    Value members = Tree.get(clients.state().root(), Paths.CONFIG).data();
+    Value members = Tree.get(clients.state.root(), Paths.CONFIG).data();
     return lines(settings(), "", "=")
         + (members.length() == 0 ? "" : "membership: \n" + members.asText());
   }
@@ -245,7 +231,7 @@ final class FourLetterCommands {
     StringBuilder text = new StringBuilder();
     StringBuilder sessions = new StringBuilder();
     int owners = 0;
-    for (Session session : clients.state().sessions()) {
+    for (Session session : clients.state.sessions()) {
       sessions.append("0x" + Long.toHexString(session.id) + "\t" + session.timeoutMillis + "ms\n");
       if (!session.ephemerals.isEmpty()) {
         owners++;
@@ -253,7 +239,7 @@ final class FourLetterCommands {
       }
     }
     return "SessionTracker dump:\nGlobal Sessions("
-        + clients.state().sessions().size()
+        + clients.state.sessions().size()
         + "):\n"
         + sessions
         + "ephemeral nodes dump:\nSessions with Ephemerals ("
@@ -270,7 +256,7 @@ final class FourLetterCommands {
   /** The watched paths by session, or the sessions by path. */
   Map<String, Set<String>> watches(boolean byClient, LongFunction<String> names) {
     Map<String, Set<String>> all = new TreeMap<>();
-    for (WatchTable<Client> table : List.of(clients.watches().data, clients.watches().children)) {
+    for (WatchTable<Client> table : List.of(clients.watches.data, clients.watches.children)) {
       table
           .allByWatcher()
           .forEach(
@@ -287,8 +273,8 @@ final class FourLetterCommands {
 
   /** The numbers of watching connections, watched paths, and watches. */
   List<Integer> watchCounts() {
-    WatchTable<Client> data = clients.watches().data;
-    WatchTable<Client> children = clients.watches().children;
+    WatchTable<Client> data = clients.watches.data;
+    WatchTable<Client> children = clients.watches.children;
     Set<Client> watchers = new HashSet<>(data.allByWatcher().keySet());
     watchers.addAll(children.allByWatcher().keySet());
     Set<String> paths = new HashSet<>(data.paths());

@@ -62,7 +62,7 @@ public final class Server {
     adminCommands = new AdminCommands(clients, tracker, figures, fourLetterCommands);
     clients.waitFor("starting");
     sockets = new SocketLoop(process, clients, address, fourLetterCommands);
-    process.execute(clients.earlier()::start);
+    process.execute(clients.earlier::start);
   }
 
   /** Answers the four-letter commands, but accepts no sessions until {@link #start}. */
@@ -78,7 +78,7 @@ public final class Server {
           state.observe(clients);
           clients.waitFor("");
           tracker.start();
-          clients.audit().server("serverStart", "success");
+          clients.audit.server("serverStart", "success");
         });
     sockets.start();
   }
@@ -156,19 +156,16 @@ public final class Server {
       return;
     }
     // If the client is heard from meanwhile, the session stays, so try again.
-    clients
-        .batches()
-        .add(
-            new Command.Expire(id, session.heard),
-            answer -> process.execute(() -> expire(id, gone)));
-    clients.batches().flush();
+    clients.batches.add(
+        new Command.Expire(id, session.heard), answer -> process.execute(() -> expire(id, gone)));
+    clients.batches.flush();
   }
 
   /** Closes all connections. The sessions continue at other servers, or time out. */
   public void close() {
     sockets.close();
     if (clients.waitsFor().isEmpty()) {
-      clients.audit().server("serverStop", "invoked");
+      clients.audit.server("serverStop", "invoked");
     }
     process.execute(
         () -> {

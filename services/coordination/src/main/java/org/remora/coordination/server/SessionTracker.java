@@ -92,13 +92,13 @@ abstract class SessionTracker {
     this.process = process;
     this.replica = replica;
     this.clients = clients;
-    batches = clients.batches();
-    state = clients.state();
-    long tick = 1_000_000L * clients.settings().tickMillis();
+    batches = clients.batches;
+    state = clients.state;
+    long tick = 1_000_000L * clients.settings.tickMillis();
     silentNanosMax = Math.max(SILENT_NANOS_MIN, tick);
     cutOffNanos = Math.max(silentNanosMax, Math.min(3 * tick / 2, LEADER_CHANGE_NANOS));
     roundNanos = Math.min(tick, tickNanosMax) / ROUNDS_PER_TICK;
-    sweepNanos = 1_000_000L * clients.settings().sweepMillis();
+    sweepNanos = 1_000_000L * clients.settings.sweepMillis();
   }
 
   /** Creates the tracker for a log, and sets the clients and their batches up for that log. */
@@ -134,7 +134,7 @@ abstract class SessionTracker {
     sweptAt = process.clock().now();
     answeredAt = sweptAt;
     roundAt = sweptAt;
-    batches.clock().start(state.clock(), roundNanos / 1_000_000);
+    batches.clock.start(state.clock(), roundNanos / 1_000_000);
     round();
     sweepRound();
   }
@@ -204,8 +204,8 @@ abstract class SessionTracker {
       if (!heard.isEmpty() || (process.processes() > 1 && !isQuiet() && batches.isIdle())) {
         batches.addHeard(heard);
       }
-      clients.reconfiguration().round(leads);
-      clients.earlier().round();
+      clients.reconfiguration.round(leads);
+      clients.earlier.round();
     }
     endRound();
     batches.flush();
@@ -261,7 +261,7 @@ abstract class SessionTracker {
     answeredAt = now;
     Map<Long, Silence> still = new HashMap<>();
     for (Session session : state.sessions()) {
-      if (!session.owner.equals(clients.self())) {
+      if (!session.owner.equals(clients.self)) {
         continue;
       }
       Silence silence = silences.get(session.id);
@@ -281,7 +281,7 @@ abstract class SessionTracker {
 
   private void expired(Session session) {
     if (state.session(session.id) == null) {
-      clients.counts().expiredSessions++;
+      clients.counts.expiredSessions++;
       LOG.info(
           "session 0x{} has expired: its client was silent for {} ms",
           Long.toHexString(session.id),

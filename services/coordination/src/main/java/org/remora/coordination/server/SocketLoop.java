@@ -161,10 +161,10 @@ final class SocketLoop {
       throws IOException {
     this.process = process;
     this.clients = clients;
-    budget = clients.budget();
+    budget = clients.budget;
     this.fourLetterCommands = fourLetterCommands;
-    perAddress = clients.settings().connectionsPerAddress();
-    Tls tls = clients.settings().tls();
+    perAddress = clients.settings.connectionsPerAddress();
+    Tls tls = clients.settings.tls();
     selector = platform.sockets().openSelector();
     try {
       boolean onlyTls = tls != null && at.getPort() != 0 && at.equals(tls.address());
@@ -328,8 +328,8 @@ final class SocketLoop {
       process.execute(
           () -> {
             tasks.forEach(Runnable::run);
-            clients.batches().flush();
-            unanswered = clients.batches().size();
+            clients.batches.flush();
+            unanswered = clients.batches.size();
             done = number;
           });
     }

@@ -45,12 +45,12 @@ final class Watches {
   }
 
   private static void count(Client client, long bytes) {
-    client.connection().account.keep(bytes);
+    client.connection.account.keep(bytes);
   }
 
   /** Adds a watch to one of the two tables, unless its client is gone. */
   void add(WatchTable<Client> table, Client client, String path, WatchKind kind) {
-    if (!client.isClosed() && !client.connection().account.isClosed()) {
+    if (!client.isClosed() && !client.connection.account.isClosed()) {
       table.add(client, path, kind);
       grown.run();
     }

@@ -146,7 +146,7 @@ final class LockClient {
         heardAt = clock.now();
       }
       client.arrived(frame.toValue());
-      at.batches().flush();
+      at.batches.flush();
     }
 
     private void ask(int op, RecordWriter record, Consumer<Reply> then) {

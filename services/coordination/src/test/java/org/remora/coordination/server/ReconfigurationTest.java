@@ -97,7 +97,7 @@ class ReconfigurationTest {
 
   private CompletableFuture<Outcome> ask(int server, RecordWriter record) {
     return CompletableFuture.supplyAsync(
-            () -> servers.get(server - 1).reconfiguration().perform(record.toValue(), SUPER),
+            () -> servers.get(server - 1).reconfiguration.perform(record.toValue(), SUPER),
             world.process(server)::execute)
         .thenCompose(reply -> reply)
         .handle(
@@ -124,7 +124,7 @@ class ReconfigurationTest {
   }
 
   private String listed(int server) {
-    return Tree.get(servers.get(server - 1).state().root(), Paths.CONFIG).data().asText();
+    return Tree.get(servers.get(server - 1).state.root(), Paths.CONFIG).data().asText();
   }
 
   private static long version(String listed) {
@@ -200,7 +200,7 @@ class ReconfigurationTest {
     // A first run finds the time at which server 4 submits the first change of its request.
     start();
     ask(4, null, "3", -1);
-    await(() -> servers.get(3).state().reconfig() != null);
+    await(() -> servers.get(3).state.reconfig() != null);
     long submitted = world.now();
     servers.clear();
     start(new Fault.SlowLink(4, 1, submitted, submitted + 2 * SECOND, 2 * SECOND));

@@ -81,7 +81,7 @@ class SessionTrackerTest {
                     time * NANOS - world.now(),
                     () -> {
                       task.accept(servers.get(server - 1));
-                      servers.get(server - 1).batches().flush();
+                      servers.get(server - 1).batches.flush();
                     }));
   }
 
@@ -93,9 +93,8 @@ class SessionTrackerTest {
         time,
         server,
         clients ->
-            clients
-                .batches()
-                .add(open, answer -> opened.add(new ValueReader(answer.body()).takeLong())));
+            clients.batches.add(
+                open, answer -> opened.add(new ValueReader(answer.body()).takeLong())));
     world.run(() -> !opened.isEmpty(), EVENTS_MAX);
     return opened.get(0);
   }
@@ -111,7 +110,7 @@ class SessionTrackerTest {
   void aSessionEndsWhenItsClientWasSilentForTheTimeOut() {
     start();
     long session = open(2_000, 2);
-    at(2_700, 3, clients -> clients.batches().addHeard(List.of(session)));
+    at(2_700, 3, clients -> clients.batches.addHeard(List.of(session)));
     assertThat(end(session, 2)).isBetween(3_700L, 3_700 + SLACK);
   }
 
@@ -147,7 +146,7 @@ class SessionTrackerTest {
 
   private void request(long time, long session, int op, RecordWriter record) {
     Command command = new Command.Request(session, 1, List.of(), op, record.toValue(), false);
-    at(time, 1, clients -> clients.batches().add(command, answer -> {}));
+    at(time, 1, clients -> clients.batches.add(command, answer -> {}));
   }
 
   /** The connection closes before the server has reported the client's last request. */
