@@ -18,7 +18,7 @@ import org.remora.coordination.wire.Identity;
  * The settings of a coordination server. Immutable: each {@code with} method returns a changed
  * copy.
  */
-public final class CoordinationSettings {
+public final class CoordinationSettings implements Cloneable {
   /**
    * Ticks of 2 seconds, session time-outs of 2 to 20 ticks, at most 60 connections per client
    * address, no superuser, a sweep every minute.
@@ -50,29 +50,13 @@ public final class CoordinationSettings {
 
   /** Returns a copy with a change. */
   private CoordinationSettings with(Consumer<CoordinationSettings> change) {
-    CoordinationSettings other = new CoordinationSettings();
-    other.tickMillis = tickMillis;
-    other.sessionMillisMin = sessionMillisMin;
-    other.sessionMillisMax = sessionMillisMax;
-    other.connectionsPerAddress = connectionsPerAddress;
-    other.superDigest = superDigest;
-    other.sweepMillis = sweepMillis;
-    other.enforcesQuotas = enforcesQuotas;
-    other.saslUsers = saslUsers;
-    other.requiredSchemes = requiredSchemes;
-    other.tls = tls;
-    other.kerberos = kerberos;
-    other.superUsers = superUsers;
-    other.requestBytesMax = requestBytesMax;
-    other.commands = commands;
-    other.hidesSessions = hidesSessions;
-    other.audits = audits;
-    other.servers = servers;
-    other.isReconfigurable = isReconfigurable;
-    other.replicaStore = replicaStore;
-    other.memoryStore = memoryStore;
-    change.accept(other);
-    return other;
+    try {
+      CoordinationSettings other = (CoordinationSettings) clone();
+      change.accept(other);
+      return other;
+    } catch (CloneNotSupportedException e) {
+      throw new AssertionError(e);
+    }
   }
 
   /** The unit of session time-outs, in milliseconds. */
