@@ -160,15 +160,6 @@ public final class Migration {
     return new Migration(role, source, backups, new Source(data, log), acceptsDoubt);
   }
 
-  /** The service already has other data, or a client has connected first. It was not changed. */
-  private static final class RefusedException extends IOException {
-    private static final long serialVersionUID = 1L;
-
-    RefusedException(String message) {
-      super(message);
-    }
-  }
-
   /** Whether a directory has data files of a ZooKeeper server, intact or not. */
   public static boolean isPossible(Path data) {
     try {
@@ -270,7 +261,7 @@ public final class Migration {
   private void compare(Content content) throws IOException {
     if (content.origin.isEmpty()) {
       if (role != Role.CHECKS) {
-        throw new RefusedException(REFUSED);
+        throw new IOException(REFUSED);
       }
       outcome =
           "the service has data of its own; ZooKeeper's data in "
@@ -282,7 +273,7 @@ public final class Migration {
     if (source != null && role == Role.RESTORES) {
       if (!content.origin.startsWith(BACKUP)
           || (Files.exists(source.data) && readBackup(source).zxid() != content.imported)) {
-        throw new RefusedException(REFUSED);
+        throw new IOException(REFUSED);
       }
     } else {
       requireNothingLater(source, content.imported, content.origin);
@@ -299,7 +290,7 @@ public final class Migration {
     Path data = Files.exists(files.data) ? files.data : files.log;
     long last = lastTransaction(data, Files.exists(files.log) ? files.log : data);
     if (last > imported) {
-      throw new RefusedException(
+      throw new IOException(
           "ZooKeeper has written to %s up to transaction %s, but this service gets its data from %s."
                   .formatted(files.log, DataDirectory.hex(last), origin)
               + " To keep the later changes, import these files into a new service. To continue"
@@ -316,7 +307,7 @@ public final class Migration {
   private void fill(Log log, Source from, CoordinationSettings settings)
       throws IOException, ExecutionException, InterruptedException {
     if (role == Role.CHECKS) {
-      throw new RefusedException(
+      throw new IOException(
           "the service would start empty, although ZooKeeper has data in "
               + from.data
               + ": give --import to one server and --await-import to the others. To start empty,"
@@ -356,7 +347,7 @@ public final class Migration {
     }
     remarks.addAll(directory.notes());
     if (directory.lastLogged() > replay.zxid()) {
-      throw new RefusedException("ZooKeeper is still writing to " + from.log + ": stop it first");
+      throw new IOException("ZooKeeper is still writing to " + from.log + ": stop it first");
     }
     Boolean matches = replay.isAsNoted();
     if (matches != null && matches) {
@@ -370,18 +361,18 @@ public final class Migration {
     return replay.toState();
   }
 
-  private void doubt(String fact, String advice, List<String> remarks) throws RefusedException {
+  private void doubt(String fact, String advice, List<String> remarks) throws IOException {
     if (!acceptsDoubt) {
-      throw new RefusedException(fact + ": " + advice + ", or accept that with --import-anyway");
+      throw new IOException(fact + ": " + advice + ", or accept that with --import-anyway");
     }
     remarks.add(fact);
   }
 
-  private static void requireFits(ReplicatedState state, int bytesMax) throws RefusedException {
+  private static void requireFits(ReplicatedState state, int bytesMax) throws IOException {
     String path = Tree.largest(state.root());
     int bytes = Tree.get(state.root(), path).data().length();
     if (bytes > bytesMax) {
-      throw new RefusedException(
+      throw new IOException(
           "the node %s has %s bytes, but a request may have at most %s: set --request-bytes-max to"
                   .formatted(path.isEmpty() ? "/" : path, bytes, bytesMax)
               + " ZooKeeper's jute.maxbuffer");
@@ -413,7 +404,7 @@ public final class Migration {
 
   /** Sends the state through the log. Returns false if it must be sent again. */
   private static boolean send(Log replica, ReplicatedState state, String origin)
-      throws RefusedException, ExecutionException, InterruptedException {
+      throws IOException, ExecutionException, InterruptedException {
     long series = new SecureRandom().nextLong();
     int number = 0;
     for (Iterator<Value> pieces = state.capture(); pieces.hasNext(); number++) {
@@ -434,12 +425,12 @@ public final class Migration {
       }
       int error = new ValueReader(answer).takeInt();
       if (error == Errors.NO_AUTH) {
-        throw new RefusedException(
+        throw new IOException(
             "nothing was imported: this server needs the right 'super' for that, which the"
                 + " administrator gives with 'remora client allow'");
       }
       if (error == Errors.QUOTA_EXCEEDED) {
-        throw new RefusedException(
+        throw new IOException(
             "nothing was imported: the data need "
                 + state.stateLimit().size()
                 + " bytes, which exceeds the limit of the state. Raise the members' heaps or 'state-limit'");
@@ -448,7 +439,7 @@ public final class Migration {
         if (isDone(replica, origin)) {
           return true;
         }
-        throw new RefusedException(REFUSED);
+        throw new IOException(REFUSED);
       }
       if (error != Errors.OK) {
         return false;

@@ -8,6 +8,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.coordination.state.ReplicatedState;
@@ -101,7 +102,7 @@ public final class Replay {
     if (parent == null) {
       throw new MalformedValueException(path + " has no parent");
     }
-    root = Tree.replace(root, parentPath, parent.withChild(Paths.name(path), node));
+    replace(parentPath, parent.withChild(Paths.name(path), node));
     own(path, node);
   }
 
@@ -265,18 +266,19 @@ public final class Replay {
         delete(path, header.zxid);
       }
     }
-    deleteOwned(header.session, header.zxid);
+    disown(header.session, (path, node) -> delete(path, header.zxid));
     return body;
   }
 
-  private void deleteOwned(long session, long id) {
+  /** Forgets the ephemeral nodes of a session, and passes each to {@code action}. */
+  private void disown(long session, BiConsumer<String, Node> action) {
     Set<String> owned = ephemerals.remove(session);
     if (owned != null) {
       for (String path : owned) {
         // Another session may have created a node at this path since the snapshot.
         Node node = Tree.find(root, path);
         if (node != null && node.birth().owner() == session) {
-          delete(path, id);
+          action.accept(path, node);
         }
       }
     }
@@ -323,9 +325,9 @@ public final class Replay {
         continue;
       }
       if (OwnerMark.isTtl(owner)) {
-        markAsTtl(owner);
+        disown(owner, (path, node) -> replace(path, node.withBirth(OwnerMark.asTtl(node.birth()))));
       } else {
-        deleteOwned(owner, zxid);
+        disown(owner, (path, node) -> delete(path, zxid));
       }
     }
     // Replace the members of the old ensemble: clients that read them would connect there.
@@ -344,16 +346,6 @@ public final class Replay {
     sessions.forEach(
         (id, millis) -> open.add(new Session(id, password(id), millis, 1, 0, Origin.TRUSTED)));
     return new ReplicatedState(root, zxid, open);
-  }
-
-  private void markAsTtl(long mark) {
-    for (String path : ephemerals.getOrDefault(mark, Set.of())) {
-      Node node = Tree.find(root, path);
-      if (node != null && node.birth().owner() == mark) {
-        replace(path, node.withBirth(OwnerMark.asTtl(node.birth())));
-      }
-    }
-    ephemerals.remove(mark);
   }
 
   /**

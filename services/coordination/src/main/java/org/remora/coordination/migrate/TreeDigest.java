@@ -7,7 +7,6 @@ import java.util.zip.CRC32;
 import org.remora.coordination.tree.Node;
 import org.remora.coordination.tree.Paths;
 import org.remora.coordination.tree.Tree;
-import org.remora.memory.Value;
 
 /**
  * ZooKeeper's digest for comparing the trees of its servers. It is the sum of one checksum per
@@ -40,10 +39,7 @@ final class TreeDigest {
             .putLong(OwnerMark.of(birth));
     CRC32 crc = new CRC32();
     crc.update(path.getBytes(UTF_8));
-    Value data = node.data();
-    if (!data.isBottom()) {
-      crc.update(data.asBuffer());
-    }
+    node.data().addTo(crc);
     crc.update(stat.flip());
     return crc.getValue();
   }

@@ -188,7 +188,7 @@ record AdminCommands(
   private void addServer(Map<String, Object> fields) {
     Traffic traffic = clients.traffic;
     Map<String, Object> stats = counts(traffic, clients.batches.size());
-    addLatencies(stats, traffic);
+    Figures.addLatency(stats, "latency", traffic.latency);
     stats.put("server_state", tracker.mode());
     stats.put("uptime", figures.uptimeMillis());
     stats.put("last_processed_zxid", clients.state.zxid());
@@ -221,7 +221,7 @@ record AdminCommands(
         info.put("last_zxid", traffic.lastZxid);
         info.put("last_response_time", traffic.lastAnswer);
         info.put("last_latency", Traffic.millis(traffic.latency.last));
-        addLatencies(info, traffic);
+        Figures.addLatency(info, "latency", traffic.latency);
       }
       (client.connection.isEncrypted() ? secure : plain).add(info);
     }
@@ -235,11 +235,5 @@ record AdminCommands(
     counts.put("packets_received", traffic.received.count);
     counts.put("outstanding_requests", outstanding);
     return counts;
-  }
-
-  private static void addLatencies(Map<String, Object> fields, Traffic traffic) {
-    fields.put("min_latency", Traffic.millis(traffic.latency.min));
-    fields.put("avg_latency", Traffic.meanMillis(traffic.latency));
-    fields.put("max_latency", Traffic.millis(traffic.latency.max));
   }
 }

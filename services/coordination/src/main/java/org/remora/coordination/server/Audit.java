@@ -123,7 +123,7 @@ final class Audit {
     int[] bits = {Access.CREATE, Access.DELETE, Access.READ, Access.WRITE, Access.ADMIN};
     StringJoiner text = new StringJoiner(",");
     for (Access access : list) {
-      Identity who = Credentials.shown(List.of(access.who())).get(0);
+      Identity who = Credentials.withoutDigest(access.who());
       StringBuilder letters = new StringBuilder();
       for (int i = 0; i < bits.length; i++) {
         letters.append((access.permissions() & bits[i]) == 0 ? "" : "cdrwa".charAt(i));

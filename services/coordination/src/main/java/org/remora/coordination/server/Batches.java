@@ -83,7 +83,7 @@ final class Batches {
 
   private long confirmed;
   private long appended;
-  private @Nullable Runnable lost;
+  private Runnable lost = () -> {};
   private @Nullable Runnable room;
   private Runnable begun = () -> {};
 
@@ -324,9 +324,7 @@ final class Batches {
             "it is unknown whether a batch of client requests took effect: {}",
             cause == null ? "this server has not seen their answers" : cause.toString());
       }
-      if (lost != null) {
-        lost.run();
-      }
+      lost.run();
     }
     flush();
     if (room != null && !isFull()) {

@@ -61,7 +61,7 @@ final class ConfigNode {
   /** The numbers of the servers in such data that are no observers. */
   static List<Integer> participants(Value data) {
     return PARTICIPANT
-        .matcher(data.isBottom() ? "" : data.asText())
+        .matcher(data.asText())
         .results()
         .map(line -> Integer.valueOf(line.group(1)))
         .toList();
@@ -76,7 +76,7 @@ final class ConfigNode {
   static SortedMap<Integer, String> unknownObservers(Value data, int servers) {
     TreeMap<Integer, String> lines = new TreeMap<>();
     OBSERVER
-        .matcher(data.isBottom() ? "" : data.asText())
+        .matcher(data.asText())
         .results()
         .forEach(line -> lines.put(Integer.parseInt(line.group(1)), line.group()));
     lines.headMap(servers, true).clear();

@@ -79,7 +79,7 @@ final class Credentials {
     return (hash ^ (hash >>> 16)) & 15;
   }
 
-  private static Identity withoutDigest(Identity identity) {
+  static Identity withoutDigest(Identity identity) {
     return identity.scheme().equals("digest")
         ? new Identity("digest", identity.id().replaceAll(":.*", ""))
         : identity;

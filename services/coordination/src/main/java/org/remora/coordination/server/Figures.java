@@ -120,7 +120,7 @@ final class Figures {
     values.put("approximate_data_size", Footprint.ofData(clients.state.root()));
   }
 
-  private static void addLatency(Map<String, Object> values, String name, Series nanos) {
+  static void addLatency(Map<String, Object> values, String name, Series nanos) {
     values.put("min_" + name, Traffic.millis(nanos.min));
     values.put("avg_" + name, Traffic.meanMillis(nanos));
     values.put("max_" + name, Traffic.millis(nanos.max));

@@ -100,18 +100,8 @@ final class Reads {
         }
       }
       case Ops.ADD_WATCH -> addWatch(client, record, reply);
-      case Ops.SET_WATCHES, Ops.SET_WATCHES_2 -> {
-        long seen = record.takeLong();
-        boolean two = request.op() == Ops.SET_WATCHES_2;
-        Watches.Restored paths =
-            new Watches.Restored(
-                Records.takePaths(record),
-                Records.takePaths(record),
-                Records.takePaths(record),
-                two ? Records.takePaths(record) : List.of(),
-                two ? Records.takePaths(record) : List.of());
-        watches.restore(client, state.root(), seen, paths);
-      }
+      case Ops.SET_WATCHES, Ops.SET_WATCHES_2 ->
+          watches.restore(client, state.root(), record, request.op() == Ops.SET_WATCHES_2);
       case Ops.WHO_AM_I -> Records.putIdentities(reply, Credentials.shown(identities));
       default -> throw new Refusal(Errors.UNIMPLEMENTED);
     }

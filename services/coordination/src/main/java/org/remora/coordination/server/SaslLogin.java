@@ -90,7 +90,7 @@ final class SaslLogin {
    * @throws SaslException if the login fails
    */
   Value respond(Value message) throws SaslException {
-    byte[] answer = server.evaluateResponse(message.isBottom() ? new byte[0] : message.toBytes());
+    byte[] answer = server.evaluateResponse(message.toBytes());
     return answer == null ? Value.BOTTOM : Value.of(answer);
   }
 

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.coordination.state.Command;
 import org.remora.coordination.state.ReplicatedState;
 import org.remora.coordination.state.Session;
+import org.remora.coordination.state.StateObserver;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.log.LogStatus.Health;
@@ -170,7 +171,7 @@ public final class Server {
     process.execute(
         () -> {
           tracker.end();
-          state.observe(null);
+          state.observe(StateObserver.NONE);
         });
   }
 

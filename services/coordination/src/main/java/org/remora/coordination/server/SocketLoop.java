@@ -4,6 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ProtocolException;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -21,7 +22,6 @@ import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 import org.remora.coordination.server.ServerSettings.Tls;
-import org.remora.coordination.wire.FrameReader;
 import org.remora.coordination.wire.Identity;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
@@ -453,9 +453,9 @@ final class SocketLoop {
         }
         more = count > 0 && connection.hasUnread();
       }
-    } catch (FrameReader.BadLengthException bad) {
+    } catch (ProtocolException bad) {
       LOG.warn("closing the connection {}: {}", connection, bad.getMessage());
-      throw new IOException(bad);
+      throw bad;
     }
     connection.write(); // also pauses reading if much input waits
   }

@@ -11,7 +11,9 @@ import org.remora.coordination.tree.Tree;
 import org.remora.coordination.wire.Access;
 import org.remora.coordination.wire.Errors;
 import org.remora.coordination.wire.RecordWriter;
+import org.remora.coordination.wire.Records;
 import org.remora.coordination.wire.Refusal;
+import org.remora.memory.ValueReader;
 
 /**
  * The watches of all clients of this server. They are not part of the replicated state: a client
@@ -111,10 +113,16 @@ final class Watches {
    * Sets the watches of a client that has reconnected. If a watched event has happened meanwhile,
    * the client gets the event now instead.
    *
-   * @param seen the last transaction that the client knows
+   * @param hasLasting whether the request also lists persistent and recursive watches
    */
-  void restore(Client client, Node root, long seen, Restored paths) {
-    for (String path : paths.data) {
+  void restore(Client client, Node root, ValueReader request, boolean hasLasting) {
+    long seen = request.takeLong(); // the last transaction that the client knows
+    List<String> existing = Records.takePaths(request);
+    List<String> missing = Records.takePaths(request);
+    List<String> parents = Records.takePaths(request);
+    List<String> persistent = hasLasting ? Records.takePaths(request) : List.of();
+    List<String> recursive = hasLasting ? Records.takePaths(request) : List.of();
+    for (String path : existing) {
       Node node = Tree.find(root, path);
       if (node == null) {
         makeUp(client, DELETED, path);
@@ -124,7 +132,7 @@ final class Watches {
         add(data, client, path, WatchKind.ONCE);
       }
     }
-    for (String path : paths.missing) {
+    for (String path : missing) {
       Node node = Tree.find(root, path);
       if (node != null) {
         makeUp(client, CREATED, path);
@@ -132,7 +140,7 @@ final class Watches {
         add(data, client, path, WatchKind.ONCE);
       }
     }
-    for (String path : paths.children) {
+    for (String path : parents) {
       Node node = Tree.find(root, path);
       if (node == null) {
         makeUp(client, DELETED, path);
@@ -142,8 +150,8 @@ final class Watches {
         add(children, client, path, WatchKind.ONCE);
       }
     }
-    paths.persistent.forEach(path -> add(client, path, WatchKind.PERSISTENT));
-    paths.recursive.forEach(path -> add(client, path, WatchKind.RECURSIVE));
+    persistent.forEach(path -> add(client, path, WatchKind.PERSISTENT));
+    recursive.forEach(path -> add(client, path, WatchKind.RECURSIVE));
   }
 
   /**
@@ -153,18 +161,6 @@ final class Watches {
   private static void makeUp(Client client, int type, String path) {
     client.event(event(type, path, UNKNOWN_ZXID));
   }
-
-  /**
-   * The watches that a client had before.
-   *
-   * @param missing watched nodes that did not exist
-   */
-  record Restored(
-      List<String> data,
-      List<String> missing,
-      List<String> children,
-      List<String> persistent,
-      List<String> recursive) {}
 
   /** Adds a persistent or recursive watch. */
   void add(Client client, String path, WatchKind kind) {

@@ -12,7 +12,7 @@ public final class ConfigVersion {
 
   /** The version in that node's data; −1 if there is none. */
   public static long of(Value data) {
-    Matcher matcher = VERSION.matcher(data.isBottom() ? "" : data.asText());
+    Matcher matcher = VERSION.matcher(data.asText());
     return matcher.find() ? Long.parseLong(matcher.group(1), 16) : -1;
   }
 }

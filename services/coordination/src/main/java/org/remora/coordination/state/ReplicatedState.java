@@ -74,7 +74,7 @@ public final class ReplicatedState implements StateLimit.Machine {
   final PartialBatches partial = new PartialBatches();
   final StateImport stateImport = new StateImport();
   private @Nullable Reconfig reconfig;
-  private @Nullable StateObserver observer;
+  private StateObserver observer = StateObserver.NONE;
 
   /** The state of a new service on the crash log. */
   public ReplicatedState() {
@@ -118,7 +118,7 @@ public final class ReplicatedState implements StateLimit.Machine {
   }
 
   /** Sets the observer of changes. Call this on the event loop. */
-  public void observe(@Nullable StateObserver newObserver) {
+  public void observe(StateObserver newObserver) {
     observer = newObserver;
   }
 
@@ -226,9 +226,7 @@ public final class ReplicatedState implements StateLimit.Machine {
       return null;
     }
     Batch batch = Batch.decode(whole);
-    if (observer != null) {
-      observer.begins(server, batch);
-    }
+    observer.begins(server, batch);
     step++;
     return batch;
   }
@@ -236,9 +234,7 @@ public final class ReplicatedState implements StateLimit.Machine {
   /** Executes a command of the batch that has begun, and notifies the observer. */
   Answer perform(Origin sender, Batch batch, int number) {
     Answer answer = perform(sender, batch.commands().get(number));
-    if (observer != null) {
-      observer.answered(sender, batch.run(), number, answer);
-    }
+    observer.answered(sender, batch.run(), number, answer);
     return answer;
   }
 
@@ -333,9 +329,7 @@ public final class ReplicatedState implements StateLimit.Machine {
     Node changed = node.withData(members, zxid, clock.stamp, -1); // as in ZooKeeper, -1 stays
     root = Tree.replace(root, Paths.CONFIG, changed);
     limit.setSize(limit.size() + members.length() - node.data().length());
-    if (observer != null) {
-      observer.changed(new Change(Change.Type.DATA, Paths.CONFIG, zxid, changed, List.of()));
-    }
+    observer.changed(new Change(Change.Type.DATA, Paths.CONFIG, zxid, changed, List.of()));
   }
 
   /**
@@ -430,9 +424,7 @@ public final class ReplicatedState implements StateLimit.Machine {
     room.take(transaction);
     for (Change change : transaction.changes()) {
       index(change);
-      if (observer != null) {
-        observer.changed(change);
-      }
+      observer.changed(change);
     }
   }
 
@@ -493,9 +485,7 @@ public final class ReplicatedState implements StateLimit.Machine {
     session.timeoutMillis = resume.timeoutMillis();
     owners.add(session);
     session.heard = step;
-    if (observer != null) {
-      observer.moved(session.id);
-    }
+    observer.moved(session.id);
     reply.putLong(session.id).putLong(session.connection);
   }
 
@@ -518,9 +508,7 @@ public final class ReplicatedState implements StateLimit.Machine {
     sessions.remove(session.id);
     owners.remove(session);
     take(transaction);
-    if (observer != null) {
-      observer.ended(session.id);
-    }
+    observer.ended(session.id);
   }
 
   /**
@@ -610,8 +598,6 @@ public final class ReplicatedState implements StateLimit.Machine {
     head.end();
     root = TreeParts.restore(parts, trust.limitsServers());
     reindex();
-    if (observer != null) {
-      observer.restored();
-    }
+    observer.restored();
   }
 }

@@ -10,6 +10,9 @@ import org.remora.log.Origin;
  * must not throw.
  */
 public interface StateObserver {
+  /** Ignores everything. */
+  StateObserver NONE = new StateObserver() {};
+
   /**
    * A batch is about to take effect.
    *
@@ -18,7 +21,7 @@ public interface StateObserver {
   default void begins(int server, Batch batch) {}
 
   /** A node has changed. */
-  void changed(Change change);
+  default void changed(Change change) {}
 
   /**
    * A command took effect, or was refused.
@@ -27,14 +30,14 @@ public interface StateObserver {
    * @param run {@link Batch#run} of the command's batch
    * @param number the index of the command in the batch, from 0
    */
-  void answered(Origin sender, long run, int number, Answer answer);
+  default void answered(Origin sender, long run, int number, Answer answer) {}
 
   /** A session has ended. */
-  void ended(long session);
+  default void ended(long session) {}
 
   /** A session belongs to another connection from now on. */
-  void moved(long session);
+  default void moved(long session) {}
 
   /** The whole state was replaced. Changes and answers in between are unknown. */
-  void restored();
+  default void restored() {}
 }

@@ -95,18 +95,10 @@ public record Node(
         birth, data, access, birth.czxid, birth.ctime, 0, 0, birth.czxid, 0, NodeMap.EMPTY);
   }
 
-  Node withData(Value newData, long zxid, long time) {
-    return withData(newData, zxid, time, version + 1);
-  }
-
   /** Returns a copy whose data were set by the transaction {@code zxid}. */
   public Node withData(Value newData, long zxid, long time, int newVersion) {
     return new Node(
         birth, newData, access, zxid, time, newVersion, aversion, pzxid, created, children);
-  }
-
-  Node withAccess(List<Access> newAccess) {
-    return withAccess(newAccess, aversion + 1);
   }
 
   /** Returns a copy with another access list, at the given version of that list. */

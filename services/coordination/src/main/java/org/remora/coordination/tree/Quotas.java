@@ -1,7 +1,5 @@
 package org.remora.coordination.tree;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -134,10 +132,7 @@ public final class Quotas {
   /** Parses {@code count=5,bytes=-1=;byteHardLimit=-1}. Ignores values that are not numbers. */
   private static Map<String, Long> parse(Value text) {
     TreeMap<String, Long> numbers = new TreeMap<>();
-    if (text.isBottom()) {
-      return numbers;
-    }
-    for (String pair : new String(text.toBytes(), UTF_8).split("[,;]+", -1)) {
+    for (String pair : text.asText().split("[,;]+", -1)) {
       String[] parts = pair.split("=", -1);
       if (parts.length > 1 && parts[1].matches("-?[0-9]{1,18}")) {
         numbers.put(parts[0], Long.parseLong(parts[1]));

@@ -263,7 +263,7 @@ public final class Transaction {
     int growth = data.length() - node.data().length();
     checkQuota(path, growth, 0);
     checkVersion(version, node.version());
-    Node changed = charged(path, node.withData(Records.copy(data), zxid, time));
+    Node changed = charged(path, node.withData(Records.copy(data), zxid, time, node.version() + 1));
     replace(path, changed);
     root = Quotas.count(root, path, growth, 0);
     // With the children, a multi would keep a version of the subtree for each of its writes.
@@ -277,7 +277,7 @@ public final class Transaction {
     Node node = Tree.get(root, path);
     AccessRules.require(node.access(), Access.ADMIN, identities);
     checkVersion(aversion, node.aversion());
-    Node changed = charged(path, node.withAccess(access));
+    Node changed = charged(path, node.withAccess(access, node.aversion() + 1));
     growthBesideData += Footprint.besideData(path, changed) - Footprint.besideData(path, node);
     replace(path, changed);
     return changed;
@@ -300,10 +300,5 @@ public final class Transaction {
     if (expected != -1 && expected != actual) {
       throw new Refusal(Errors.BAD_VERSION);
     }
-  }
-
-  /** The node after the changes so far. */
-  Node node(String path) {
-    return Tree.get(root, path);
   }
 }

@@ -34,14 +34,9 @@ public record Write(
         long ttl = op == Ops.CREATE_TTL ? reader.takeLong() : 0;
         yield new Write(op, path, data, access, flags, ttl);
       }
-      case Ops.SET_DATA -> {
-        Value data = reader.takeValue();
-        yield new Write(op, path, data, List.of(), reader.takeInt(), 0);
-      }
-      case Ops.SET_ACL -> {
-        List<Access> access = Records.takeAccess(reader);
-        yield new Write(op, path, Value.BOTTOM, access, reader.takeInt(), 0);
-      }
+      case Ops.SET_DATA -> new Write(op, path, reader.takeValue(), List.of(), reader.takeInt(), 0);
+      case Ops.SET_ACL ->
+          new Write(op, path, Value.BOTTOM, Records.takeAccess(reader), reader.takeInt(), 0);
       case Ops.DELETE, Ops.CHECK ->
           new Write(op, path, Value.BOTTOM, List.of(), reader.takeInt(), 0);
       case Ops.DELETE_CONTAINER -> new Write(op, path, Value.BOTTOM, List.of(), 0, 0);
@@ -56,7 +51,7 @@ public record Write(
       case Ops.CREATE_2, Ops.CREATE_CONTAINER, Ops.CREATE_TTL -> {
         String created = transaction.create(this);
         reply.putText(created);
-        transaction.node(created).putStat(reply);
+        Tree.get(transaction.root(), created).putStat(reply);
       }
       case Ops.DELETE -> transaction.delete(path, number);
       case Ops.DELETE_CONTAINER -> transaction.deleteContainer(path);

@@ -1,5 +1,6 @@
 package org.remora.coordination.wire;
 
+import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -61,9 +62,9 @@ public final class FrameReader {
    * Reads bytes up to the end of a frame.
    *
    * @return the frame; null if it is still incomplete, and then all of {@code bytes} was consumed
-   * @throws BadLengthException if it is too long
+   * @throws ProtocolException if it is too long
    */
-  public @Nullable Value take(ByteBuffer bytes) throws BadLengthException {
+  public @Nullable Value take(ByteBuffer bytes) throws ProtocolException {
     if (length == NO_LENGTH) {
       while (head.hasRemaining() && bytes.hasRemaining()) {
         head.put(bytes.get());
@@ -75,7 +76,9 @@ public final class FrameReader {
       if (claimed < 0 || claimed > bytesMax) {
         String letters = StandardCharsets.US_ASCII.decode(head.flip()).toString();
         if (!isFirst || !letters.matches("[a-z]{4}")) {
-          throw new BadLengthException(claimed, bytesMax);
+          throw new ProtocolException(
+              "invalid frame length: %s bytes; a request may have at most %s (--request-bytes-max)"
+                  .formatted(Integer.toUnsignedLong(claimed), bytesMax));
         }
         word = letters;
         claimed = letters.equals("stmk") ? Long.BYTES : 0;
@@ -104,22 +107,5 @@ public final class FrameReader {
     body = new byte[0];
     length = NO_LENGTH;
     return frame;
-  }
-
-  /** The length is too large, or the bytes are not a frame. */
-  public static final class BadLengthException extends Exception {
-    private static final long serialVersionUID = 1;
-
-    BadLengthException(int length, int bytesMax) {
-      super(
-          "invalid frame length: "
-              + Integer.toUnsignedLong(length)
-              + " bytes; a request may have at most "
-              + bytesMax
-              + " (--request-bytes-max)",
-          null,
-          false,
-          false);
-    }
   }
 }
