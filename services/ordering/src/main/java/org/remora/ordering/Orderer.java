@@ -28,8 +28,8 @@ import org.remora.group.MemberStarter;
 import org.remora.group.config.Ownership;
 import org.remora.memory.Value;
 import org.remora.ordering.chain.Beginning;
-import org.remora.ordering.chain.ChainException;
 import org.remora.ordering.chain.Chains;
+import org.remora.ordering.chain.ChannelExistsException;
 import org.remora.ordering.chain.DetachedState;
 import org.remora.ordering.chain.Trust;
 import org.remora.ordering.config.Refusal;
@@ -190,17 +190,15 @@ public final class Orderer implements AutoCloseable {
     } catch (TimeoutException e) {
       throw new TimeoutException("the log has not taken the join in " + JOIN_SECONDS_MAX + " s");
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof Refusal fork) {
-        if (fork.status() == Status.SERVICE_UNAVAILABLE) {
-          throw new TimeoutException(fork.getMessage());
+      if (e.getCause() instanceof Refusal refusal) {
+        if (refusal.status() == Status.SERVICE_UNAVAILABLE) {
+          throw new TimeoutException(refusal.getMessage());
         }
-        throw new IOException(fork.getMessage(), fork);
-      } else if (!(e.getCause() instanceof ChainException refusal)) {
-        throw new IOException("the join has failed: " + e.getCause(), e);
-      } else if (refusal.reason() == ChainException.Reason.UNAVAILABLE) {
-        throw new TimeoutException(refusal.getMessage());
-      } else if (!refusal.isSameBlock()) {
         throw new IOException(refusal.getMessage(), refusal);
+      } else if (!(e.getCause() instanceof ChannelExistsException exists)) {
+        throw new IOException("the join has failed: " + e.getCause(), e);
+      } else if (!exists.isSameBlock()) {
+        throw new IOException(exists.getMessage(), exists);
       }
     }
   }

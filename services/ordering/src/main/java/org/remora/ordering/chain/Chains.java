@@ -15,13 +15,13 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.hyperledger.fabric.protos.common.Block;
+import org.hyperledger.fabric.protos.common.Status;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.log.Log;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
-import org.remora.ordering.chain.ChainException.Reason;
 import org.remora.ordering.chain.Commands.Frame;
 import org.remora.ordering.chain.Commands.Stamp;
 import org.remora.ordering.chain.Outcome.Code;
@@ -335,12 +335,12 @@ public final class Chains implements AutoCloseable {
    * and among liars when f + 1 orderers have joined with the same bytes.
    *
    * @param block block 0 or a later configuration block, encoded. It is checked on this thread
-   * @return completes when the log has decided the join, or fails with a {@link ChainException}
+   * @return completes when the log has decided the join, or fails with a {@link Refusal} or a
+   *     {@link ChannelExistsException}. After SERVICE_UNAVAILABLE it may still take effect
    */
   public CompletableFuture<Channel> join(ByteString block) {
     if (block.size() > machine.bodyBytesMax()) {
-      return CompletableFuture.failedFuture(
-          new ChainException(Reason.INVALID, tooLarge("block", block)));
+      return CompletableFuture.failedFuture(Refusal.bad(tooLarge("block", block)));
     }
     Block parsed;
     String name;
@@ -348,14 +348,14 @@ public final class Chains implements AutoCloseable {
       parsed = Blocks.parse(block);
       name = ChannelConfig.ofBlock(parsed).channel();
     } catch (Refusal e) {
-      return CompletableFuture.failedFuture(new ChainException(Reason.INVALID, e.getMessage()));
+      return CompletableFuture.failedFuture(Refusal.bad(e.getMessage()));
     }
     boolean knowsAllChannels = hasCaughtUp;
     try {
       checkFirst(name, parsed);
     } catch (Refusal e) {
-      Reason reason = knowsAllChannels ? Reason.INVALID : Reason.UNAVAILABLE;
-      return CompletableFuture.failedFuture(new ChainException(reason, e.getMessage()));
+      Status status = knowsAllChannels ? Status.BAD_REQUEST : Status.SERVICE_UNAVAILABLE;
+      return CompletableFuture.failedFuture(new Refusal(status, e.getMessage()));
     }
     return change(name, Commands.join(name, Blocks.hash(parsed.getHeader()), block))
         .thenCompose(
@@ -390,13 +390,14 @@ public final class Chains implements AutoCloseable {
    * Removes this orderer from a channel, and deletes its blocks here. The other orderers go on. The
    * channel ends when the last one has left.
    *
-   * @return completes when the log has decided that, or fails with a {@link ChainException}
+   * @return completes when the log has decided that, or fails with a {@link Refusal}. After
+   *     SERVICE_UNAVAILABLE it may still take effect
    */
   public CompletableFuture<@Nullable Void> leave(String name) {
     try {
       ChannelConfig.checkName(name);
     } catch (Refusal e) {
-      return CompletableFuture.failedFuture(new ChainException(Reason.NOT_FOUND, e.getMessage()));
+      return CompletableFuture.failedFuture(new Refusal(Status.NOT_FOUND, e.getMessage()));
     }
     long serial = channel(name).map(Channel::serial).orElse(0L);
     return change(name, Commands.leave(name)).thenCompose(left -> leaveForRemoved(name, serial));
@@ -429,26 +430,25 @@ public final class Chains implements AutoCloseable {
                 : CompletableFuture.failedFuture(refusal(name, code)));
   }
 
-  private static ChainException refusal(String name, Code code) {
+  private static Exception refusal(String name, Code code) {
     String channel = "channel " + name;
     return switch (code) {
       case NO_CHANNEL -> notFound(name);
-      case JOINED_ALREADY -> new ChainException(Reason.EXISTS, channel + " already exists", true);
+      case JOINED_ALREADY -> new ChannelExistsException(channel + " already exists", true);
       case JOINED_ANOTHER ->
-          new ChainException(
-              Reason.EXISTS, channel + " already exists, and was joined with another block");
+          new ChannelExistsException(
+              channel + " already exists, and was joined with another block", false);
       case NAME_TAKEN ->
-          new ChainException(
-              Reason.EXISTS,
+          new ChannelExistsException(
               channel
                   + " already exists at other orderers of the group, with other blocks. Join"
-                  + " with its newest configuration block, or remove it there first");
+                  + " with its newest configuration block, or remove it there first",
+              false);
       case TOO_MANY_JOINS ->
-          new ChainException(
-              Reason.INVALID,
+          Refusal.bad(
               Directory.WAITING_JOINS_MAX
                   + " channels of this orderer wait for other orderers; remove some");
-      default -> new ChainException(Reason.INVALID, "the group has refused the block");
+      default -> Refusal.bad("the group has refused the block");
     };
   }
 
@@ -456,8 +456,8 @@ public final class Chains implements AutoCloseable {
     return "channel " + name + " does not exist at this orderer";
   }
 
-  private static ChainException notFound(String name) {
-    return new ChainException(Reason.NOT_FOUND, notJoined(name));
+  private static Refusal notFound(String name) {
+    return new Refusal(Status.NOT_FOUND, notJoined(name));
   }
 
   String tooLarge(String kind, ByteString bytes) {

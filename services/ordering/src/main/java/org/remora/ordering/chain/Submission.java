@@ -3,6 +3,7 @@ package org.remora.ordering.chain;
 import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletableFuture;
 import org.remora.ordering.chain.Outcome.Code;
+import org.remora.ordering.config.Refusal;
 
 /** An item on its way into the log. After {@link Sender#submit}, only the worker uses it. */
 interface Submission {
@@ -45,7 +46,7 @@ interface Submission {
   /**
    * An item that belongs to no stream: a join, a leave or an introduction.
    *
-   * @param answer the log's decision. It fails with a {@link ChainException} if that is unknown
+   * @param answer the log's decision. It fails with a {@link Refusal} if that is unknown
    */
   record Single(ByteString item, CompletableFuture<Code> answer) implements Submission {
     @Override
@@ -70,7 +71,7 @@ interface Submission {
 
     @Override
     public void failed(String cause) {
-      answer.completeExceptionally(new ChainException(ChainException.Reason.UNAVAILABLE, cause));
+      answer.completeExceptionally(Refusal.unavailable(cause));
     }
   }
 }

@@ -25,7 +25,7 @@ import org.remora.admin.Route;
 import org.remora.memory.Value;
 import org.remora.ordering.OrdererSettings;
 import org.remora.ordering.chain.Answer;
-import org.remora.ordering.chain.ChainException;
+import org.remora.ordering.chain.ChannelExistsException;
 import org.remora.ordering.config.Blocks;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.ParsedEnvelope;
@@ -300,19 +300,12 @@ public final class Participation {
 
   private static Response refuse(String prefix, Throwable thrown) {
     Throwable why = thrown instanceof CompletionException ? thrown.getCause() : thrown;
-    if (why instanceof Refusal fork) {
-      throw new HttpException(code(fork.status()), prefix + fork.getMessage());
+    if (why instanceof Refusal refusal) {
+      throw new HttpException(code(refusal.status()), prefix + refusal.getMessage());
     }
-    if (!(why instanceof ChainException refusal)) {
-      throw new CompletionException(why);
+    if (why instanceof ChannelExistsException) {
+      throw new HttpException(405, prefix + why.getMessage());
     }
-    int code =
-        switch (refusal.reason()) {
-          case INVALID -> 400;
-          case NOT_FOUND -> 404;
-          case EXISTS -> 405;
-          case UNAVAILABLE -> 503;
-        };
-    throw new HttpException(code, prefix + refusal.getMessage());
+    throw new CompletionException(why);
   }
 }

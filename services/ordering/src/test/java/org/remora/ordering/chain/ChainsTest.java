@@ -36,8 +36,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.memory.Value;
-import org.remora.ordering.chain.ChainException.Reason;
 import org.remora.ordering.config.ChannelConfig;
+import org.remora.ordering.config.Refusal;
 import org.remora.ordering.ledger.Credentials;
 import org.remora.ordering.ledger.Ledgers;
 import org.remora.ordering.network.ChannelProfile;
@@ -176,9 +176,12 @@ class ChainsTest {
     return answers.stream().map(answer -> answer.join().status()).toList();
   }
 
-  private ChainException failureOf(CompletableFuture<?> future) {
-    return (ChainException)
-        result(future.handle((value, e) -> e instanceof CompletionException ? e.getCause() : e));
+  private Status statusOf(CompletableFuture<?> future) {
+    return ((Refusal) failureOf(future)).status();
+  }
+
+  private Throwable failureOf(CompletableFuture<?> future) {
+    return result(future.handle((value, e) -> e instanceof CompletionException ? e.getCause() : e));
   }
 
   private static ChannelConfig config(Chains chains) {
@@ -319,7 +322,7 @@ class ChainsTest {
     assertThat(clock.nanos() - heldAt).isBetween(timeoutNanos, timeoutNanos * 11 / 10);
     assertThat(answer.status()).isEqualTo(Status.SERVICE_UNAVAILABLE);
     assertThat(answer.info()).startsWith("the log has decided nothing for 1 s");
-    assertThat(failureOf(chains.leave(NAME)).reason()).isEqualTo(Reason.UNAVAILABLE);
+    assertThat(statusOf(chains.leave(NAME))).isEqualTo(Status.SERVICE_UNAVAILABLE);
     log.isHeld = false;
     clock.advance(TestLog.ROUND_NANOS);
     Envelope next = envelope(USER, 1);
@@ -367,14 +370,14 @@ class ChainsTest {
     Chains second = start(2);
     ByteString block = Samples.BFT.toByteString();
     assertThat(failureOf(first.join(Samples.RAFT.toByteString()))).hasMessageContaining("BFT");
-    assertThat(failureOf(first.join(block.substring(9))).reason()).isEqualTo(Reason.INVALID);
-    assertThat(failureOf(first.leave(NAME)).reason()).isEqualTo(Reason.NOT_FOUND);
+    assertThat(statusOf(first.join(block.substring(9)))).isEqualTo(Status.BAD_REQUEST);
+    assertThat(statusOf(first.leave(NAME))).isEqualTo(Status.NOT_FOUND);
     assertThat(first.broadcast().submit(envelope(USER, 1)).join().status())
         .isEqualTo(Status.BAD_REQUEST);
     assertThat(first.join(block).join().waitsFor()).contains("when 2 orderers").endsWith("[1]");
     assertThat(first.broadcast().submit(envelope(USER, 1)).join().status())
         .isEqualTo(Status.SERVICE_UNAVAILABLE);
-    assertThat(failureOf(first.join(block)).isSameBlock()).isTrue();
+    assertThat(((ChannelExistsException) failureOf(first.join(block))).isSameBlock()).isTrue();
     assertThat(second.join(block).join().ledger()).isPresent();
     assertThat(first.channel(NAME).orElseThrow().ledger()).isPresent();
     assertThat(failureOf(start(3).join(Samples.OTHER.toByteString())))
@@ -445,7 +448,7 @@ class ChainsTest {
       default -> first.close();
     }
     assertThatThrownBy(() -> result(left))
-        .hasCauseInstanceOf(ChainException.class)
+        .hasCauseInstanceOf(Refusal.class)
         .hasMessageContaining(cause);
   }
 }

@@ -37,6 +37,7 @@ import org.remora.ordering.chain.Outcome.Code;
 import org.remora.ordering.config.Blocks;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.ParsedEnvelope;
+import org.remora.ordering.config.Refusal;
 import org.remora.ordering.generated.Roots;
 import org.remora.ordering.ledger.Credentials;
 import org.remora.ordering.ledger.Ledgers;
@@ -113,8 +114,8 @@ class MistakesTest {
     assertThatThrownBy(() -> clock.await(first.join(genesis(NAME, FATAL).toByteString())))
         .cause()
         .hasMessageContaining("more than 31 bits")
-        .extracting(e -> ((ChainException) e).reason())
-        .isEqualTo(ChainException.Reason.INVALID);
+        .extracting(e -> ((Refusal) e).status())
+        .isEqualTo(Status.BAD_REQUEST);
     assertThat(clock.await(first.join(genesis(NAME, RARE).toByteString())).name()).isEqualTo(NAME);
   }
 
@@ -144,7 +145,7 @@ class MistakesTest {
     createOldGroup(false, block);
     assertThatThrownBy(() -> clock.await(start(1).join(block.toByteString())))
         .cause()
-        .matches(e -> ((ChainException) e).isSameBlock());
+        .matches(e -> ((ChannelExistsException) e).isSameBlock());
   }
 
   private void createLog(boolean amongLiars) {
