@@ -1,9 +1,6 @@
 package org.remora.ordering;
 
 import com.google.protobuf.ByteString;
-import java.security.cert.CertificateEncodingException;
-import java.security.cert.X509Certificate;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -60,15 +57,7 @@ final class Replicas {
   }
 
   private List<ByteString> tls() {
-    List<ByteString> encoded = new ArrayList<>();
-    for (X509Certificate each : certificates.ofConsenter()) {
-      try {
-        encoded.add(ByteString.copyFrom(each.getEncoded()));
-      } catch (CertificateEncodingException e) {
-        throw new IllegalStateException("a certificate that was decoded cannot be encoded", e);
-      }
-    }
-    return encoded.stream().distinct().toList();
+    return certificates.ofConsenter().stream().map(Certificates::encode).distinct().toList();
   }
 
   /** The fields of {@code /status} by which {@code remora client machine} checks a change. */

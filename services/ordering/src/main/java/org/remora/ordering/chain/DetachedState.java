@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.hyperledger.fabric.protos.common.Block;
 import org.remora.crash.log.StateMachine;
 import org.remora.ordering.ledger.ChannelKey;
 
@@ -49,15 +48,6 @@ public final class DetachedState {
   }
 
   private final class Watcher implements Machine.Observer {
-    @Override
-    public void began(Chain chain, Block first) {}
-
-    @Override
-    public void cut(Chain chain, Block block) {}
-
-    @Override
-    public void changed(Directory now, boolean restored) {}
-
     @Override
     public void applied(Directory now) {
       chains = now.chains();

@@ -75,13 +75,13 @@ final class Machine implements StateMachine {
   /** Gets the effects of commands, on the event loop. No method may wait or throw. */
   interface Observer {
     /** A channel has begun with a block. */
-    void began(Chain chain, Block first);
+    default void began(Chain chain, Block first) {}
 
     /** A block is decided. The chain has the height and the configuration after it. */
-    void cut(Chain chain, Block block);
+    default void cut(Chain chain, Block block) {}
 
     /** A command has changed channels or their members, or a snapshot has replaced them. */
-    void changed(Directory directory, boolean restored);
+    default void changed(Directory directory, boolean restored) {}
 
     /** A command or snapshot is complete. */
     void applied(Directory directory);

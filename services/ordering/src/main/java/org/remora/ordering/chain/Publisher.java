@@ -156,31 +156,25 @@ final class Publisher {
   Runnable barrier() {
     CompletableFuture<?> durable = ledgers.durable();
     Thread loop = Thread.currentThread();
-    return () -> {
-      boolean isLastWait;
-      long millis;
-      do {
-        boolean isLoop = Thread.currentThread().equals(loop);
-        isLastWait = isLoop || isClosed;
-        millis = isLoop ? LOOP_MILLIS : GRACE_MILLIS;
-      } while (!await(durable, millis, isLastWait));
-    };
+    return () -> await(durable, Thread.currentThread().equals(loop));
   }
 
-  private static boolean await(CompletableFuture<?> durable, long millis, boolean isLastWait) {
-    try {
-      durable.get(millis, TimeUnit.MILLISECONDS);
-      return true;
-    } catch (TimeoutException e) {
-      if (isLastWait) {
+  private void await(CompletableFuture<?> durable, boolean isLoop) {
+    while (true) {
+      boolean isLastWait = isLoop || isClosed;
+      try {
+        durable.get(isLoop ? LOOP_MILLIS : GRACE_MILLIS, TimeUnit.MILLISECONDS);
+        return;
+      } catch (TimeoutException e) {
+        if (isLastWait) {
+          throw notOnDisk(e);
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw notOnDisk(e);
+      } catch (ExecutionException e) {
         throw notOnDisk(e);
       }
-      return false;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw notOnDisk(e);
-    } catch (ExecutionException e) {
-      throw notOnDisk(e);
     }
   }
 

@@ -62,7 +62,8 @@ public final class Adoption {
       String name = channel.getFileName().toString();
       long height = known.getOrDefault(name, 0L);
       // A block without signatures counts too: a liar may have completed them elsewhere.
-      if (name.matches(Ledgers.CHANNEL_DIRECTORY) && end(channel) > height) {
+      // Damaged blocks are found and fetched again later.
+      if (name.matches(Ledgers.CHANNEL_DIRECTORY) && LedgerCheck.check(channel).end() > height) {
         throw new IOException(
             ("%s has more than the %d blocks that the backup knows. If a peer has a later block,"
                     + " the new group would fork that channel. If none has, move that directory"
@@ -71,19 +72,5 @@ public final class Adoption {
       }
     }
     DurableFiles.replace(directory.resolve(OWNER), out -> out.write((log + "\n").getBytes(UTF_8)));
-  }
-
-  /** The number after the highest block. Damaged ones are found and fetched again later. */
-  private static long end(Path channel) throws IOException {
-    Path path = channel.resolve(RecordFile.NAME);
-    try (RecordFile file = Files.exists(path) ? RecordFile.open(path) : null) {
-      if (file == null) {
-        return 0;
-      }
-      Ranges numbers = new Ranges();
-      var unused =
-          file.scan(file.start, (kind, number, offset) -> numbers.add(number), damage -> {});
-      return Math.max(numbers.end(), BlockStore.checkpointed(file).height());
-    }
   }
 }

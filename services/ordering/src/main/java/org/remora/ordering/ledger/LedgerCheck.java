@@ -12,11 +12,12 @@ import java.util.List;
  * @param channel the channel's name
  * @param directory the directory of its files
  * @param height the number after the last block that has its signatures
- * @param missing how many blocks have no intact copy, up to the highest in the file or checkpoint
+ * @param end the number after the highest block in the file or checkpoint
+ * @param missing how many blocks below {@code end} have no intact copy
  * @param damage the damaged places, also those whose blocks were fetched again since
  */
 public record LedgerCheck(
-    String channel, Path directory, long height, long missing, List<String> damage) {
+    String channel, Path directory, long height, long end, long missing, List<String> damage) {
   /** Copies the list. */
   public LedgerCheck {
     damage = List.copyOf(damage);
@@ -37,7 +38,7 @@ public record LedgerCheck(
     return checks;
   }
 
-  private static LedgerCheck check(Path channel) throws IOException {
+  static LedgerCheck check(Path channel) throws IOException {
     Path path = channel.resolve(RecordFile.NAME);
     String name = channel.getFileName().toString().replaceAll("^\\d+_|_.*$", "");
     List<String> damage = new ArrayList<>();
@@ -68,6 +69,6 @@ public record LedgerCheck(
       missing += to - from;
       from = blocks.nextAbsent(to);
     }
-    return new LedgerCheck(name, channel, signed.end(), missing, damage);
+    return new LedgerCheck(name, channel, signed.end(), end, missing, damage);
   }
 }

@@ -64,34 +64,28 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
   /** The kinds of request, with the number and the size of the messages that may wait in memory. */
   enum Kind {
     /** Each channel reads these from all orderers at once, so also from every liar. */
-    SIGNATURES(64, 1 << 20),
+    SIGNATURES(Ledger.SIGNED_VIEW, 64, 1 << 20),
     /** Fabric 2 answers with whole blocks. */
-    HEADERS(1, MESSAGE_BYTES_MAX),
-    BLOCKS(1, MESSAGE_BYTES_MAX),
+    HEADERS(Ledger.STORED_VIEW, 1, MESSAGE_BYTES_MAX),
+    BLOCKS(Ledger.STORED_VIEW, 1, MESSAGE_BYTES_MAX),
     /** The headers that another ordering service shows to peers, with their signatures. */
-    SHOWN_HEADERS(1, MESSAGE_BYTES_MAX),
+    SHOWN_HEADERS("shown", 1, MESSAGE_BYTES_MAX),
     /** The same, but an orderer without a leader answers 503. */
-    LIVE_HEADERS(1, MESSAGE_BYTES_MAX),
-    SHOWN_BLOCKS(1, MESSAGE_BYTES_MAX);
+    LIVE_HEADERS("shown", 1, MESSAGE_BYTES_MAX),
+    SHOWN_BLOCKS("shown", 1, MESSAGE_BYTES_MAX);
 
+    private final String view;
     private final int ahead;
     private final int bytesMax;
 
-    Kind(int ahead, int bytesMax) {
+    Kind(String view, int ahead, int bytesMax) {
+      this.view = view;
       this.ahead = ahead;
       this.bytesMax = bytesMax;
     }
 
     private boolean hasData() {
       return this == BLOCKS || this == SHOWN_BLOCKS;
-    }
-
-    private String view() {
-      return switch (this) {
-        case SIGNATURES -> Ledger.SIGNED_VIEW;
-        case HEADERS, BLOCKS -> Ledger.STORED_VIEW;
-        case SHOWN_HEADERS, LIVE_HEADERS, SHOWN_BLOCKS -> "shown";
-      };
     }
   }
 
@@ -166,7 +160,7 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
             orderers.credentials.tlsCertHash().get());
     Source source = new Source(connect(orderers, address, kind), kind, first, onNews);
     Metadata headers = new Metadata();
-    headers.put(VIEW, kind.view());
+    headers.put(VIEW, kind.view);
     source.call.start(source, headers);
     source.call.request(kind.ahead);
     source.call.sendMessage(request);

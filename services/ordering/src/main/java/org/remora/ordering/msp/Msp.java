@@ -1,5 +1,7 @@
 package org.remora.ordering.msp;
 
+import static org.remora.ordering.msp.MspException.require;
+
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -286,11 +288,5 @@ final class Msp {
       }
     }
     return nodeUnits.isEmpty() || count == 1 ? null : "it must be in one node OU, not in " + count;
-  }
-
-  private static void require(boolean holds, String otherwise) throws MspException {
-    if (!holds) {
-      throw new MspException(otherwise);
-    }
   }
 }

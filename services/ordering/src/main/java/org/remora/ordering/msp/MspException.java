@@ -24,4 +24,10 @@ public final class MspException extends Exception {
     String cut = text.length() > LINE_MAX ? text.substring(0, LINE_MAX) + "..." : text;
     return cut.replaceAll("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]", "?");
   }
+
+  static void require(boolean holds, String otherwise) throws MspException {
+    if (!holds) {
+      throw new MspException(otherwise);
+    }
+  }
 }

@@ -1,5 +1,7 @@
 package org.remora.ordering.msp;
 
+import static org.remora.ordering.msp.MspException.require;
+
 import com.google.protobuf.ByteString;
 import java.util.Collection;
 import java.util.HashMap;
@@ -47,9 +49,8 @@ public final class Msps {
    * @throws MspException if it is malformed, or no authority of the named MSP has issued it
    */
   public Identity identity(ByteString serialized) throws MspException {
-    if (serialized.size() > 2 * Certificate.PEM_BYTES_MAX) {
-      throw new MspException("the identity has more than 64 KiB");
-    }
+    require(
+        serialized.size() <= 2 * Certificate.PEM_BYTES_MAX, "the identity has more than 64 KiB");
     Identity identity = cache.get(serialized);
     if (identity != null) {
       return identity;

@@ -1,5 +1,7 @@
 package org.remora.ordering.msp;
 
+import static org.remora.ordering.msp.MspException.require;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -81,9 +83,7 @@ public final class Policies {
     // As in Fabric, the policy of a group without groups is always satisfied.
     int needed = Math.min(wanted, groups);
     String name = meta.getSubPolicy();
-    if (name.length() > 1000) {
-      throw new MspException("the name of its sub-policy has more than 1,000 characters");
-    }
+    require(name.length() <= 1000, "the name of its sub-policy has more than 1,000 characters");
     List<Predicate<List<Identity>>> parts = new ArrayList<>();
     for (String below : group.getGroupsMap().keySet()) {
       String prefix = path + "/" + below + "/";

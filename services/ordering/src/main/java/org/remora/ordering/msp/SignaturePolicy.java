@@ -1,5 +1,7 @@
 package org.remora.ordering.msp;
 
+import static org.remora.ordering.msp.MspException.require;
+
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -138,8 +140,6 @@ final class SignaturePolicy implements Predicate<List<Identity>> {
   }
 
   private void count() throws MspException {
-    if (++parts > PARTS_MAX) {
-      throw new MspException("it has more than " + PARTS_MAX + " rules and principals");
-    }
+    require(++parts <= PARTS_MAX, "it has more than " + PARTS_MAX + " rules and principals");
   }
 }

@@ -1,5 +1,7 @@
 package org.remora.ordering.msp;
 
+import static org.remora.ordering.msp.MspException.require;
+
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -96,9 +98,7 @@ public final class SigningIdentity {
     List<String> problems = new ArrayList<>();
     for (Path file : files) {
       try {
-        if (Files.size(file) > FILE_BYTES_MAX) {
-          throw new MspException("it is larger than 1 MiB");
-        }
+        require(Files.size(file) <= FILE_BYTES_MAX, "it is larger than 1 MiB");
         return reader.read(Files.readAllBytes(file));
       } catch (MspException e) {
         problems.add(file.getFileName() + ": " + e.getMessage());

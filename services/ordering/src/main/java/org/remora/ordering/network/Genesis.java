@@ -44,7 +44,6 @@ import org.hyperledger.fabric.protos.common.Policy;
 import org.hyperledger.fabric.protos.common.SignatureHeader;
 import org.hyperledger.fabric.protos.common.SignaturePolicy;
 import org.hyperledger.fabric.protos.common.SignaturePolicyEnvelope;
-import org.hyperledger.fabric.protos.msp.SerializedIdentity;
 import org.hyperledger.fabric.protos.orderer.BatchSize;
 import org.hyperledger.fabric.protos.orderer.BatchTimeout;
 import org.hyperledger.fabric.protos.orderer.ChannelRestrictions;
@@ -53,6 +52,7 @@ import org.hyperledger.fabric.protos.orderer.etcdraft.ConfigMetadata;
 import org.hyperledger.fabric.protos.orderer.etcdraft.Options;
 import org.remora.ordering.config.BlockSignatures;
 import org.remora.ordering.config.Blocks;
+import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.ParsedEnvelope;
 
 /** Builds block 0 of a channel, with the values and policies that {@code configtxgen} writes. */
@@ -182,12 +182,7 @@ record Genesis(DevelopmentNetwork network, ChannelProfile profile) {
     List<Consenter> consenters = consenters();
     List<MSPPrincipal> signers = new ArrayList<>();
     for (Consenter each : consenters) {
-      signers.add(
-          principal(
-              MSPPrincipal.Classification.IDENTITY,
-              SerializedIdentity.newBuilder()
-                  .setMspid(each.getMspId())
-                  .setIdBytes(each.getIdentity())));
+      signers.add(principal(MSPPrincipal.Classification.IDENTITY, ChannelConfig.serialized(each)));
     }
     int needed = profile.signatures() > 0 ? profile.signatures() : (signers.size() - 1) / 2 + 1;
     return group
@@ -252,15 +247,12 @@ record Genesis(DevelopmentNetwork network, ChannelProfile profile) {
         1,
         Stream.of(roles)
             .map(role -> MSPRole.newBuilder().setMspIdentifier(organization.mspId()).setRole(role))
-            .map(role -> principal(MSPPrincipal.Classification.ROLE, role))
+            .map(role -> principal(MSPPrincipal.Classification.ROLE, role.build().toByteString()))
             .toList());
   }
 
-  private static MSPPrincipal principal(MSPPrincipal.Classification kind, Message.Builder content) {
-    return MSPPrincipal.newBuilder()
-        .setPrincipalClassification(kind)
-        .setPrincipal(content.build().toByteString())
-        .build();
+  private static MSPPrincipal principal(MSPPrincipal.Classification kind, ByteString content) {
+    return MSPPrincipal.newBuilder().setPrincipalClassification(kind).setPrincipal(content).build();
   }
 
   private static ConfigPolicy outOf(int needed, List<MSPPrincipal> principals) {

@@ -267,10 +267,15 @@ public final class Certificates implements AutoCloseable {
 
   /** The {@code tls_cert_hash} of a client with this certificate. */
   static ByteString hash(Certificate certificate) {
+    return ByteString.copyFrom(Sha256.create().digest(encode(certificate).toByteArray()));
+  }
+
+  /** The certificate in DER. */
+  public static ByteString encode(Certificate certificate) {
     try {
-      return ByteString.copyFrom(Sha256.create().digest(certificate.getEncoded()));
+      return ByteString.copyFrom(certificate.getEncoded());
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("a certificate that was decoded cannot be hashed", e);
+      throw new IllegalStateException("a certificate that was decoded cannot be encoded", e);
     }
   }
 

@@ -6,6 +6,7 @@ import io.grpc.ServerCall;
 import java.security.cert.X509Certificate;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -48,26 +49,20 @@ public final class Channels {
   /** Escaped, a text of this length still fits into gRPC's trailers. */
   private static final int INFO_CHARS_MAX = 800;
 
-  /** The states that the participation API knows, with their numbers in metrics. */
-  enum State {
-    INACTIVE(0),
-    ACTIVE(1),
-    ONBOARDING(2),
-    FAILED(3);
-
-    final int number;
-
-    State(int number) {
-      this.number = number;
-    }
-  }
-
   /**
    * A channel for operators.
    *
    * @param cause why it is not fully served; empty if it is
    */
-  record Info(String name, boolean isConsenter, State state, long height, String cause) {}
+  record Info(
+      String name, boolean isConsenter, LedgerStatus.State state, long height, String cause) {
+    /** The state as the participation API names it. */
+    String status() {
+      return state == LedgerStatus.State.REMOVED
+          ? "inactive"
+          : state.name().toLowerCase(Locale.ROOT);
+    }
+  }
 
   /** The result of {@link #exclusion} for these inputs, kept because it decodes certificates. */
   private record Relation(List<Object> inputs, String exclusion) {}
@@ -207,19 +202,12 @@ public final class Channels {
             .map(Ledger::status)
             .orElseGet(
                 () -> new LedgerStatus(LedgerStatus.State.ONBOARDING, 0, channel.waitsFor()));
-    State state =
-        switch (blocks.state()) {
-          case ACTIVE -> State.ACTIVE;
-          case ONBOARDING -> State.ONBOARDING;
-          case FAILED -> State.FAILED;
-          case REMOVED -> State.INACTIVE;
-        };
     String lack = channel.ledger().flatMap(any -> chains.cannotSign(channel)).orElse("");
     String cause =
         Stream.of(exclusion, lack, blocks.cause())
             .filter(each -> !each.isEmpty())
             .collect(Collectors.joining("; "));
-    return new Info(channel.name(), exclusion.isEmpty(), state, blocks.height(), cause);
+    return new Info(channel.name(), exclusion.isEmpty(), blocks.state(), blocks.height(), cause);
   }
 
   /**

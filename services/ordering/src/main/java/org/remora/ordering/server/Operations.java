@@ -34,22 +34,13 @@ import org.remora.ordering.server.Channels.Info;
  * GET /logspec   200 and the log levels; PUT sets them
  * </pre>
  */
-public final class Operations {
+public record Operations(
+    Channels channels, Ledgers ledgers, Certificates certificates, Metrics metrics) {
   private static final String VERSION = "remora-" + Release.CURRENT.version();
 
-  private final Channels channels;
-  private final Ledgers ledgers;
-  private final Certificates certificates;
-  private final Metrics metrics;
-
-  /** Creates the reports on these parts. */
-  public Operations(
-      Channels channels, Ledgers ledgers, Certificates certificates, Metrics metrics) {
-    this.channels = channels;
-    this.ledgers = ledgers;
-    this.certificates = certificates;
-    this.metrics = metrics;
-  }
+  /** The statuses of channels, by their numbers in metrics. */
+  private static final List<String> STATUSES =
+      List.of("inactive", "active", "onboarding", "failed");
 
   /**
    * Starts the port. With TLS, {@code /metrics} and {@code /logspec} need a client certificate;
@@ -157,27 +148,21 @@ public final class Operations {
   public String metricsText() {
     PrometheusText text = new PrometheusText();
     metrics.writeTo(text);
-    List<Info> all = channels.infos();
+    ChannelGauges gauges = new ChannelGauges(text, channels.infos());
     long leads = channels.log.leads() ? 1 : 0;
-    gauge(text, "ledger_blockchain_height", "Blocks in the ledger", all, Info::height);
-    gauge(
-        text,
+    gauges.write("ledger_blockchain_height", "Blocks in the ledger", Info::height);
+    gauges.write(
         "participation_status",
         "0 inactive, 1 active, 2 onboarding, 3 failed",
-        all,
-        each -> each.state().number);
-    gauge(
-        text,
+        each -> STATUSES.indexOf(each.status()));
+    gauges.write(
         "participation_consensus_relation",
         "1 consenter, 2 follower",
-        all,
         each -> each.isConsenter() ? 1 : 2);
-    gauge(text, "consensus_etcdraft_is_leader", "1 if this orderer leads", all, each -> leads);
-    gauge(
-        text,
+    gauges.write("consensus_etcdraft_is_leader", "1 if this orderer leads", each -> leads);
+    gauges.write(
         "consensus_etcdraft_committed_block_number",
         "The number of the last block",
-        all,
         each -> Math.max(each.height() - 1, 0));
     text.gauge(
         "fabric_version", "Always 1; the label has the version", "version", Map.of(VERSION, 1L));
@@ -191,14 +176,12 @@ public final class Operations {
     return text.toString();
   }
 
-  private static void gauge(
-      PrometheusText text,
-      String name,
-      String help,
-      List<Info> channels,
-      ToLongFunction<Info> figure) {
-    Map<String, Long> values = new LinkedHashMap<>();
-    channels.forEach(each -> values.put(each.name(), figure.applyAsLong(each)));
-    text.gauge(name, help, "channel", values);
+  /** Writes gauges that have a value for each channel. */
+  private record ChannelGauges(PrometheusText text, List<Info> channels) {
+    void write(String name, String help, ToLongFunction<Info> figure) {
+      Map<String, Long> values = new LinkedHashMap<>();
+      channels.forEach(each -> values.put(each.name(), figure.applyAsLong(each)));
+      text.gauge(name, help, "channel", values);
+    }
   }
 }

@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -168,7 +167,7 @@ public final class Participation {
         json -> {
           name(json, info);
           json.writeStringField("consensusRelation", info.isConsenter() ? "consenter" : "follower");
-          json.writeStringField("status", info.state().name().toLowerCase(Locale.ROOT));
+          json.writeStringField("status", info.status());
           json.writeNumberField("height", info.height());
           if (!info.cause().isEmpty()) {
             json.writeStringField("cause", info.cause());
