@@ -86,11 +86,8 @@ public final class CoordinationSettings implements Cloneable {
   public CoordinationSettings withSessionMillis(int min, int max) {
     if (min < 0 || max < 0 || (max > 0 && min > max)) {
       throw new IllegalArgumentException(
-          "the shortest session time-out, "
-              + min
-              + " ms, must not be negative or exceed the longest, "
-              + max
-              + " ms");
+          "the shortest session time-out, %s ms, must not be negative or exceed the longest, %s ms"
+              .formatted(min, max));
     }
     return with(
         other -> {
@@ -219,10 +216,8 @@ public final class CoordinationSettings implements Cloneable {
   public CoordinationSettings withRequestBytesMax(int bytes) {
     if (bytes < 1_024 || bytes > FrameReader.BYTES_LIMIT) {
       throw new IllegalArgumentException(
-          "the largest request (--request-bytes-max) must have from 1024 to "
-              + FrameReader.BYTES_LIMIT
-              + " bytes, not "
-              + bytes);
+          "the largest request (--request-bytes-max) must have from 1024 to %s bytes, not %s"
+              .formatted(FrameReader.BYTES_LIMIT, bytes));
     }
     return with(other -> other.requestBytesMax = bytes);
   }

@@ -60,11 +60,8 @@ public final class DataDirectory {
     if (files(snapshots, SNAPSHOT).isEmpty() && files(logs, LOG).isEmpty()) {
       throw new IOException(
           hasFiles(data) || hasFiles(log)
-              ? "the dataDir "
-                  + data
-                  + " has no snapshot.* file, and the dataLogDir "
-                  + log
-                  + " no log.* file: are they swapped?"
+              ? "the dataDir %s has no snapshot.* file, and the dataLogDir %s no log.* file: are they swapped?"
+                  .formatted(data, log)
               : data + " has no ZooKeeper data: there is neither a snapshot.* nor a log.* file");
     }
   }
@@ -160,12 +157,8 @@ public final class DataDirectory {
     }
     if (replay.zxid() < shown) {
       throw new IOException(
-          "log files are missing in "
-              + logs
-              + ": the log ends at transaction "
-              + hex(replay.zxid())
-              + ", but the snapshot needs the log up to transaction "
-              + hex(shown)
+          "log files are missing in %s: the log ends at transaction %s, but the snapshot needs the log up to transaction %s"
+                  .formatted(logs, hex(replay.zxid()), hex(shown))
               + "; set --import-log to the server's dataLogDir");
     }
     return replay;
@@ -301,12 +294,8 @@ public final class DataDirectory {
     boolean follows = next == last + 1 || (next >>> 32 > last >>> 32 && (int) next == 1);
     if (!follows) {
       throw new IOException(
-          "the transactions between "
-              + hex(last)
-              + " and "
-              + hex(next)
-              + " are missing in "
-              + logs
+          "the transactions between %s and %s are missing in %s"
+                  .formatted(hex(last), hex(next), logs)
               + ": set --import-log to the server's dataLogDir, or import the files of another"
               + " server");
     }

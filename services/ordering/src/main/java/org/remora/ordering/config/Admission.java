@@ -136,12 +136,8 @@ public final class Admission {
     checkChannel(config, envelope);
     if (envelope.size() > config.absoluteMaxBytes()) {
       throw Refusal.bad(
-          "the envelope has "
-              + envelope.size()
-              + " bytes, and AbsoluteMaxBytes of "
-              + config.channel()
-              + " is "
-              + config.absoluteMaxBytes());
+          "the envelope has %s bytes, and AbsoluteMaxBytes of %s is %s"
+              .formatted(envelope.size(), config.channel(), config.absoluteMaxBytes()));
     }
     return authorize(config, envelope, "Writers", now, Status.BAD_REQUEST);
   }

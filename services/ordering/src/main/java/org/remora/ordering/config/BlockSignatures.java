@@ -158,12 +158,8 @@ public final class BlockSignatures {
     }
     if (!suffice(config, signers)) {
       throw Refusal.forbidden(
-          "the signatures of "
-              + Blocks.name(block)
-              + " do not satisfy "
-              + ChannelConfig.BLOCK_VALIDATION
-              + "; valid are those of "
-              + signers);
+          "the signatures of %s do not satisfy %s; valid are those of %s"
+              .formatted(Blocks.name(block), ChannelConfig.BLOCK_VALIDATION, signers));
     }
   }
 

@@ -72,11 +72,8 @@ record ConfigTree(String path, ConfigGroup group) {
     for (String name : names) {
       if (!isName(name)) {
         throw Refusal.bad(
-            "a name in "
-                + path
-                + " does not consist of 1 to 249 letters, digits, dots and dashes: '"
-                + name
-                + "'");
+            "a name in %s does not consist of 1 to 249 letters, digits, dots and dashes: '%s'"
+                .formatted(path, name));
       }
     }
     for (ConfigTree below : groups()) {
