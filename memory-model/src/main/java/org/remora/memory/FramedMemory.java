@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  * which adds room for the frames. Regions of 8-byte words need no frames, because such words are
  * never torn. Used on the event loop only.
  */
-public final class FramedMemory implements Memory {
-  private final Memory memory;
+public final class FramedMemory extends ForwardingMemory {
   private final int attemptsMax;
 
   /** The framed form of {@link #last}. */
@@ -38,10 +37,10 @@ public final class FramedMemory implements Memory {
    *     for good
    */
   public FramedMemory(Memory memory, int attemptsMax) {
+    super(memory);
     if (attemptsMax < 1) {
       throw new IllegalArgumentException("attemptsMax must be at least 1, not " + attemptsMax);
     }
-    this.memory = memory;
     this.attemptsMax = attemptsMax;
   }
 
@@ -65,26 +64,6 @@ public final class FramedMemory implements Memory {
   }
 
   @Override
-  public int number() {
-    return memory.number();
-  }
-
-  @Override
-  public long incarnation() {
-    return memory.incarnation();
-  }
-
-  @Override
-  public boolean isReachable() {
-    return memory.isReachable();
-  }
-
-  @Override
-  public long connection() {
-    return memory.connection();
-  }
-
-  @Override
   public @Nullable String refusal(Region region) {
     return memory.refusal(framedOnce(region));
   }
@@ -92,21 +71,6 @@ public final class FramedMemory implements Memory {
   @Override
   public void retire(Region region) {
     memory.retire(framedOnce(region));
-  }
-
-  @Override
-  public boolean isDurable() {
-    return memory.isDurable();
-  }
-
-  @Override
-  public boolean forcesEachWrite() {
-    return memory.forcesEachWrite();
-  }
-
-  @Override
-  public boolean isLocal() {
-    return memory.isLocal();
   }
 
   @Override
@@ -182,17 +146,6 @@ public final class FramedMemory implements Memory {
   }
 
   @Override
-  public void compareAndSwap(
-      Region region, int register, long expected, long desired, WordCompletion completion) {
-    memory.compareAndSwap(region, register, expected, desired, completion);
-  }
-
-  @Override
-  public boolean supportsCompareAndSwap() {
-    return memory.supportsCompareAndSwap();
-  }
-
-  @Override
   public void changePermission(Region region, Permission permission, Completion completion) {
     memory.changePermission(framedOnce(region), permission, completion);
   }
@@ -205,11 +158,6 @@ public final class FramedMemory implements Memory {
   @Override
   public Memory at(long epoch) {
     return new FramedMemory(memory.at(epoch), attemptsMax);
-  }
-
-  @Override
-  public boolean supportsFences() {
-    return memory.supportsFences();
   }
 
   @SuppressWarnings("ReferenceEquality") // a cache: missing it costs an allocation
