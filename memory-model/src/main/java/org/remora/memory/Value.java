@@ -226,9 +226,6 @@ public final class Value {
   }
 
   private @org.jspecify.annotations.Nullable String printableText() {
-    if (length == 0) {
-      return "";
-    }
     if (length > 4 * SHOWN_BYTES_MAX) {
       return null;
     }

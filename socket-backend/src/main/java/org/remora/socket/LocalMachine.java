@@ -100,7 +100,7 @@ public final class LocalMachine implements RunningMachine {
    */
   @Override
   public Optional<Throwable> failure(int number) {
-    return local(number).failure();
+    return local(number).loop.failure();
   }
 
   /** The costs of process {@code number} so far. */

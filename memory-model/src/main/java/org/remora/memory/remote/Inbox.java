@@ -24,11 +24,7 @@ public final class Inbox {
   }
 
   /** Stays on top of the stack once the inbox is closed. */
-  private static final Item CLOSED =
-      new Item() {
-        @Override
-        public void run() {}
-      };
+  private static final Item CLOSED = item(() -> {});
 
   private static final VarHandle TOP;
 

@@ -72,7 +72,7 @@ public final class LocalLinks {
       Member to = members[number - 1];
       if (sent[to.self] - to.taken.get(self) <= waitingBytesMax) {
         sent[to.self] += LinkOutbox.sizeOf(message);
-        to.loop.put(new Message(to, channel, self, message));
+        to.loop.put(to.arrival(channel, self, message));
       } else if (!dropped[to.self] && !to.loop.isStopped()) {
         dropped[to.self] = true;
         warnings.accept(
@@ -95,25 +95,15 @@ public final class LocalLinks {
     protected void delivering(int from, Value message) {
       taken.lazySet(from, taken.getPlain(from) + LinkOutbox.sizeOf(message));
     }
-  }
 
-  /** A message in transit, put into the receiver's inbox. */
-  private static final class Message extends Inbox.Item {
-    private final Member to;
-    private final int channel;
-    private final int from;
-    private final Value value;
-
-    Message(Member to, int channel, int from, Value value) {
-      this.to = to;
-      this.channel = channel;
-      this.from = from;
-      this.value = value;
-    }
-
-    @Override
-    public void run() {
-      to.arrived(channel, from, value);
+    /** A message in transit, for the inbox of this process. */
+    private Inbox.Item arrival(int channel, int from, Value message) {
+      return new Inbox.Item() {
+        @Override
+        public void run() {
+          arrived(channel, from, message);
+        }
+      };
     }
   }
 }

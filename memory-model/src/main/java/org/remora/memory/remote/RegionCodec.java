@@ -2,6 +2,7 @@ package org.remora.memory.remote;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.stream.IntStream;
 import org.remora.memory.LegalChange;
 import org.remora.memory.MalformedValueException;
@@ -210,16 +211,17 @@ public enum RegionCodec {
       writer.putByte(EVERYONE_MARK);
       return;
     }
-    long[] words = new long[words(set)];
-    set.stream().forEach(process -> words[process / Long.SIZE] |= 1L << process);
+    long[] words = words(set);
     writer.putByte(words.length);
     for (long word : words) {
       writer.putLong(word);
     }
   }
 
-  private static int words(ProcessSet set) {
-    int largest = set.stream().max().orElse(-1);
+  private static long[] words(ProcessSet set) {
+    BitSet bits = new BitSet();
+    set.stream().forEach(bits::set);
+    int largest = bits.length() - 1;
     if (largest > PROCESSES_MAX) {
       throw new IllegalArgumentException(
           "process number "
@@ -228,7 +230,7 @@ public enum RegionCodec {
               + PROCESSES_MAX
               + ", the largest number that can be encoded");
     }
-    return (largest + Long.SIZE) / Long.SIZE;
+    return bits.toLongArray();
   }
 
   private ProcessSet takeSet(ValueReader reader, int processesMax) {
@@ -266,19 +268,13 @@ public enum RegionCodec {
       throw new MalformedValueException(
           "the bitmap of a set of processes is too long: " + count + " 64-bit words");
     }
-    int[] processes = new int[count * Long.SIZE];
-    int size = 0;
-    for (int i = 0; i < count; i++) {
-      long word = reader.takeLong();
-      if (i == count - 1 && word == 0) {
-        throw new MalformedValueException(
-            "the bitmap of a set of processes must not end with a 64-bit word of zeros");
-      }
-      for (; word != 0; word &= word - 1) {
-        processes[size++] = i * Long.SIZE + Long.numberOfTrailingZeros(word);
-      }
+    long[] words = new long[count];
+    Arrays.setAll(words, i -> reader.takeLong());
+    if (count > 0 && words[count - 1] == 0) {
+      throw new MalformedValueException(
+          "the bitmap of a set of processes must not end with a 64-bit word of zeros");
     }
-    return Arrays.copyOf(processes, size);
+    return BitSet.valueOf(words).stream().toArray();
   }
 
   // Policies
@@ -308,13 +304,11 @@ public enum RegionCodec {
       throw new MalformedValueException(
           "invalid number of processes in a region's permission policy: " + processes);
     }
-    if (kind == FENCED) {
-      return fence(processes, reader.takeInt());
-    }
     return switch (kind) {
       case NEVER -> LegalChange.NEVER;
       case SOLE_WRITER_FOR_ONESELF -> new LegalChange.SoleWriterForOneself(processes);
       case REVOKE_ONLY -> new LegalChange.RevokeOnly(processes);
+      case FENCED -> fence(processes, reader.takeInt());
       default ->
           throw new MalformedValueException(
               "a region's descriptor has an unknown kind of permission policy: " + kind);

@@ -2,11 +2,13 @@ package org.remora.socket.local;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Ring;
 
 /**
  * Queues the finished operations of one process, in order, until the event loop runs their
@@ -24,11 +26,7 @@ final class Completions {
 
   private final BooleanSupplier isStopped;
 
-  /** The length is a power of 2. */
-  private Slot[] slots = newSlots(16);
-
-  private int first;
-  private int size;
+  private Ring<Slot> slots = new Ring<>(Slot::new);
 
   Completions(BooleanSupplier isStopped) {
     this.isStopped = isStopped;
@@ -50,13 +48,15 @@ final class Completions {
         values == null ? List.of() : values;
   }
 
-  void swap(LocalMemory memory, Memory.WordCompletion completion, Outcome outcome, long before) {
-    add(Kind.SWAP, memory, completion, outcome).before = before;
+  /** Adds the completion of a compare-and-swap or a wish; an empty word means NAK. */
+  void swap(LocalMemory memory, Memory.WordCompletion completion, OptionalLong word) {
+    add(Kind.SWAP, memory, completion, word.isEmpty() ? Outcome.NAK : Outcome.ACK).before =
+        word.orElse(0);
   }
 
   /** Runs the completions that are there now; false if there are none. */
   boolean runAll() {
-    int count = size;
+    int count = slots.size();
     for (int i = 0; i < count && !isStopped.getAsBoolean(); i++) {
       runFirst();
     }
@@ -64,19 +64,15 @@ final class Completions {
   }
 
   boolean isEmpty() {
-    return size == 0;
+    return slots.size() == 0;
   }
 
   void clear() {
-    slots = newSlots(1);
-    first = 0;
-    size = 0;
+    slots = new Ring<>(Slot::new);
   }
 
   private void runFirst() {
-    Slot slot = slots[first];
-    first = first + 1 & slots.length - 1;
-    size--;
+    Slot slot = slots.removeFirst();
     // From here on, operations that the completion submits may reuse the slot.
     Object completion = Objects.requireNonNull(slot.completion);
     Outcome outcome = slot.outcome;
@@ -104,33 +100,12 @@ final class Completions {
   }
 
   private Slot add(Kind kind, LocalMemory memory, Object completion, Outcome outcome) {
-    if (size == slots.length) {
-      grow();
-    }
-    Slot slot = slots[first + size & slots.length - 1];
-    size++;
+    Slot slot = slots.addLast();
     slot.kind = kind;
     slot.memory = memory;
     slot.completion = Objects.requireNonNull(completion);
     slot.outcome = outcome;
     return slot;
-  }
-
-  private void grow() {
-    Slot[] grown = newSlots(2 * slots.length);
-    for (int i = 0; i < size; i++) {
-      grown[i] = slots[first + i & slots.length - 1];
-    }
-    slots = grown;
-    first = 0;
-  }
-
-  private static Slot[] newSlots(int count) {
-    Slot[] slots = new Slot[count];
-    for (int i = 0; i < count; i++) {
-      slots[i] = new Slot();
-    }
-    return slots;
   }
 
   private static final class Slot {

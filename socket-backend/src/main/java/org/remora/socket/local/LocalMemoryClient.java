@@ -3,10 +3,8 @@ package org.remora.socket.local;
 import java.util.Objects;
 import java.util.OptionalLong;
 import org.remora.memory.Memory;
-import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
-import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 import org.remora.memory.remote.OperationGate;
 
@@ -14,28 +12,12 @@ import org.remora.memory.remote.OperationGate;
  * One process's connection to a memory that is hosted in the same JVM. An operation is executed
  * synchronously, within the call that submits it, on the thread that runs the process's event loop.
  * The event loop runs the operation's callback later.
+ *
+ * @param epoch the epoch that operations are tagged with
  */
-final class LocalMemoryClient implements Memory {
-  private final int self;
-  private final OperationGate gate;
-  private final Completions completions;
-  private final LocalMemory memory;
-
-  /** The epoch that operations are tagged with. */
-  private final long epoch;
-
-  LocalMemoryClient(int self, OperationGate gate, Completions completions, LocalMemory memory) {
-    this(self, gate, completions, memory, RegionTable.UNTAGGED);
-  }
-
-  private LocalMemoryClient(
-      int self, OperationGate gate, Completions completions, LocalMemory memory, long epoch) {
-    this.epoch = epoch;
-    this.self = self;
-    this.gate = gate;
-    this.completions = completions;
-    this.memory = memory;
-  }
+record LocalMemoryClient(
+    int self, OperationGate gate, Completions completions, LocalMemory memory, long epoch)
+    implements Memory {
 
   @Override
   public int number() {
@@ -71,8 +53,7 @@ final class LocalMemoryClient implements Memory {
     if (gate.admitsSwap(region, register, completion) && !memory.isCrashed()) {
       OptionalLong before =
           memory.table.compareAndSwap(self, region.id(), register, expected, desired);
-      completions.swap(
-          memory, completion, before.isPresent() ? Outcome.ACK : Outcome.NAK, before.orElse(0));
+      completions.swap(memory, completion, before);
     }
   }
 
@@ -93,9 +74,7 @@ final class LocalMemoryClient implements Memory {
   @Override
   public void wish(Region region, long wished, WordCompletion completion) {
     if (gate.admitsWish(region, completion) && !memory.isCrashed()) {
-      OptionalLong now = memory.table.wish(self, region.id(), wished);
-      completions.swap(
-          memory, completion, now.isPresent() ? Outcome.ACK : Outcome.NAK, now.orElse(0));
+      completions.swap(memory, completion, memory.table.wish(self, region.id(), wished));
     }
   }
 

@@ -2,7 +2,6 @@ package org.remora.socket.local;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -14,6 +13,7 @@ import org.remora.memory.EarlierRuns;
 import org.remora.memory.Links;
 import org.remora.memory.Memory;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.RegionTable;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.remote.CountingSigner;
@@ -67,7 +67,8 @@ public final class LocalProcess implements ProcessContext {
     this.signer = signer == null ? null : new CountingSigner(signer, costs, loop);
     OperationGate gate = new OperationGate(loop, costs);
     for (LocalMemory memory : memories) {
-      this.memories.add(new LocalMemoryClient(self, gate, completions, memory));
+      this.memories.add(
+          new LocalMemoryClient(self, gate, completions, memory, RegionTable.UNTAGGED));
     }
   }
 
@@ -139,11 +140,6 @@ public final class LocalProcess implements ProcessContext {
   @Override
   public void onEnd(Consumer<Throwable> listener) {
     ProcessEnd.listen(self, loop, listener, LOG::error);
-  }
-
-  /** The exception that a callback threw; empty if none did. */
-  public Optional<Throwable> failure() {
-    return loop.failure();
   }
 
   private boolean isStopped() {
