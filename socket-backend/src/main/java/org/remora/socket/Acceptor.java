@@ -6,6 +6,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.remora.socket.wire.Frames;
 import org.slf4j.Logger;
 
 /**
@@ -47,7 +48,7 @@ record Acceptor(ServerSocketChannel listener, Server server, String member, Logg
         server.serve(channel);
       } catch (IOException e) {
         log.warn("{}: a connection failed right after it was accepted: {}", member, e.toString());
-        closeBroken(channel);
+        Frames.closeSocket(channel, log);
       }
     }
     return true;
@@ -56,13 +57,5 @@ record Acceptor(ServerSocketChannel listener, Server server, String member, Logg
   /** The remote IP address of a connection. All Unix-domain sockets have the same origin. */
   static Object origin(SocketChannel channel) throws IOException {
     return channel.getRemoteAddress() instanceof InetSocketAddress at ? at.getAddress() : "";
-  }
-
-  private void closeBroken(SocketChannel channel) {
-    try {
-      channel.close();
-    } catch (IOException e) {
-      log.debug("closing a socket failed", e); // the descriptor is closed all the same
-    }
   }
 }

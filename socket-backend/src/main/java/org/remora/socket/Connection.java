@@ -86,11 +86,7 @@ abstract class Connection extends Frames implements Sockets.Ready {
     }
     closed = true;
     key.cancel();
-    try {
-      channel.close();
-    } catch (IOException e) {
-      LOG.debug("closing a socket failed", e); // the descriptor is closed all the same
-    }
+    closeSocket(channel, LOG);
     closed(why, cause);
   }
 

@@ -78,11 +78,8 @@ final class GuestCaller implements Network.Ticking {
       return;
     }
     try {
-      Calling made = new Calling();
-      connection = made;
-      if (made.channel.isConnected()) {
-        made.connected();
-      }
+      connection = new Calling();
+      connection.begin();
     } catch (IOException e) {
       retry(String.valueOf(e.getMessage()));
     }

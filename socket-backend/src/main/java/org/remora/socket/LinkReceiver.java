@@ -149,13 +149,11 @@ final class LinkReceiver extends Connection {
   }
 
   private boolean greet(int type, ByteBuffer in, int from, int to) {
-    switch (handshake.frame(type, in, from, to)) {
-      case GOES_ON -> {
-        return true;
-      }
+    return switch (handshake.frame(type, in, from, to)) {
+      case GOES_ON -> true;
       case PROVEN -> {
         process.network().proven(this);
-        return open(handshake.hello());
+        yield open(handshake.hello());
       }
       case REFUSED -> {
         // A guest that comes before this process serves guests tries again, and warns if need be.
@@ -167,15 +165,17 @@ final class LinkReceiver extends Connection {
               handshake.claimed(),
               handshake.refusal());
         }
-        flush();
-        close("refused", null);
-        return true;
+        yield refused("refused");
       }
-      case MALFORMED -> {
-        return false;
-      }
-    }
-    return false;
+      case MALFORMED -> false;
+    };
+  }
+
+  /** Sends the refusal that was put, and closes the connection. */
+  private boolean refused(String why) {
+    flush();
+    close(why, null);
+    return true;
   }
 
   private boolean open(Handshake.Hello hello) {
@@ -206,16 +206,12 @@ final class LinkReceiver extends Connection {
           && process.throttle().isDue("log of " + number)) {
         LOG.warn("process {} refuses process {}: {}", process.self(), number, handshake.refusal());
       }
-      flush();
-      close("refused", null);
-      return true;
+      return refused("refused");
     }
     Peer sender = process.peer(number);
     if (sender.inbox.refuses(hello.run())) {
       handshake.refuse(sender.inbox.run());
-      flush();
-      close("a newer instance of the sending process has already connected", null);
-      return true;
+      return refused("a newer instance of the sending process has already connected");
     }
     sender.inbox.admit(hello.run(), hello.session(), hello.first());
     LinkReceiver older = sender.live;

@@ -32,6 +32,8 @@ final class LinkSender implements Network.Ticking {
 
   private static final int UNSENT_BYTES_MAX = 1 << 20;
   private static final int MESSAGE_HEADER_BYTES = Long.BYTES + Integer.BYTES;
+  private static final String EARLIER_RUN =
+      "this connection leads to an earlier run of the receiving process, which has restarted since";
 
   private final SocketProcess process;
   private final int to;
@@ -110,10 +112,7 @@ final class LinkSender implements Network.Ticking {
   void meets(long session) {
     LinkConnection now = connection;
     if (now != null && now.open && now.handshake.incarnation() != session) {
-      now.close(
-          "this connection leads to an earlier run of the receiving process, which "
-              + "has restarted since",
-          null);
+      now.close(EARLIER_RUN, null);
     }
     hurry();
   }
@@ -161,11 +160,8 @@ final class LinkSender implements Network.Ticking {
       return;
     }
     try {
-      LinkConnection made = new LinkConnection();
-      connection = made;
-      if (made.channel.isConnected()) {
-        made.connected();
-      }
+      connection = new LinkConnection();
+      connection.begin();
     } catch (IOException e) {
       LOG.debug("process {} cannot connect to process {}", process.self(), to, e);
       retry();
@@ -281,10 +277,7 @@ final class LinkSender implements Network.Ticking {
       }
       if (type == Wire.READY && handshake.isChallenged() && size == Long.BYTES) {
         if (process.peer(to).inbox.isReplaced(handshake.incarnation())) {
-          close(
-              "this connection leads to an earlier run of the receiving process, which "
-                  + "has restarted since",
-              null);
+          close(EARLIER_RUN, null);
           return true;
         }
         if (!received(in.getLong(from), true)) {

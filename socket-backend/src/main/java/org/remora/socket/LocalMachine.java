@@ -157,15 +157,7 @@ public final class LocalMachine implements RunningMachine {
     private boolean callerRuns;
 
     private Settings(int processes, int memories) {
-      if (processes < 1 || memories < 0) {
-        throw new IllegalArgumentException(
-            "the number of processes must be positive and the number of memories must not be"
-                + " negative, but got "
-                + processes
-                + " processes and "
-                + memories
-                + " memories");
-      }
+      SettingChecks.machineSize(processes, memories);
       this.processes = processes;
       this.memories = memories;
     }
@@ -187,10 +179,7 @@ public final class LocalMachine implements RunningMachine {
      * messages are dropped. A receiver that takes its messages never comes near the limit.
      */
     public Settings inboxBytesMax(long bytes) {
-      if (bytes < 1) {
-        throw new IllegalArgumentException("inboxBytesMax must be positive, not " + bytes);
-      }
-      inboxBytesMax = bytes;
+      inboxBytesMax = SettingChecks.positive("inboxBytesMax", bytes);
       return this;
     }
 

@@ -80,13 +80,6 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
     }
   }
 
-  /** Begins the handshake, now or when the socket is connected. */
-  void begin() {
-    if (channel.isConnected()) {
-      connected();
-    }
-  }
-
   @Override
   public boolean isOpen() {
     return open && !isClosed();
@@ -200,18 +193,12 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
         value.putInto(begin(type, number, 4 + value.length()).putInt(region));
       }
       case Wire.WISH -> begin(type, number, 12).putInt(region).putLong(operation.epoch);
-      case Wire.READ_RANGE_AT ->
+      case Wire.READ_RANGE_AT, Wire.READ_RANGE_FROM ->
           begin(type, number, 20)
               .putInt(region)
               .putInt(operation.register)
               .putInt(operation.count)
-              .putLong(operation.epoch);
-      case Wire.READ_RANGE_FROM ->
-          begin(type, number, 20)
-              .putInt(region)
-              .putInt(operation.register)
-              .putInt(operation.count)
-              .putLong(operation.least);
+              .putLong(operation.tagged ? operation.epoch : operation.least);
       case Wire.WRITE_AT -> {
         Value value = Objects.requireNonNull(operation.value);
         value.putInto(

@@ -1,5 +1,7 @@
 package org.remora.socket;
 
+import static org.remora.socket.SettingChecks.positive;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -430,18 +432,6 @@ public final class MemoryHost implements Host {
      */
     public MemoryHost start() throws IOException {
       return new MemoryHost(this);
-    }
-
-    private static int positive(String setting, int number) {
-      positive(setting, (long) number);
-      return number;
-    }
-
-    private static long positive(String setting, long number) {
-      if (number < 1) {
-        throw new IllegalArgumentException(setting + " must be positive, not " + number);
-      }
-      return number;
     }
   }
 }

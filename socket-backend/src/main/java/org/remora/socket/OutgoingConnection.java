@@ -33,6 +33,13 @@ abstract class OutgoingConnection extends Connection {
     heardAt = clock.now();
   }
 
+  /** Begins the handshake, now or when the socket is connected. */
+  final void begin() {
+    if (channel.isConnected()) {
+      connected();
+    }
+  }
+
   /** Sends the first frame of the handshake. */
   abstract void greet();
 

@@ -154,15 +154,7 @@ public final class SocketMachine implements RunningMachine {
     private IntFunction<ProcessSet> used;
 
     private Settings(int processes, int memories) {
-      if (processes < 1 || memories < 0) {
-        throw new IllegalArgumentException(
-            "the number of processes must be positive and the number of memories must not be"
-                + " negative, but got "
-                + processes
-                + " processes and "
-                + memories
-                + " memories");
-      }
+      SettingChecks.machineSize(processes, memories);
       this.processes = processes;
       this.memories = memories;
       used = process -> ProcessSet.all(memories);

@@ -1,5 +1,7 @@
 package org.remora.socket;
 
+import static org.remora.socket.SettingChecks.positive;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -326,12 +328,8 @@ public final class SocketProcess implements Node {
    *     in it. A failed future gives no answer
    */
   public void serveGuests(int requestBytesMax, Function<Value, CompletableFuture<Value>> answers) {
-    guests =
-        new Guests(
-            this,
-            this::execute,
-            requestBytesMax,
-            SocketGuest.forAdministrators(Objects.requireNonNull(answers)));
+    Objects.requireNonNull(answers);
+    SocketGuest.serve(this, requestBytesMax, SocketGuest.forAdministrators(answers), false);
   }
 
   /** The endpoint at which this process listens. */
@@ -499,15 +497,8 @@ public final class SocketProcess implements Node {
 
   /** Whether every memory and process is connected. Called on the event loop. */
   boolean isConnected() {
-    if (!memories.areReachable()) {
-      return false;
-    }
-    for (LinkSender sender : senders) {
-      if (sender != null && !sender.isConnected()) {
-        return false;
-      }
-    }
-    return true;
+    return memories.areReachable()
+        && senders.stream().allMatch(sender -> sender == null || sender.isConnected());
   }
 
   private void begin() {
@@ -628,7 +619,7 @@ public final class SocketProcess implements Node {
 
     /** The longest message in bytes, 16 MiB by default. It must be the same in the whole group. */
     public Settings messageBytesMax(int bytes) {
-      messageBytesMax = Math.toIntExact(positive("messageBytesMax", bytes));
+      messageBytesMax = positive("messageBytesMax", bytes);
       return this;
     }
 
@@ -691,13 +682,6 @@ public final class SocketProcess implements Node {
       process.loop.put(process::begin);
       process.loop.start();
       return process;
-    }
-
-    private static long positive(String setting, long number) {
-      if (number < 1) {
-        throw new IllegalArgumentException(setting + " must be positive, not " + number);
-      }
-      return number;
     }
   }
 }

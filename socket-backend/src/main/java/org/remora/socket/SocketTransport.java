@@ -63,18 +63,14 @@ final class SocketTransport implements Transport, Network.Ticking {
     }
     if (ofMemory != null) {
       Endpoint host = Endpoint.tcp(ofMemory.getHostString(), ofMemory.getPort());
-      group =
-          new SocketProcess.Group(
-              group.processes(), put(new ArrayList<>(group.memories()), machine, host));
+      group = new SocketProcess.Group(group.processes(), with(group.memories(), machine, host));
       locate(machine, host);
       process.remotes().relocate(machine);
     }
   }
 
   private void relocateProcess(int machine, Endpoint peer) {
-    group =
-        new SocketProcess.Group(
-            put(new ArrayList<>(group.processes()), machine, peer), group.memories());
+    group = new SocketProcess.Group(with(group.processes(), machine, peer), group.memories());
     if (machine <= process.senders.size()) {
       process.sender(machine).relocate(peer);
     } else {
@@ -88,7 +84,8 @@ final class SocketTransport implements Transport, Network.Ticking {
     }
   }
 
-  private static <T> List<T> put(List<T> list, int number, T element) {
+  private static <T> List<T> with(List<T> before, int number, T element) {
+    List<T> list = new ArrayList<>(before);
     if (number == list.size() + 1) {
       list.add(element);
     } else {

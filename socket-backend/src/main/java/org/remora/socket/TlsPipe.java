@@ -4,13 +4,16 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.remora.socket.tls.Certificates;
 
@@ -100,8 +103,15 @@ final class TlsPipe extends Pipe {
         : new ClientIdentity(ClientIdentity.SHARED, ClientIdentity.Role.WRITER, "", client.id());
   }
 
+  /** The other end's certificate; empty before the handshake has ended. */
   private Optional<X509Certificate> peerCertificate() {
-    return Optional.ofNullable(TlsSecurity.peerCertificate(engine));
+    try {
+      return engine.getSession().getPeerCertificates()[0] instanceof X509Certificate own
+          ? Optional.of(own)
+          : Optional.empty();
+    } catch (SSLPeerUnverifiedException unproven) {
+      return Optional.empty();
+    }
   }
 
   /** Tells the other end why the connection ends. Otherwise it could not tell that from a crash. */
@@ -191,8 +201,15 @@ final class TlsPipe extends Pipe {
     return Identity.ofUri(peerName());
   }
 
+  /** The {@code remora:} URI in the other end's certificate; empty unless it has exactly one. */
   String peerName() {
-    return TlsSecurity.peerName(engine);
+    Optional<X509Certificate> certificate = peerCertificate();
+    try {
+      List<String> names = certificate.isEmpty() ? List.of() : Certificates.uris(certificate.get());
+      return names.size() == 1 ? names.get(0) : "";
+    } catch (CertificateParsingException unproven) {
+      return "";
+    }
   }
 
   @Override

@@ -6,19 +6,15 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.remote.Authentication;
 import org.remora.socket.tls.Certificates;
 import org.remora.socket.tls.CredentialFiles;
 import org.remora.socket.tls.CredentialWatch;
@@ -254,31 +250,5 @@ public final class TlsSecurity implements Security {
     }
     engine.setSSLParameters(parameters);
     return engine;
-  }
-
-  /** The other end's certificate; null before the handshake has ended. */
-  static @Nullable X509Certificate peerCertificate(SSLEngine engine) {
-    try {
-      return engine.getSession().getPeerCertificates()[0] instanceof X509Certificate own
-          ? own
-          : null;
-    } catch (SSLPeerUnverifiedException unproven) {
-      return null;
-    }
-  }
-
-  /** The {@code remora:} URI in the other end's certificate; empty unless it has exactly one. */
-  static String peerName(SSLEngine engine) {
-    X509Certificate certificate = peerCertificate(engine);
-    if (certificate == null) {
-      return "";
-    }
-    try {
-      List<String> names = Authentication.uris(certificate);
-      names.removeIf(uri -> !uri.startsWith("remora:"));
-      return names.size() == 1 ? names.get(0) : "";
-    } catch (CertificateParsingException unproven) {
-      return "";
-    }
   }
 }

@@ -218,11 +218,7 @@ final class HostConnection extends Frames implements Worker.Steps {
     }
     closed = true;
     LOG.debug("memory {}: the connection of {} ends: {}", host.number, whom(), why, cause);
-    try {
-      channel.close();
-    } catch (IOException e) {
-      LOG.debug("closing a socket failed", e); // the descriptor is closed all the same
-    }
+    closeSocket(channel, LOG);
   }
 
   private String whom() {
@@ -241,8 +237,21 @@ final class HostConnection extends Frames implements Worker.Steps {
     }
     sequence++;
     host.counters.operations.increment();
-    int process = mine.process;
-    int bytes = to - from;
+    try {
+      return operate(mine.process, type, in, from, to - from);
+    } catch (FullException full) {
+      // Neither this operation nor any after it is executed or answered. A NAK would mean that the
+      // permission is gone, and a process never uses a region again that was refused. So a memory
+      // that has no room stays silent.
+      stalled = true;
+      host.warnOfFull(full);
+      return true;
+    }
+  }
+
+  /** Executes and answers one operation; false if it is malformed. */
+  private boolean operate(int process, int type, ByteBuffer in, int from, int bytes)
+      throws FullException {
     return switch (type) {
       case Wire.READ -> bytes == 8 && read(process, in, from);
       case Wire.READ_RANGE ->
@@ -267,43 +276,39 @@ final class HostConnection extends Frames implements Worker.Steps {
   }
 
   private boolean greet(int type, ByteBuffer in, int from, int to) {
-    switch (handshake.frame(type, in, from, to)) {
-      case GOES_ON -> {
-        return true;
-      }
-      case PROVEN -> {
-        int process = handshake.hello().from().number();
-        OptionalLong log = handshake.clientLog();
-        Handshake.Refusal refusal = log.isEmpty() ? null : host.admit(log.getAsLong());
-        if (refusal == Handshake.Refusal.OTHER_LOG) {
-          handshake.refuseLog(host.log());
-          // A process without a store is refused until it has met most of its memories.
-          return refused(handshake.refusal(), !LogIdentity.admits(log.getAsLong(), host.log()));
-        }
-        if (refusal == null) {
-          refusal = host.admit(this, process, handshake.hello().run());
-        }
-        if (refusal == Handshake.Refusal.REPLACED) {
-          handshake.refuse(host.memory.run(process));
-          return refused(refusal.reason);
-        }
-        if (refusal != null) {
-          begin(Wire.REFUSED, 0, 1).put((byte) refusal.code);
-          return refused(refusal.reason);
-        }
-        sequence = 1;
-        seat = host.seat(process);
-        begin(Wire.READY, 0, Integer.BYTES).putInt(host.frameBytesMax);
-        return true;
-      }
-      case REFUSED -> {
-        return refused(handshake.refusal());
-      }
-      case MALFORMED -> {
-        return false;
-      }
+    return switch (handshake.frame(type, in, from, to)) {
+      case GOES_ON -> true;
+      case PROVEN -> admit();
+      case REFUSED -> refused(handshake.refusal());
+      case MALFORMED -> false;
+    };
+  }
+
+  /** Gives the proven process its seat, or refuses it. */
+  private boolean admit() {
+    int process = handshake.hello().from().number();
+    OptionalLong log = handshake.clientLog();
+    Handshake.Refusal refusal = log.isEmpty() ? null : host.admit(log.getAsLong());
+    if (refusal == Handshake.Refusal.OTHER_LOG) {
+      handshake.refuseLog(host.log());
+      // A process without a store is refused until it has met most of its memories.
+      return refused(handshake.refusal(), !LogIdentity.admits(log.getAsLong(), host.log()));
     }
-    return false;
+    if (refusal == null) {
+      refusal = host.admit(this, process, handshake.hello().run());
+    }
+    if (refusal == Handshake.Refusal.REPLACED) {
+      handshake.refuse(host.memory.run(process));
+      return refused(refusal.reason);
+    }
+    if (refusal != null) {
+      begin(Wire.REFUSED, 0, 1).put((byte) refusal.code);
+      return refused(refusal.reason);
+    }
+    sequence = 1;
+    seat = host.seat(process);
+    begin(Wire.READY, 0, Integer.BYTES).putInt(host.frameBytesMax);
+    return true;
   }
 
   /** Sends the refusal that was put, and closes the connection. */
@@ -387,77 +392,51 @@ final class HostConnection extends Frames implements Worker.Steps {
   }
 
   private boolean write(
-      int type, int process, long epoch, ByteBuffer in, int at, int valueAt, int bytes) {
+      int type, int process, long epoch, ByteBuffer in, int at, int valueAt, int bytes)
+      throws FullException {
     if (in.getInt(at + 4) == Operation.RETIRE
         && bytes == Long.BYTES
         && host.retire(process, in.getInt(at), in.getLong(valueAt))) {
       stalled = true; // the connection is closed, and nothing more of it is executed
       return true;
     }
-    try {
-      return answer(
-          type,
-          host.memory.write(process, epoch, in.getInt(at), in.getInt(at + 4), in, valueAt, bytes));
-    } catch (FullException full) {
-      return stall(full);
-    }
+    return answer(
+        type,
+        host.memory.write(process, epoch, in.getInt(at), in.getInt(at + 4), in, valueAt, bytes));
   }
 
-  private boolean wish(int process, ByteBuffer in, int at) {
-    OptionalLong epoch;
-    try {
-      epoch = host.memory.wish(process, in.getInt(at), in.getLong(at + 4));
-    } catch (FullException full) {
-      return stall(full);
+  private boolean wish(int process, ByteBuffer in, int at) throws FullException {
+    return answerWord(Wire.WISH, host.memory.wish(process, in.getInt(at), in.getLong(at + 4)));
+  }
+
+  private boolean compareAndSwap(int process, ByteBuffer in, int at) throws FullException {
+    return answerWord(
+        Wire.COMPARE_AND_SWAP,
+        host.memory.compareAndSwap(
+            process, in.getInt(at), in.getInt(at + 4), in.getLong(at + 8), in.getLong(at + 16)));
+  }
+
+  private boolean answerWord(int type, OptionalLong word) {
+    if (word.isEmpty()) {
+      return answer(type, Outcome.NAK);
     }
-    if (epoch.isEmpty()) {
-      return answer(Wire.WISH, Outcome.NAK);
-    }
-    answer(Wire.WISH, Outcome.ACK, Long.BYTES).putLong(epoch.getAsLong());
+    answer(type, Outcome.ACK, Long.BYTES).putLong(word.getAsLong());
     return true;
   }
 
-  /**
-   * Stops executing because there is no room for an operation. Neither that operation nor any after
-   * it is executed or answered. A NAK would mean that the permission is gone, so a memory that
-   * cannot continue stays silent.
-   */
-  private boolean stall(FullException full) {
-    stalled = true;
-    host.warnOfFull(full);
-    return true;
-  }
-
-  private boolean compareAndSwap(int process, ByteBuffer in, int at) {
-    OptionalLong before;
-    try {
-      before =
-          host.memory.compareAndSwap(
-              process, in.getInt(at), in.getInt(at + 4), in.getLong(at + 8), in.getLong(at + 16));
-    } catch (FullException full) {
-      return stall(full);
-    }
-    if (before.isEmpty()) {
-      return answer(Wire.COMPARE_AND_SWAP, Outcome.NAK);
-    }
-    answer(Wire.COMPARE_AND_SWAP, Outcome.ACK, Long.BYTES).putLong(before.getAsLong());
-    return true;
-  }
-
-  private boolean changePermission(int process, ByteBuffer in, int at, int bytes) {
+  private boolean changePermission(int process, ByteBuffer in, int at, int bytes)
+      throws FullException {
     try {
       return answer(
           Wire.CHANGE_PERMISSION,
           host.memory.changePermission(
               process, in.getInt(at), Wire.decodePermission(Value.copyOf(in, at + 4, bytes))));
-    } catch (FullException full) {
-      return stall(full);
     } catch (MalformedValueException malformed) {
       return false;
     }
   }
 
-  private boolean define(int process, Value descriptor) {
+  private boolean define(int process, Value descriptor) throws FullException {
     Region region = Wire.decodeRegionOrNull(descriptor);
     if (region == null) {
       return false;
@@ -472,8 +451,6 @@ final class HostConnection extends Frames implements Worker.Steps {
         host.memory.define(region);
       } catch (IllegalArgumentException refused) {
         refusal = String.valueOf(refused.getMessage());
-      } catch (FullException full) {
-        return stall(full); // a process never uses a region again that was refused
       }
     }
     if (refusal == null) {

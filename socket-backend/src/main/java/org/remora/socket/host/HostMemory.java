@@ -344,10 +344,6 @@ public final class HostMemory {
     }
   }
 
-  boolean confirmsRollback(int process, int region) {
-    return table.confirmsRollback(process, region);
-  }
-
   /** Whether the policy of a region lets this process become its sole writer. */
   synchronized boolean mayAcquire(int process, int region) {
     Value descriptor = descriptors.get(region);

@@ -111,7 +111,7 @@ public final class HostState {
         definers == null || definers.contains(process) || memory.mayAcquire(process, region);
     if (journal == null
         || retired != incarnation
-        || !(trusted || memory.confirmsRollback(process, region))) {
+        || !(trusted || memory.table.confirmsRollback(process, region))) {
       return false;
     }
     LOG.warn(

@@ -31,7 +31,7 @@ public final class Certificates {
   }
 
   /** The {@code remora:} URIs among the subject alternative names. */
-  static List<String> uris(X509Certificate certificate) throws CertificateParsingException {
+  public static List<String> uris(X509Certificate certificate) throws CertificateParsingException {
     List<String> uris = Authentication.uris(certificate);
     uris.removeIf(uri -> !uri.startsWith("remora:"));
     return uris;

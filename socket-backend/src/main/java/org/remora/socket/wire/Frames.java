@@ -6,6 +6,7 @@ import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.socket.Pipe;
+import org.slf4j.Logger;
 
 /**
  * Splits the bytes that one connection receives into frames, and collects the frames to send. Used
@@ -102,6 +103,15 @@ public abstract class Frames {
   /** From now on, a buffer that has grown is on the heap, and is released when it is empty. */
   public final void keepSmallBuffers() {
     keptBytesMax = BUFFER_BYTES;
+  }
+
+  /** Closes a socket, and only logs a failure. */
+  public static void closeSocket(SocketChannel channel, Logger log) {
+    try {
+      channel.close();
+    } catch (IOException e) {
+      log.debug("closing a socket failed", e); // the descriptor is closed all the same
+    }
   }
 
   /** The size of the buffers that have grown. */
