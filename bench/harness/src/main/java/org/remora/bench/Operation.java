@@ -3,29 +3,21 @@ package org.remora.bench;
 /** The kind of request that a client sends, and the member that gets it. */
 public enum Operation {
   /** Commands, usually at the leader. Every subject takes them. */
-  WRITE(false, false),
+  WRITE,
   /** Commands at a member that does not lead. */
-  FOLLOWER_WRITE(false, true),
+  FOLLOWER_WRITE,
   /** Linearizable reads at the leader. */
-  READ(true, false),
+  READ,
   /** Linearizable reads at a member that does not lead. */
-  FOLLOWER_READ(true, true);
-
-  private final boolean reads;
-  private final boolean isAtFollower;
-
-  Operation(boolean reads, boolean isAtFollower) {
-    this.reads = reads;
-    this.isAtFollower = isAtFollower;
-  }
+  FOLLOWER_READ;
 
   /** Whether the request leaves the state unchanged. */
   public boolean reads() {
-    return reads;
+    return this == READ || this == FOLLOWER_READ;
   }
 
   /** Whether the member that gets the request does not lead. */
   public boolean isAtFollower() {
-    return isAtFollower;
+    return this == FOLLOWER_WRITE || this == FOLLOWER_READ;
   }
 }

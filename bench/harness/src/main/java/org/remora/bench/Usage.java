@@ -1,13 +1,11 @@
 package org.remora.bench;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
 import java.lang.management.MemoryUsage;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,17 +34,17 @@ record Usage(boolean isDurable, @Nullable Path counters) {
    * The bytes that the disk has written so far, for all processes. The system's counter for a
    * single process is of no use: it counts a whole block of the cache for each changed byte.
    */
-  long diskBytes() {
+  long diskBytes() throws IOException {
     return counters == null
         ? 0
-        : SECTOR_BYTES * column(lines(counters).get(0), SECTORS_WRITTEN_COLUMN);
+        : SECTOR_BYTES * column(Files.readString(counters), SECTORS_WRITTEN_COLUMN);
   }
 
   /**
    * The resident memory of this JVM, without the free part of its heap. That part is the same
    * gigabyte for every system, whatever it needs. Collects garbage first.
    */
-  long residentBytes() {
+  long residentBytes() throws IOException {
     Path status = Path.of("/proc/self/status");
     if (!isDurable || !Files.isReadable(status)) {
       return 0;
@@ -56,7 +54,7 @@ record Usage(boolean isDurable, @Nullable Path counters) {
     MemoryUsage heap = memory.getHeapMemoryUsage();
     return heap.getUsed()
         - heap.getCommitted()
-        + lines(status).stream()
+        + Files.readAllLines(status).stream()
             .filter(line -> line.startsWith("VmRSS:"))
             .mapToLong(line -> column(line, 1) << 10)
             .sum();
@@ -64,13 +62,5 @@ record Usage(boolean isDurable, @Nullable Path counters) {
 
   private static long column(String line, int number) {
     return Long.parseLong(line.strip().split("\\s+", -1)[number]);
-  }
-
-  private static List<String> lines(Path file) {
-    try {
-      return Files.readAllLines(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

@@ -105,77 +105,14 @@ public final class ByzantineSubject implements Subject {
         Map.of(option, value.name(), WAY, way.name()));
   }
 
-  /** A way to order the commands: its replicas and its clients, by default those of our log. */
+  /** A way to order the commands: its replicas and its clients. */
   private enum Protocol {
-    FENCED("Remora Byzantine log, n = 3", 3) {
-      @Override
-      ByzantineLog log() {
-        return ByzantineLog.of(0, 3).withClients(1);
-      }
-    },
-    UNTRUSTED("Remora untrusted, n = 3", 4) {
-      @Override
-      ByzantineLog log() {
-        return FENCED.log().withLyingMemories(1);
-      }
-    },
-    UNTRUSTED_FOUR("Remora untrusted, n = 4", 4) {
-      @Override
-      ByzantineLog log() {
-        return ByzantineLog.of(0, 4).withClients(1).withLyingMemories(1);
-      }
-    },
-    HYBSTER("Hybster, n = 3", 0) {
-      @Override
-      ByzantineLog log() {
-        return Hybster.of(0, 3, 1).log();
-      }
-
-      @Override
-      Function<Value, CompletableFuture<Value>> join(ProcessContext process, StateMachine state) {
-        KeyedCounter counter = new KeyedCounter(process.self(), KEY);
-        return new Hybster(log()).join(process, state, counter)::answer;
-      }
-
-      @Override
-      ByzantineClient client(ProcessContext process, int session, ClientLinks links) {
-        return new Hybster(log()).client(1, process.signer(), session, process.clock(), links);
-      }
-    },
-    HYBSTER_APART("Hybster, counters apart", 0) {
-      @Override
-      ByzantineLog log() {
-        return HYBSTER.log();
-      }
-
-      @Override
-      Function<Value, CompletableFuture<Value>> join(ProcessContext process, StateMachine state)
-          throws IOException {
-        CounterProcess counter = CounterProcess.start(process.self(), KEY);
-        return new Hybster(log()).join(process, state, counter)::answer;
-      }
-
-      @Override
-      ByzantineClient client(ProcessContext process, int session, ClientLinks links) {
-        return HYBSTER.client(process, session, links);
-      }
-    },
-    PBFT("PBFT, n = 4", 0) {
-      @Override
-      ByzantineLog log() {
-        return Pbft.of(0, 4, 1).log();
-      }
-
-      @Override
-      Function<Value, CompletableFuture<Value>> join(ProcessContext process, StateMachine state) {
-        return new Pbft(log()).join(process, state)::answer;
-      }
-
-      @Override
-      ByzantineClient client(ProcessContext process, int session, ClientLinks links) {
-        return new Pbft(log()).client(1, process.signer(), session, process.clock(), links);
-      }
-    };
+    FENCED("Remora Byzantine log, n = 3", 3),
+    UNTRUSTED("Remora untrusted, n = 3", 4),
+    UNTRUSTED_FOUR("Remora untrusted, n = 4", 4),
+    HYBSTER("Hybster, n = 3", 0),
+    HYBSTER_APART("Hybster, counters apart", 0),
+    PBFT("PBFT, n = 4", 0);
 
     final String title;
     final int memories;
@@ -186,16 +123,38 @@ public final class ByzantineSubject implements Subject {
     }
 
     /** The settings. */
-    abstract ByzantineLog log();
+    ByzantineLog log() {
+      return switch (this) {
+        case FENCED -> ByzantineLog.of(0, 3).withClients(1);
+        case UNTRUSTED -> FENCED.log().withLyingMemories(1);
+        case UNTRUSTED_FOUR -> ByzantineLog.of(0, 4).withClients(1).withLyingMemories(1);
+        case HYBSTER, HYBSTER_APART -> Hybster.of(0, 3, 1).log();
+        case PBFT -> Pbft.of(0, 4, 1).log();
+      };
+    }
 
     /** Starts a replica. Returns how it answers clients. */
     Function<Value, CompletableFuture<Value>> join(ProcessContext process, StateMachine state)
         throws IOException {
-      return log().join(process, state)::answer;
+      int self = process.self();
+      return switch (this) {
+        case FENCED, UNTRUSTED, UNTRUSTED_FOUR -> log().join(process, state)::answer;
+        case HYBSTER ->
+            new Hybster(log()).join(process, state, new KeyedCounter(self, KEY))::answer;
+        case HYBSTER_APART ->
+            new Hybster(log()).join(process, state, CounterProcess.start(self, KEY))::answer;
+        case PBFT -> new Pbft(log()).join(process, state)::answer;
+      };
     }
 
     ByzantineClient client(ProcessContext process, int session, ClientLinks links) {
-      return new ByzantineClient(log(), 1, process.signer(), session, process.clock(), links);
+      return switch (this) {
+        case FENCED, UNTRUSTED, UNTRUSTED_FOUR ->
+            new ByzantineClient(log(), 1, process.signer(), session, process.clock(), links);
+        case HYBSTER, HYBSTER_APART ->
+            new Hybster(log()).client(1, process.signer(), session, process.clock(), links);
+        case PBFT -> new Pbft(log()).client(1, process.signer(), session, process.clock(), links);
+      };
     }
   }
 

@@ -15,7 +15,7 @@ import java.nio.file.StandardOpenOption;
  * read them even after the replica was killed. Times are from {@link System#nanoTime}, which on
  * Linux is one clock for all processes of a machine.
  */
-final class FailoverMarks {
+record FailoverMarks(ByteBuffer marks) {
   /** A mark. */
   enum Mark {
     /** When Ω named this process the leader; 0 while it names another. */
@@ -41,12 +41,6 @@ final class FailoverMarks {
 
   private static final VarHandle LONGS =
       MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
-
-  private final ByteBuffer marks;
-
-  private FailoverMarks(ByteBuffer marks) {
-    this.marks = marks;
-  }
 
   /** The marks in a file, which is created if it is missing. */
   static FailoverMarks in(Path file) {

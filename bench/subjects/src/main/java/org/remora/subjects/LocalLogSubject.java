@@ -1,33 +1,22 @@
 package org.remora.subjects;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.remora.bench.Digest;
-import org.remora.bench.Subject;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.LogSettings;
-import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicatedLog;
-import org.remora.memory.Value;
 import org.remora.socket.LocalMachine;
 
 /**
  * Runs Remora's log for the benchmark, in one JVM: three replicas and three memories. Commands are
  * submitted at the leader. The submitting thread also runs the leader's event loop.
  */
-public final class LocalLogSubject implements Subject {
-  private static final int REPLICAS = 3;
-  private static final int MEMORIES = 3;
+public final class LocalLogSubject extends LeaderSubject {
   private static final int LEADER = 1;
-  private static final long WAIT_NANOS = 1_000_000;
 
-  private final List<Digest> digests = new ArrayList<>();
   private @Nullable LocalMachine machine;
-  private @Nullable Replica leader;
 
   /** Creates the subject. */
   public LocalLogSubject() {}
@@ -36,9 +25,6 @@ public final class LocalLogSubject implements Subject {
   public void start(Path directory, Map<String, String> options) {
     LocalMachine started = LocalMachine.of(REPLICAS, MEMORIES).callerRuns().build();
     machine = started;
-    for (int p = 1; p <= REPLICAS; p++) {
-      digests.add(new Digest());
-    }
     leader =
         ReplicatedLog.install(
                 started,
@@ -49,23 +35,7 @@ public final class LocalLogSubject implements Subject {
   }
 
   @Override
-  public boolean isPolled() {
-    return true;
-  }
-
-  @Override
   public void poll() {
     Objects.requireNonNull(machine).poll(LEADER, WAIT_NANOS);
-  }
-
-  @Override
-  public void submit(byte[] command, Done done) {
-    Replica to = Objects.requireNonNull(leader, "start() has not been called");
-    var unused = to.append(Value.of(command)).whenComplete((result, failure) -> done.done(failure));
-  }
-
-  @Override
-  public List<Digest> replicas() {
-    return digests;
   }
 }

@@ -9,14 +9,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.remora.bench.Digest;
-import org.remora.bench.Subject;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
 import org.remora.group.Member;
 import org.remora.log.Log;
 import org.remora.memory.Node;
-import org.remora.memory.Value;
 
 /**
  * Runs Remora's log for the benchmark, over sockets. The three replicas run in this JVM, as do
@@ -24,18 +21,13 @@ import org.remora.memory.Value;
  * are submitted at the leader. The thread that submits them also runs the leader's event loop. So
  * that thread itself writes to the sockets and waits for the answers.
  */
-public final class SocketLogSubject implements Subject {
-  private static final int REPLICAS = 3;
-  private static final int MEMORIES = 3;
-  private static final long WAIT_NANOS = 1_000_000;
+public final class SocketLogSubject extends LeaderSubject {
   private static final int START_SECONDS_MAX = 30;
 
   /** Option key; the value is {@code tcp} or {@code unix}. */
   static final String TRANSPORT = "transport";
 
-  private final List<Digest> digests = new ArrayList<>();
   private @Nullable Node process;
-  private @Nullable Log leader;
 
   /** Creates the subject. */
   public SocketLogSubject() {}
@@ -50,7 +42,6 @@ public final class SocketLogSubject implements Subject {
       builder.memory(memory.endpoint());
     }
     for (int p = 1; p <= REPLICAS; p++) {
-      digests.add(new Digest());
       builder.replica(MemoryProcess.address(directory, unix, "replica-" + p));
     }
     Group group = builder.build();
@@ -74,23 +65,7 @@ public final class SocketLogSubject implements Subject {
   }
 
   @Override
-  public boolean isPolled() {
-    return true;
-  }
-
-  @Override
-  public void submit(byte[] command, Done done) {
-    Log to = Objects.requireNonNull(leader, "start() has not been called");
-    var unused = to.append(Value.of(command)).whenComplete((result, failure) -> done.done(failure));
-  }
-
-  @Override
   public void poll() {
     Objects.requireNonNull(process).poll(WAIT_NANOS);
-  }
-
-  @Override
-  public List<Digest> replicas() {
-    return digests;
   }
 }
