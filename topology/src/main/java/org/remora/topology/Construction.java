@@ -1,6 +1,7 @@
 package org.remora.topology;
 
 import java.util.List;
+import org.remora.topology.io.Names;
 
 /**
  * Records how the planner's graph of shared-memory links was constructed. Some proofs of crash
@@ -90,10 +91,8 @@ public sealed interface Construction {
     @Override
     public String name() {
       return "random graph (links from "
-          + permutations
-          + (permutations == 1 ? " permutation and " : " permutations and ")
-          + matchings
-          + (matchings == 1 ? " matching; seed " : " matchings; seed ")
+          + Names.count(permutations, "permutation and ", "permutations and ")
+          + Names.count(matchings, "matching; seed ", "matchings; seed ")
           + seed.hex()
           + ")";
     }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.io.Names;
 
 /**
  * The losses of whole machines that Hybrid Ben-Or survives. A lost machine takes its process and
@@ -35,14 +36,12 @@ public record LossReport(int machines, int zones, List<Row> rows) {
     /** The row in one line, without the method of its proof. */
     public String text() {
       int more = crashes.tolerance();
-      String lost = machines + (machines == 1 ? " machine" : " machines");
-      return (zones == 0
-              ? lost
-              : zones + (zones == 1 ? " zone" : " zones") + " (up to " + lost + ")")
+      String lost = Names.count(machines, "machine", "machines");
+      return (zones == 0 ? lost : Names.count(zones, "zone", "zones") + " (up to " + lost + ")")
           + " lost: "
           + (more == 0
               ? "no further crash is proved to be survived"
-              : "any " + more + (more == 1 ? " more process" : " more processes") + " may crash");
+              : "any " + Names.count(more, "more process", "more processes") + " may crash");
     }
   }
 

@@ -77,10 +77,8 @@ public final class Network {
     switches = CompactGraph.of(n, between);
     List<String> all = new ArrayList<>(cabling.notes());
     if (direct > 0) {
-      all.add(
-          direct == 1
-              ? "ignored 1 cable that connects two hosts directly"
-              : "ignored " + direct + " cables that connect two hosts directly");
+      String cables = Names.count(direct, "cable that connects", "cables that connect");
+      all.add("ignored " + cables + " two hosts directly");
     }
     all.addAll(DoubtfulDevices.inNetwork(cabling, isHost));
     List<String> unplaced =

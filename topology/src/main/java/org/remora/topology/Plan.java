@@ -9,6 +9,7 @@ import org.jgrapht.graph.SimpleGraph;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.bounds.SpectrumBounds;
 import org.remora.topology.core.EdgeList;
+import org.remora.topology.io.Names;
 
 /**
  * The planner's result: a graph that says which nodes share memory, with proofs of how many crashes
@@ -108,8 +109,7 @@ public record Plan(
     }
     if (graph.maxDegree() == degree && fewer > 0) {
       notes.add(
-          fewer
-              + (fewer == 1 ? " node has" : " nodes have")
+          Names.count(fewer, "node has", "nodes have")
               + " fewer than "
               + degree
               + " links"

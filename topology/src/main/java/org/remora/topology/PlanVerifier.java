@@ -1,5 +1,7 @@
 package org.remora.topology;
 
+import static org.remora.topology.io.Names.count;
+
 import java.util.ArrayList;
 import java.util.List;
 import org.remora.topology.bounds.DefiniteCheck;
@@ -269,10 +271,6 @@ public final class PlanVerifier {
     String links = count(report.innerEdges(), "link has", "links have");
     String zones = count(report.lossesSurvived(), "zone", "zones");
     return zones + "; " + links + " both ends in the same zone";
-  }
-
-  private static String count(int number, String singular, String plural) {
-    return number + " " + (number == 1 ? singular : plural);
   }
 
   private void check(String claim, boolean confirmed, String finding) {

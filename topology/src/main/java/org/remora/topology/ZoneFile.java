@@ -80,9 +80,7 @@ public final class ZoneFile {
       }
     }
     table.notes().forEach(nodes::note);
-    if (!withoutNode.isEmpty()) {
-      nodes.note("rows without a node are left out: line " + Names.some(withoutNode));
-    }
+    Names.noteAny(nodes::note, "rows without a node are left out: line ", withoutNode);
     if (!columns.unused().isEmpty()) {
       nodes.note("columns not used: " + String.join(", ", columns.unused()));
     }

@@ -279,30 +279,24 @@ public final class CablingBuilder {
       throw loop;
     }
     if (loops > 0) {
-      notes.add(
-          loops == 1
-              ? "ignored 1 cable that connects a node to itself"
-              : "ignored " + loops + " cables that connect a node to itself");
+      String ignored = Names.count(loops, "cable that connects", "cables that connect");
+      notes.add("ignored " + ignored + " a node to itself");
     }
-    if (!noZones.isEmpty()) {
-      notes.add("these values are read as 'no zone': " + Names.some(noZones));
-    }
+    Names.noteAny(notes::add, "these values are read as 'no zone': ", noZones);
     for (Seen zone : zones.values()) {
       if (Names.isPlaceholder(zone.name())) {
         notes.add("warning: " + zone.name() + " counts as a zone, but may mean 'no zone'");
       }
     }
-    if (!similarZones.isEmpty()) {
-      notes.add(
-          "warning: zones with similar names count as different zones, and the result is too good"
-              + " if they are one: "
-              + Names.some(similarZones));
-    }
+    Names.noteAny(
+        notes::add,
+        "warning: zones with similar names count as different zones, and the result is too good"
+            + " if they are one: ",
+        similarZones);
     if (cleaned > 0) {
       notes.add(
           "cleaned up irregular spaces or invisible characters in "
-              + cleaned
-              + (cleaned == 1 ? " name" : " names"));
+              + Names.count(cleaned, "name", "names"));
     }
     if (alike > 0) {
       notes.add(

@@ -99,21 +99,14 @@ public final class CsvGraph {
       throw new BadGraphException("no cable remains: " + leftOut.get(0));
     }
     leftOut.forEach(cabling::note);
-    if (!renamed.isEmpty()) {
-      cabling.note("the same name at another site is another device: " + Names.some(renamed));
-    }
-    if (!unplaced.isEmpty()) {
-      cabling.note("a cell that lists several racks gives no rack to " + Names.some(unplaced));
-    }
-    if (!placeholders.isEmpty()) {
-      cabling.note("these values are read as 'no device': " + Names.some(placeholders));
-    }
-    if (!withoutFirstEnd.isEmpty()) {
-      // In a spreadsheet with merged cells, such a row would mean "as above".
-      cabling.note(
-          "rows without a device at the first end are no cables: line "
-              + Names.some(withoutFirstEnd));
-    }
+    Names.noteAny(cabling::note, "the same name at another site is another device: ", renamed);
+    Names.noteAny(cabling::note, "a cell that lists several racks gives no rack to ", unplaced);
+    Names.noteAny(cabling::note, "these values are read as 'no device': ", placeholders);
+    // In a spreadsheet with merged cells, such a row would mean "as above".
+    Names.noteAny(
+        cabling::note,
+        "rows without a device at the first end are no cables: line ",
+        withoutFirstEnd);
     for (Cabling.Cable cable : cabling.cables()) {
       if (alone.isEmpty()) {
         break;

@@ -90,8 +90,7 @@ public final class DotGraph {
               + ", each word is read as a separate node: put quotes around a name with spaces");
     }
     if (invisible > 0) {
-      cabling.note(
-          "ignored " + invisible + (invisible == 1 ? " edge" : " edges") + " with style=invis");
+      cabling.note("ignored " + Names.count(invisible, "edge", "edges") + " with style=invis");
     }
     return cabling.build();
   }

@@ -113,8 +113,6 @@ public final class DoubtfulDevices {
   }
 
   private static void warn(List<String> notes, List<String> devices, String what) {
-    if (!devices.isEmpty()) {
-      notes.add("warning: " + what + ": " + Names.some(devices));
-    }
+    Names.noteAny(notes::add, "warning: " + what + ": ", devices);
   }
 }

@@ -189,9 +189,7 @@ public final class InfinibandGraph {
             link.attributes());
       }
     }
-    if (!skipped.isEmpty()) {
-      cabling.note("ignored lines that are no part of the topology: " + Names.some(skipped));
-    }
+    Names.noteAny(cabling::note, "ignored lines that are no part of the topology: ", skipped);
     return cabling.build();
   }
 

@@ -3,6 +3,7 @@ package org.remora.topology.io;
 import java.text.Normalizer;
 import java.util.Collection;
 import java.util.Locale;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.remora.topology.BadGraphException;
@@ -69,6 +70,18 @@ public final class Names {
             .map(item -> shortened(item.toString()))
             .collect(Collectors.joining(", "))
         + (items.size() > LISTED_MAX ? " and " + (items.size() - LISTED_MAX) + " more" : "");
+  }
+
+  /** Makes a note of {@code prefix} and {@link #some} of the items, unless there are none. */
+  public static void noteAny(Consumer<String> notes, String prefix, Collection<?> items) {
+    if (!items.isEmpty()) {
+      notes.accept(prefix + some(items));
+    }
+  }
+
+  /** A number and the words that agree with it, for a message. */
+  public static String count(int number, String singular, String plural) {
+    return number + " " + (number == 1 ? singular : plural);
   }
 
   /** The beginning of a text, for a message. */

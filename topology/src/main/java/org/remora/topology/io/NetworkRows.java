@@ -156,12 +156,8 @@ final class NetworkRows {
       notes.add("left out cables that are no working data network: " + Names.some(kinds));
     }
     List<String> gone = devices.stream().filter(isNode.negate()).toList();
-    if (!gone.isEmpty()) {
-      notes.add("left out devices that have only such cables: " + Names.some(gone));
-    }
-    if (!unknownStatuses.isEmpty()) {
-      notes.add("cables with an unknown status count as working: " + Names.some(unknownStatuses));
-    }
+    Names.noteAny(notes::add, "left out devices that have only such cables: ", gone);
+    Names.noteAny(notes::add, "cables with an unknown status count as working: ", unknownStatuses);
     return notes;
   }
 }

@@ -150,9 +150,7 @@ final class Spellings {
   }
 
   private void note(String what, List<String> examples) {
-    if (!examples.isEmpty()) {
-      notes.add(what + ": " + Names.some(examples));
-    }
+    Names.noteAny(notes::add, what + ": ", examples);
   }
 
   private String name(int node) {

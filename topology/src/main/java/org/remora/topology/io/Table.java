@@ -189,22 +189,16 @@ public final class Table<H extends Table.Header> {
     List<String> notes = new ArrayList<>();
     if (above > 0) {
       notes.add(
-          above == 1
-              ? "1 line above the header is ignored"
-              : above + " lines above the header are ignored");
+          Names.count(above, "line above the header is", "lines above the header are")
+              + " ignored");
     }
     if (repeated > 0) {
       notes.add("the header is repeated " + (repeated == 1 ? "once" : repeated + " times"));
     }
     if (comments > 0) {
-      notes.add(
-          comments
-              + (comments == 1 ? " comment line (#) is" : " comment lines (#) are")
-              + " ignored");
+      notes.add(Names.count(comments, "comment line (#) is", "comment lines (#) are") + " ignored");
     }
-    if (!withHash.isEmpty()) {
-      notes.add("a # is read as part of a value, not as a comment: line " + Names.some(withHash));
-    }
+    Names.noteAny(notes::add, "a # is read as part of a value, not as a comment: line ", withHash);
     return notes;
   }
 
