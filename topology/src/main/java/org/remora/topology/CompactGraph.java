@@ -87,10 +87,7 @@ public final class CompactGraph {
     for (int v = 0; v < nodes(); v++) {
       graph.addVertex(v);
     }
-    EdgeList edges = edgeList();
-    for (int i = 0; i < edges.size(); i++) {
-      graph.addEdge(edges.from(i), edges.to(i));
-    }
+    edgeList().forEach(graph::addEdge);
     return graph;
   }
 
@@ -138,9 +135,16 @@ public final class CompactGraph {
 
   /** Whether every node can be reached from every other. */
   public boolean isConnected() {
-    boolean[] seen = new boolean[nodes()];
-    int[] queue = new int[nodes()];
-    seen[0] = true;
+    return search(0, new boolean[nodes()], new int[nodes()]) == nodes();
+  }
+
+  /**
+   * Searches breadth-first through the nodes that are not {@code seen}, and marks them. Puts them
+   * into {@code queue}, the nearest first, and returns their number.
+   */
+  int search(int start, boolean[] seen, int[] queue) {
+    seen[start] = true;
+    queue[0] = start;
     int count = 1;
     for (int head = 0; head < count; head++) {
       int v = queue[head];
@@ -152,7 +156,7 @@ public final class CompactGraph {
         }
       }
     }
-    return count == nodes();
+    return count;
   }
 
   /** How many edges of this graph another graph with the same nodes lacks. */

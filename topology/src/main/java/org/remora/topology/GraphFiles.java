@@ -135,9 +135,7 @@ public final class GraphFiles {
     }
     List<Cabling.Cable> cables = new ArrayList<>();
     EdgeList edges = plan.graph().edgeList();
-    for (int i = 0; i < edges.size(); i++) {
-      cables.add(new Cabling.Cable(edges.from(i), edges.to(i), null, null, 1, Map.of()));
-    }
+    edges.forEach((a, b) -> cables.add(new Cabling.Cable(a, b, null, null, 1, Map.of())));
     return new Cabling(nodes, cables, List.of());
   }
 

@@ -1,6 +1,7 @@
 package org.remora.topology;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -71,50 +72,30 @@ final class MoreLinks {
   /** Joins the smallest and the largest part without {@code cut}, by nodes far from it. */
   private boolean join(CompactGraph graph, int cut, EdgeList added) {
     boolean[] seen = new boolean[n];
-    List<List<Integer>> parts = new ArrayList<>();
+    int[] queue = new int[n];
+    IntStream starts = IntStream.range(0, n);
     if (cut >= 0) {
       seen[cut] = true;
-      for (int i = 0; i < graph.degree(cut); i++) {
-        part(graph, graph.neighbour(cut, i), seen, parts);
-      }
-    } else {
-      for (int v = 0; v < n; v++) {
-        part(graph, v, seen, parts);
+      starts = IntStream.range(0, graph.degree(cut)).map(i -> graph.neighbour(cut, i));
+    }
+    List<int[]> parts = new ArrayList<>();
+    for (int start : starts.toArray()) {
+      if (!seen[start]) {
+        parts.add(Arrays.copyOf(queue, graph.search(start, seen, queue)));
       }
     }
-    parts.sort(Comparator.comparingInt(List::size));
-    List<Integer> small = parts.get(0);
-    List<Integer> large = parts.get(parts.size() - 1);
-    for (int i = small.size() - 1; i >= 0; i--) {
-      for (int j = large.size() - 1; j >= 0; j--) {
-        if (links.allows(small.get(i), large.get(j))) {
-          added.add(small.get(i), large.get(j));
+    parts.sort(Comparator.comparingInt(part -> part.length));
+    int[] small = parts.get(0);
+    int[] large = parts.get(parts.size() - 1);
+    for (int i = small.length - 1; i >= 0; i--) {
+      for (int j = large.length - 1; j >= 0; j--) {
+        if (links.allows(small[i], large[j])) {
+          added.add(small[i], large[j]);
           return true;
         }
       }
     }
     return false;
-  }
-
-  /** Adds the nodes that are reached from {@code start}, the nearest first. */
-  private static void part(
-      CompactGraph graph, int start, boolean[] seen, List<List<Integer>> parts) {
-    if (seen[start]) {
-      return;
-    }
-    List<Integer> part = new ArrayList<>(List.of(start));
-    seen[start] = true;
-    for (int head = 0; head < part.size(); head++) {
-      int v = part.get(head);
-      for (int i = 0; i < graph.degree(v); i++) {
-        int u = graph.neighbour(v, i);
-        if (!seen[u]) {
-          seen[u] = true;
-          part.add(u);
-        }
-      }
-    }
-    parts.add(part);
   }
 
   /**

@@ -8,7 +8,6 @@ import org.jgrapht.graph.DefaultEdge;
 import org.jgrapht.graph.SimpleGraph;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.bounds.SpectrumBounds;
-import org.remora.topology.core.EdgeList;
 import org.remora.topology.io.Names;
 
 /**
@@ -77,13 +76,8 @@ public record Plan(
   /** The graph as a JGraphT graph whose vertices are the nodes' names. */
   public Graph<String, DefaultEdge> toGraph() {
     Graph<String, DefaultEdge> named = new SimpleGraph<>(DefaultEdge.class);
-    for (String label : labels) {
-      named.addVertex(label);
-    }
-    EdgeList edges = graph.edgeList();
-    for (int i = 0; i < edges.size(); i++) {
-      named.addEdge(labels.get(edges.from(i)), labels.get(edges.to(i)));
-    }
+    labels.forEach(named::addVertex);
+    graph.edgeList().forEach((a, b) -> named.addEdge(labels.get(a), labels.get(b)));
     return named;
   }
 

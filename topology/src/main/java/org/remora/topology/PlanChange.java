@@ -235,15 +235,7 @@ public final class PlanChange {
   /** Keeps the remaining edges and puts each new node into the middle of random edges. */
   private static CompactGraph rewired(
       Plan plan, int nodes, @Nullable Zones zones, int[] oldToNew, SeedStream chance) {
-    EdgeList left = new EdgeList(plan.graph().edges());
-    EdgeList all = plan.graph().edgeList();
-    for (int i = 0; i < all.size(); i++) {
-      int a = oldToNew[all.from(i)];
-      int b = oldToNew[all.to(i)];
-      if (a >= 0 && b >= 0) {
-        left.add(a, b);
-      }
-    }
+    EdgeList left = plan.graph().edgeList().renumbered(oldToNew);
     int next = Arrays.stream(oldToNew).max().orElseThrow() + 1;
     CompactGraph graph = CompactGraph.of(nodes, left);
     for (int x = next; x < nodes; x++) {

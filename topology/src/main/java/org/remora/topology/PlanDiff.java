@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.remora.topology.core.EdgeList;
 
 /**
  * The nodes and shared-memory links that differ between an earlier and a later {@link Plan}.
@@ -74,11 +73,8 @@ public record PlanDiff(
   }
 
   private static List<Link> links(List<String> labels, CompactGraph graph) {
-    EdgeList edges = graph.edgeList();
-    List<Link> links = new ArrayList<>(edges.size());
-    for (int i = 0; i < edges.size(); i++) {
-      links.add(new Link(labels.get(edges.from(i)), labels.get(edges.to(i))).sorted());
-    }
+    List<Link> links = new ArrayList<>(graph.edges());
+    graph.edgeList().forEach((a, b) -> links.add(new Link(labels.get(a), labels.get(b)).sorted()));
     return links;
   }
 

@@ -39,7 +39,7 @@ public record Reinforcement(
     if (wanted >= n) {
       return null;
     }
-    Links links = new Links(plan);
+    Links links = new Links(plan, plan.queuePairs().degreeMax());
     if (n <= FewestLinks.NODES_MAX && plan.tolerance().exact().isPresent()) {
       return FewestLinks.find(plan, links);
     }
@@ -47,14 +47,7 @@ public record Reinforcement(
   }
 
   /** The links that may be added to a plan, and the resulting graph. */
-  static final class Links {
-    private final Plan plan;
-    private final int degreeMax;
-
-    Links(Plan plan) {
-      this.plan = plan;
-      this.degreeMax = plan.queuePairs().degreeMax();
-    }
+  record Links(Plan plan, int degreeMax) {
 
     /** Whether a link may join the two nodes; other added links are not considered. */
     boolean allows(int a, int b) {
@@ -79,10 +72,8 @@ public record Reinforcement(
         return null;
       }
       List<PlanDiff.Link> named = new ArrayList<>();
-      for (int i = 0; i < added.size(); i++) {
-        named.add(
-            new PlanDiff.Link(plan.labels().get(added.from(i)), plan.labels().get(added.to(i))));
-      }
+      List<String> labels = plan.labels();
+      added.forEach((a, b) -> named.add(new PlanDiff.Link(labels.get(a), labels.get(b))));
       return new Reinforcement(named, tolerance, by, fewest);
     }
   }

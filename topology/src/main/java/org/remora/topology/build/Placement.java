@@ -1,7 +1,6 @@
 package org.remora.topology.build;
 
 import org.remora.topology.core.Adjacency;
-import org.remora.topology.core.EdgeList;
 import org.remora.topology.core.SeedStream;
 
 /**
@@ -29,12 +28,7 @@ public final class Placement {
         swap(number, a, b);
       }
     }
-    EdgeList edges = graph.edgeList();
-    EdgeList placed = new EdgeList(edges.size());
-    for (int i = 0; i < edges.size(); i++) {
-      placed.add(number[edges.from(i)], number[edges.to(i)]);
-    }
-    return Adjacency.of(n, placed);
+    return Adjacency.of(n, graph.edgeList().renumbered(number));
   }
 
   /** Counts the ends of edges inside zones, and the nodes without a neighbour in another zone. */

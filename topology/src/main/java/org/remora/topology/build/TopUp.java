@@ -77,9 +77,7 @@ public final class TopUp {
     int[] missing = missing(across, budgets);
     EdgeList added = new EdgeList(16);
     Set<Long> taken = new HashSet<>();
-    for (int i = 0; i < preferred.size(); i++) {
-      join(across, preferred.from(i), preferred.to(i), NO_ZONES, missing, taken, added);
-    }
+    preferred.forEach((a, b) -> join(across, a, b, NO_ZONES, missing, taken, added));
     return fill(with(across, added), budgets, NO_ZONES, chance);
   }
 

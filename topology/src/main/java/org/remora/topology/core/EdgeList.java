@@ -26,9 +26,32 @@ public final class EdgeList {
 
   /** Appends the edges of another list, in their order. */
   public void addAll(EdgeList other) {
-    for (int i = 0; i < other.size; i++) {
-      add(other.from(i), other.to(i));
+    other.forEach(this::add);
+  }
+
+  /** Receives edges. */
+  @FunctionalInterface
+  public interface Visitor {
+    /** Takes the edge {a, b}, where a ≤ b. */
+    void visit(int a, int b);
+  }
+
+  /** Visits the edges in their order. */
+  public void forEach(Visitor visitor) {
+    for (int i = 0; i < size; i++) {
+      visitor.visit(from(i), to(i));
     }
+  }
+
+  /** The edges with {@code number[v]} for each end v, without those that get a negative end. */
+  public EdgeList renumbered(int[] number) {
+    EdgeList kept = new EdgeList(size);
+    for (int i = 0; i < size; i++) {
+      if (number[from(i)] >= 0 && number[to(i)] >= 0) {
+        kept.add(number[from(i)], number[to(i)]);
+      }
+    }
+    return kept;
   }
 
   /** A new list of the edges whose indexes pass a test, in their order. */

@@ -128,21 +128,19 @@ final class Circle implements Drawing {
     return plan.graph().edges() <= LINKS_MAX || plan.assessment().witness().size() == 0;
   }
 
+  private boolean touchesSurvivor(int edge) {
+    return survivor[edges.from(edge)] || survivor[edges.to(edge)];
+  }
+
   private void links() {
     double opacity = Math.max(0.15, Math.min(0.7, 200.0 / Math.max(edges.size(), 1)));
     svg.begin("g", "fill", "none", "stroke", LINK, "stroke-opacity", Svg.format("%.2f", opacity));
-    for (int i = 0; i < edges.size() && drawsAll(); i++) {
-      if (!survivor[edges.from(i)] && !survivor[edges.to(i)]) {
-        curve(edges.from(i), edges.to(i));
-      }
+    if (drawsAll()) {
+      edges.select(i -> !touchesSurvivor(i)).forEach(this::curve);
     }
     svg.end();
     svg.begin("g", "fill", "none", "stroke", Svg.SURVIVOR, "stroke-width", 1.5);
-    for (int i = 0; i < edges.size(); i++) {
-      if (survivor[edges.from(i)] || survivor[edges.to(i)]) {
-        curve(edges.from(i), edges.to(i));
-      }
-    }
+    edges.select(this::touchesSurvivor).forEach(this::curve);
     svg.end();
     if (reinforcement != null) {
       svg.begin(
@@ -244,10 +242,7 @@ final class Circle implements Drawing {
               + " (at least half of all nodes)");
       line(4, Svg.SURVIVOR, "none", "link from a surviving node to a neighbour");
     }
-    int hidden = 0;
-    for (int i = 0; i < edges.size(); i++) {
-      hidden += survivor[edges.from(i)] || survivor[edges.to(i)] ? 0 : 1;
-    }
+    int hidden = edges.select(i -> !touchesSurvivor(i)).size();
     line(5, LINK, "none", drawsAll() ? "other link" : "other links (not drawn): " + hidden);
     if (reinforcement != null) {
       int crashes = reinforcement.tolerance();
