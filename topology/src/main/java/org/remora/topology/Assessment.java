@@ -128,18 +128,6 @@ public record Assessment(
       witness = attack.join();
     }
     Split split = parted.join();
-    return of(graph, certificates, witness, split, Spectrum.of(graph, bounds), exact);
-  }
-
-  /** Puts the parts together and checks that no certificate contradicts a witness. */
-  private static Assessment of(
-      CompactGraph graph,
-      List<Certificate> certificates,
-      Witness witness,
-      Split split,
-      Spectrum spectrum,
-      OptionalInt exact) {
-    int n = graph.nodes();
     Certificate best = best(certificates);
     Tolerance tolerance =
         new Tolerance(
@@ -149,6 +137,7 @@ public record Assessment(
             split.crashes(n),
             UniversalBound.tolerance(n, graph.maxDegree()),
             exact);
+    // No certificate may contradict a witness.
     if (!witness.refutes(graph)
         || !split.separates(graph)
         || tolerance.certified() >= tolerance.refuted()) {
@@ -156,7 +145,7 @@ public record Assessment(
           "internal error: the search found a counterexample that is invalid for this graph,"
               + " or that contradicts the graph's proved crash tolerance");
     }
-    return new Assessment(tolerance, certificates, witness, split, spectrum);
+    return new Assessment(tolerance, certificates, witness, split, Spectrum.of(graph, bounds));
   }
 
   /** The certificate with the largest tolerance; on a tie, the one less likely to fail. */
@@ -230,12 +219,12 @@ public record Assessment(
 
   /** Bounds on the eigenvalues; more {@code patience} gives tighter ones in large graphs. */
   static SpectrumBounds spectrum(CompactGraph graph, Seed coins, double patience) {
-    Laplacian laplacian = new Laplacian(graph.adjacency());
     if (graph.nodes() <= DefiniteCheck.NODES_MAX) {
-      return DefiniteCheck.of(laplacian);
+      return DefiniteCheck.of(new Laplacian(graph.adjacency()));
     }
     int steps = graph.nodes() <= QUICK_SPECTRUM_NODES ? 400 : 200;
-    return GrowthCheck.of(laplacian, (int) (steps * patience), new SeedStream(coins, "spectrum"));
+    return GrowthCheck.of(
+        graph.adjacency(), (int) (steps * patience), new SeedStream(coins, "spectrum"));
   }
 
   /** The certificates that follow from bounds on the eigenvalues. */

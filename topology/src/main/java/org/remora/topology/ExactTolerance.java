@@ -1,6 +1,7 @@
 package org.remora.topology;
 
 import java.util.Arrays;
+import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.core.SeedStream;
 import org.remora.topology.search.AdversarySearch;
@@ -174,14 +175,7 @@ public final class ExactTolerance {
   }
 
   private int[] members() {
-    int[] members = new int[best];
-    int count = 0;
-    for (int v = 0; v < n; v++) {
-      if ((v < 64 ? bestLow >>> v : bestHigh >>> (v - 64)) << 63 != 0) {
-        members[count++] = v;
-      }
-    }
-    return members;
+    return BitSet.valueOf(new long[] {bestLow, bestHigh}).stream().toArray();
   }
 
   /**

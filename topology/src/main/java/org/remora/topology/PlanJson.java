@@ -272,14 +272,15 @@ public final class PlanJson {
   private static LossReport losses(JsonTree tree) {
     List<LossReport.Row> rows = new ArrayList<>();
     for (JsonTree row : tree.objects("rows")) {
-      Certificate crashes =
-          new Certificate(
-              Certificate.Kind.of(row.text("certifiedBy")),
-              row.whole("moreCrashes"),
-              row.log2("failureLog2"));
+      Certificate crashes = certificate(row, "certifiedBy", "moreCrashes");
       rows.add(new LossReport.Row(row.whole("zones"), row.whole("machines"), crashes));
     }
     return new LossReport(tree.whole("machines"), tree.whole("zones"), rows);
+  }
+
+  private static Certificate certificate(JsonTree tree, String kind, String tolerance) {
+    return new Certificate(
+        Certificate.Kind.of(tree.text(kind)), tree.whole(tolerance), tree.log2("failureLog2"));
   }
 
   private static CompactGraph graph(JsonTree tree, int nodes) {
@@ -302,11 +303,7 @@ public final class PlanJson {
     JsonTree split = tree.object("split");
     List<Certificate> certificates = new ArrayList<>();
     for (JsonTree certificate : tree.objects("certificates")) {
-      certificates.add(
-          new Certificate(
-              Certificate.Kind.of(certificate.text("kind")),
-              certificate.whole("tolerance"),
-              certificate.log2("failureLog2")));
+      certificates.add(certificate(certificate, "kind", "tolerance"));
     }
     return new Assessment(
         new Tolerance(

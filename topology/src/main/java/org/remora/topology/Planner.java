@@ -204,7 +204,7 @@ public final class Planner {
     int n = request.nodes();
     int d = request.degree();
     if (!request.budgets().isEmpty()) {
-      return List.of(layers(request, smallest(request.budgetOfEach())));
+      return List.of(layers(request, Collections.min(request.budgets())));
     }
     if (request.zones() != null && request.evenSpread()) {
       return List.of(lift(request, request.zones()));
@@ -232,10 +232,6 @@ public final class Planner {
     }
     return List.of(
         polarity > 0 && polarity >= seedTolerance(n, d) ? polarity(request) : layers(request, d));
-  }
-
-  private static int smallest(int[] budgets) {
-    return Arrays.stream(budgets).min().orElseThrow();
   }
 
   /**

@@ -57,8 +57,7 @@ class CertificateCampaignTest {
     for (int i = 0; i < 60; i++) {
       CompactGraph graph = Graphs.regular(200 + 20 * i, 3 + i % 9, i);
       SpectrumBounds sure = DefiniteCheck.of(new Laplacian(graph.adjacency()));
-      SpectrumBounds likely =
-          GrowthCheck.of(new Laplacian(graph.adjacency()), 250, Graphs.chance(i));
+      SpectrumBounds likely = GrowthCheck.of(graph.adjacency(), 250, Graphs.chance(i));
       assertThat(likely.low()).isLessThanOrEqualTo(sure.low() + 1e-8);
       assertThat(likely.high()).isGreaterThanOrEqualTo(sure.high() - 1e-8);
     }

@@ -67,8 +67,7 @@ class SpectrumTest {
     for (int seed = 0; seed < 12; seed++) {
       CompactGraph graph = Graphs.regular(150 + 40 * seed, 3 + seed % 6, seed);
       double[] truth = eigenvalues(graph);
-      SpectrumBounds bounds =
-          GrowthCheck.of(new Laplacian(graph.adjacency()), 300, Graphs.chance(100 + seed));
+      SpectrumBounds bounds = GrowthCheck.of(graph.adjacency(), 300, Graphs.chance(100 + seed));
       assertThat(bounds.low()).isLessThanOrEqualTo(truth[1]);
       assertThat(bounds.high()).isGreaterThanOrEqualTo(truth[truth.length - 1]);
       double width = truth[truth.length - 1] - truth[1];
@@ -87,7 +86,7 @@ class SpectrumTest {
             Lanczos.randomStart(3_000, Graphs.chance(5)),
             80,
             false);
-    SpectrumBounds bounds = GrowthCheck.of(new Laplacian(graph.adjacency()), 400, Graphs.chance(6));
+    SpectrumBounds bounds = GrowthCheck.of(graph.adjacency(), 400, Graphs.chance(6));
     assertThat(guess.low()).isGreaterThan(50 * truth);
     assertThat(bounds.low()).isLessThanOrEqualTo(truth);
     assertThat(bounds.high()).isGreaterThanOrEqualTo(4);
@@ -103,7 +102,7 @@ class SpectrumTest {
     }
     both.add(0, 1_500);
     CompactGraph graph = CompactGraph.of(3_000, both);
-    SpectrumBounds bounds = GrowthCheck.of(new Laplacian(graph.adjacency()), 400, Graphs.chance(7));
+    SpectrumBounds bounds = GrowthCheck.of(graph.adjacency(), 400, Graphs.chance(7));
     // The truth is below 4/1500: a cut of one edge.
     assertThat(bounds.low()).isLessThan(4.0 / 1_500);
   }

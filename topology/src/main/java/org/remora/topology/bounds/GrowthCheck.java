@@ -1,5 +1,6 @@
 package org.remora.topology.bounds;
 
+import org.remora.topology.core.Adjacency;
 import org.remora.topology.core.SeedStream;
 
 /**
@@ -75,7 +76,8 @@ public final class GrowthCheck {
   }
 
   /** Bounds with {@code steps} products by the matrix; more steps give a narrower interval. */
-  public static SpectrumBounds of(Laplacian laplacian, int steps, SeedStream chance) {
+  public static SpectrumBounds of(Adjacency graph, int steps, SeedStream chance) {
+    Laplacian laplacian = new Laplacian(graph);
     int n = laplacian.nodes();
     double[] start = Lanczos.randomStart(n, chance);
     Lanczos guess = new Lanczos(laplacian, start, Math.min(steps / 2, 80), false);
@@ -114,23 +116,15 @@ public final class GrowthCheck {
     double m0 = center * means[0];
     double m1 = center * means[1];
     double m2 = center * means[2];
-    boolean weighted = laplacian.isWeighted();
     for (int v = 0; v < n; v++) {
       double s0 = 0;
       double s1 = 0;
       double s2 = 0;
       for (int i = offsets[v]; i < offsets[v + 1]; i++) {
         int u = 3 * targets[i];
-        if (weighted) {
-          double weight = laplacian.weight(i);
-          s0 += weight * x[u];
-          s1 += weight * x[u + 1];
-          s2 += weight * x[u + 2];
-        } else {
-          s0 += x[u];
-          s1 += x[u + 1];
-          s2 += x[u + 2];
-        }
+        s0 += x[u];
+        s1 += x[u + 1];
+        s2 += x[u + 2];
       }
       double diagonal = laplacian.degree(v) - center;
       int w = 3 * v;

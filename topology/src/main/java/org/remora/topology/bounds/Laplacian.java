@@ -47,10 +47,6 @@ public final class Laplacian {
     return degrees.length;
   }
 
-  boolean isWeighted() {
-    return weights.length > 0;
-  }
-
   double weight(int index) {
     return weights.length == 0 ? 1 : weights[index];
   }

@@ -2,7 +2,6 @@ package org.remora.topology.build;
 
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.remora.topology.BadGraphException;
 import org.remora.topology.Construction;
 import org.remora.topology.PlanRequest;
@@ -31,32 +30,24 @@ public final class Layers {
   private final int[][] permutations;
   private final int[][] matchings;
 
-  private Layers(int nodes, int[][] permutations, int[][] matchings) {
-    this.nodes = nodes;
-    this.permutations = permutations;
-    this.matchings = matchings;
+  private Layers(Construction.RandomLayers origin, int[][] drawn) {
+    nodes = origin.initialNodes();
+    permutations = Arrays.copyOf(drawn, origin.permutations());
+    matchings = Arrays.copyOfRange(drawn, origin.permutations(), drawn.length);
   }
 
   /** Generates the layers and replays every change. */
   public static Layers replay(Construction.RandomLayers origin) {
-    int[][] permutations = new int[origin.permutations()][];
-    int[][] matchings = new int[origin.matchings()][];
+    int[][] drawn = new int[origin.permutations() + origin.matchings()][];
     // Each layer has a stream of its own, so the order in which they are drawn does not matter.
-    IntStream.range(0, permutations.length + matchings.length)
-        .parallel()
-        .forEach(
-            layer -> {
-              int choice = origin.choices().isEmpty() ? 1 : origin.choices().get(layer);
-              boolean isPermutation = layer < permutations.length;
-              int[] drawn =
-                  candidate(origin.seed(), origin.initialNodes(), isPermutation, layer, choice);
-              if (isPermutation) {
-                permutations[layer] = drawn;
-              } else {
-                matchings[layer - permutations.length] = drawn;
-              }
-            });
-    Layers layers = new Layers(origin.initialNodes(), permutations, matchings);
+    Arrays.parallelSetAll(
+        drawn,
+        layer -> {
+          int choice = origin.choices().isEmpty() ? 1 : origin.choices().get(layer);
+          boolean isPermutation = layer < origin.permutations();
+          return candidate(origin.seed(), origin.initialNodes(), isPermutation, layer, choice);
+        });
+    Layers layers = new Layers(origin, drawn);
     for (Construction.Change change : origin.changes()) {
       layers.apply(change);
     }

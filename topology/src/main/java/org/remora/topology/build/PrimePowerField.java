@@ -91,11 +91,7 @@ public final class PrimePowerField {
   }
 
   int minus(int a) {
-    int result = 0;
-    for (int scale = 1; scale < order; scale *= prime) {
-      result += (prime - a / scale % prime) % prime * scale;
-    }
-    return result;
+    return times(prime - 1, a); // The element prime − 1 is −1.
   }
 
   int plus(int a, int b) {

@@ -91,6 +91,14 @@ public final class JsonTree {
     return new BadGraphException("plan file: '" + path + name + "' must be " + what);
   }
 
+  /** A field's value or one of its elements, which must have this type. */
+  private <T> T as(Class<T> type, @Nullable Object value, String name, String what) {
+    if (value == null || !type.isInstance(value)) {
+      throw wrong(name, what);
+    }
+    return type.cast(value);
+  }
+
   /** Whether the field exists and is not null. */
   public boolean has(String name) {
     Object value = fields.get(name);
@@ -124,10 +132,7 @@ public final class JsonTree {
 
   /** The value of a field that must be a string. */
   public String text(String name) {
-    if (fields.get(name) instanceof String text) {
-      return text;
-    }
-    throw wrong(name, "a text");
+    return as(String.class, fields.get(name), name, "a text");
   }
 
   /** The value of a field that must be an integer from 0 to {@link Integer#MAX_VALUE}. */
@@ -140,10 +145,7 @@ public final class JsonTree {
 
   /** The value of a field that must be a number. */
   public double real(String name) {
-    if (fields.get(name) instanceof Number number) {
-      return number.doubleValue();
-    }
-    throw wrong(name, "a number");
+    return as(Number.class, fields.get(name), name, "a number").doubleValue();
   }
 
   /** A number, or minus infinity for null. */
@@ -153,42 +155,29 @@ public final class JsonTree {
 
   /** The value of a field that must be an object. */
   public JsonTree object(String name) {
-    if (fields.get(name) instanceof Map<?, ?> map) {
-      return new JsonTree(path + name + ".", map);
-    }
-    throw wrong(name, "an object");
+    return new JsonTree(path + name + ".", as(Map.class, fields.get(name), name, "an object"));
   }
 
   /** The elements of a field that must be a list of objects. */
   public List<JsonTree> objects(String name) {
     List<JsonTree> objects = new ArrayList<>();
     for (Object item : list(name)) {
-      if (!(item instanceof Map<?, ?> map)) {
-        throw wrong(name, "a list of objects");
-      }
-      objects.add(new JsonTree(path + name + ".", map));
+      objects.add(new JsonTree(path + name + ".", as(Map.class, item, name, "a list of objects")));
     }
     return objects;
   }
 
   /** The elements of a field that must be a list of strings. */
   public List<String> texts(String name) {
-    List<String> texts = new ArrayList<>();
-    for (Object item : list(name)) {
-      if (!(item instanceof String text)) {
-        throw wrong(name, "a list of texts");
-      }
-      texts.add(text);
-    }
-    return texts;
+    return list(name).stream()
+        .map(item -> as(String.class, item, name, "a list of texts"))
+        .toList();
   }
 
   /** Whole numbers, each lowered by {@code base}. */
   public int[] wholes(String name, int base) {
-    if (fields.get(name) instanceof int[] numbers) {
-      return Arrays.stream(numbers).map(number -> number - base).toArray();
-    }
-    throw wrong(name, "a list of whole numbers");
+    int[] numbers = as(int[].class, fields.get(name), name, "a list of whole numbers");
+    return Arrays.stream(numbers).map(number -> number - base).toArray();
   }
 
   private List<?> list(String name) {

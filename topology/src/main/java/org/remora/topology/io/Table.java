@@ -317,6 +317,7 @@ public final class Table<H extends Table.Header> {
    * @throws BadGraphException if it is none, or below {@code least}
    */
   public static int whole(int line, String what, String value, int least) {
+    RuntimeException cause = null;
     if (value.length() < 16 && NUMBER.matcher(value).matches()) {
       try {
         int number = new BigDecimal(value).intValueExact();
@@ -324,19 +325,12 @@ public final class Table<H extends Table.Header> {
           return number;
         }
       } catch (ArithmeticException | NumberFormatException e) {
-        throw notWhole(line, what, value, e);
+        cause = e;
       }
     }
-    throw notWhole(line, what, value, null);
-  }
-
-  private static BadGraphException notWhole(
-      int line, String what, String value, @Nullable Exception cause) {
     BadGraphException error =
         CablingBuilder.error(line, what + " must be a whole number, not '" + value + "'");
-    if (cause != null) {
-      error.initCause(cause);
-    }
-    return error;
+    error.initCause(cause);
+    throw error;
   }
 }

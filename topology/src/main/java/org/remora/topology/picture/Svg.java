@@ -72,23 +72,15 @@ final class Svg {
 
   /** Begins an element. Attributes are given as names, each followed by its value. */
   void begin(String name, Object... attributes) {
-    try {
-      xml.writeStartElement(name);
-    } catch (XMLStreamException e) {
-      throw failed(e);
-    }
+    write(() -> xml.writeStartElement(name));
     add(attributes);
   }
 
   private void add(Object... attributes) {
-    try {
-      for (int i = 0; i < attributes.length; i += 2) {
-        Object value = attributes[i + 1];
-        xml.writeAttribute(
-            attributes[i].toString(), format(value instanceof Double ? "%.1f" : "%s", value));
-      }
-    } catch (XMLStreamException e) {
-      throw failed(e);
+    for (int i = 0; i < attributes.length; i += 2) {
+      String name = attributes[i].toString();
+      Object value = attributes[i + 1];
+      write(() -> xml.writeAttribute(name, format(value instanceof Double ? "%.1f" : "%s", value)));
     }
   }
 
@@ -97,13 +89,9 @@ final class Svg {
   }
 
   private void end(String content) {
-    try {
-      xml.writeCharacters(UNSAFE.matcher(content).replaceAll("\uFFFD"));
-      xml.writeEndElement();
-      xml.writeCharacters("\n");
-    } catch (XMLStreamException e) {
-      throw failed(e);
-    }
+    write(() -> xml.writeCharacters(UNSAFE.matcher(content).replaceAll("\uFFFD")));
+    write(xml::writeEndElement);
+    write(() -> xml.writeCharacters("\n"));
   }
 
   void empty(String name, Object... attributes) {
@@ -153,12 +141,20 @@ final class Svg {
 
   /** The text of the file, once all elements are ended. */
   String finish() {
+    write(xml::close);
+    return picture.toString();
+  }
+
+  private interface Output {
+    void write() throws XMLStreamException;
+  }
+
+  private static void write(Output output) {
     try {
-      xml.close();
+      output.write();
     } catch (XMLStreamException e) {
       throw failed(e);
     }
-    return picture.toString();
   }
 
   private static IllegalStateException failed(XMLStreamException cause) {
