@@ -2,7 +2,6 @@ package org.remora.group.codec;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.Version;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
@@ -14,8 +13,8 @@ import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.Deserializers;
 import com.fasterxml.jackson.databind.jsontype.TypeDeserializer;
-import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
-import com.fasterxml.jackson.databind.ser.Serializers;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.module.SimpleSerializers;
 import com.fasterxml.jackson.databind.type.ArrayType;
 import com.fasterxml.jackson.databind.type.CollectionType;
 import com.fasterxml.jackson.databind.type.MapType;
@@ -30,7 +29,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Registers each {@link Form}, and {@link Sharing}, with Jackson. */
-final class Forms extends com.fasterxml.jackson.databind.Module {
+@SuppressWarnings("serial") // Never serialized.
+final class Forms extends SimpleModule {
   private final boolean state;
   private final Map<String, Comparator<?>> comparators;
   private final Map<Class<?>, Conversion> conversions;
@@ -39,6 +39,7 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
       boolean state,
       Map<String, Comparator<?>> comparators,
       Map<Class<?>, Conversion> conversions) {
+    super("remora");
     this.conversions = conversions;
     this.state = state;
     this.comparators = state ? withBuiltIn(comparators) : comparators;
@@ -54,16 +55,6 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
             (name, order) ->
                 all.putIfAbsent("java:reversed:" + name, Collections.reverseOrder(order)));
     return all;
-  }
-
-  @Override
-  public String getModuleName() {
-    return "remora";
-  }
-
-  @Override
-  public Version version() {
-    return Version.unknownVersion();
   }
 
   @Override
@@ -94,10 +85,6 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
     return Types.isSealed(type.getRawClass())
         ? new SealedForm(type)
         : Scalars.form(type.getRawClass(), state);
-  }
-
-  private @Nullable JsonSerializer<?> writer(JavaType type) {
-    return writer(form(type));
   }
 
   static @Nullable JsonSerializer<?> writer(@Nullable Form form) {
@@ -143,42 +130,12 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
         };
   }
 
-  private final class Writers extends Serializers.Base {
-    @Override
-    public @Nullable JsonSerializer<?> findArraySerializer(
-        SerializationConfig config,
-        ArrayType type,
-        BeanDescription bean,
-        TypeSerializer types,
-        JsonSerializer<Object> elements) {
-      return writer(type);
-    }
-
+  /** The superclass passes arrays, collections and maps to this method too. */
+  private final class Writers extends SimpleSerializers {
     @Override
     public @Nullable JsonSerializer<?> findSerializer(
         SerializationConfig config, JavaType type, BeanDescription bean) {
-      return writer(type);
-    }
-
-    @Override
-    public @Nullable JsonSerializer<?> findCollectionSerializer(
-        SerializationConfig config,
-        CollectionType type,
-        BeanDescription bean,
-        TypeSerializer types,
-        JsonSerializer<Object> elements) {
-      return writer(type);
-    }
-
-    @Override
-    public @Nullable JsonSerializer<?> findMapSerializer(
-        SerializationConfig config,
-        MapType type,
-        BeanDescription bean,
-        JsonSerializer<Object> keys,
-        TypeSerializer types,
-        JsonSerializer<Object> values) {
-      return writer(type);
+      return writer(form(type));
     }
   }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -41,18 +42,6 @@ final class Scalars {
   /** The limit on digits and scale in a message. Arithmetic on 1E+999999999 fills the heap. */
   private static final int DIGITS_MAX = 1000;
 
-  private static final Set<Class<?>> BOXES =
-      Set.of(
-          Boolean.class,
-          Byte.class,
-          Short.class,
-          Character.class,
-          Integer.class,
-          Long.class,
-          Float.class,
-          Double.class,
-          Void.class);
-
   private static final Map<Class<?>, Function<String, Object>> PARSERS =
       Map.ofEntries(
           Map.entry(BigInteger.class, BigInteger::new),
@@ -84,9 +73,9 @@ final class Scalars {
   private Scalars() {}
 
   static boolean contains(Class<?> type) {
-    return type.isPrimitive()
+    return ClassUtil.primitiveType(type) != null // a primitive, or its box
+        || type == Void.class
         || Enum.class.isAssignableFrom(type)
-        || BOXES.contains(type)
         || form(type, true) != null;
   }
 
