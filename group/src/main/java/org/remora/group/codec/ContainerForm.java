@@ -257,9 +257,7 @@ final class ContainerForm implements Form {
     try {
       return declared.cast(view.wrap.apply(Objects.requireNonNull(backing, "a value is missing")));
     } catch (RuntimeException e) {
-      if (!Reading.postpone(e, context)) {
-        throw e;
-      }
+      Reading.postponeOrThrow(e, context);
       return null;
     }
   }
@@ -323,9 +321,7 @@ final class ContainerForm implements Form {
       }
       return built;
     } catch (RuntimeException e) {
-      if (!Reading.postpone(e, context)) {
-        throw e;
-      }
+      Reading.postponeOrThrow(e, context);
       return target;
     }
   }

@@ -17,7 +17,7 @@ interface Form {
 
   /**
    * Reads the value that begins at the current token, and stops at its last token. Returns null
-   * only after {@link Reading#postpone}.
+   * only after {@link Reading#postponeOrThrow}.
    */
   @Nullable Object read(JsonParser in, DeserializationContext context) throws IOException;
 

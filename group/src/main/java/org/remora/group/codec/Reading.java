@@ -109,15 +109,16 @@ final class Reading {
     return (Reading) context.getAttribute(Reading.class);
   }
 
-  /** Puts off a failure until the next pass. Returns false if no cycle or gap can be its cause. */
-  static boolean postpone(Exception failure, DeserializationContext context) {
-    if (!(context.getAttribute(Reading.class) instanceof Reading reading) || !reading.cyclic) {
-      return hasGap(context);
+  /** Puts off a failure until the next pass. Throws it if no cycle or gap can be its cause. */
+  static <E extends Exception> void postponeOrThrow(E failure, DeserializationContext context)
+      throws E {
+    if (context.getAttribute(Reading.class) instanceof Reading reading && reading.cyclic) {
+      if (reading.failure == null) {
+        reading.failure = failure;
+      }
+    } else if (!hasGap(context)) {
+      throw failure;
     }
-    if (reading.failure == null) {
-      reading.failure = failure;
-    }
-    return true;
   }
 
   /** Asks for another pass unless a condition holds at the end of this one. */

@@ -43,10 +43,7 @@ final class SealedForm implements Form {
     in.nextToken();
     Object value = subtype.read(in, context);
     if (value == null) {
-      IllegalArgumentException missing = new IllegalArgumentException("a value is missing");
-      if (!Reading.postpone(missing, context)) {
-        throw missing;
-      }
+      Reading.postponeOrThrow(new IllegalArgumentException("a value is missing"), context);
     }
     Form.expect(JsonToken.END_ARRAY, in.nextToken());
     return value;

@@ -246,9 +246,7 @@ final class Sharing {
       try {
         return _delegatee.deserialize(in, context);
       } catch (ValueInstantiationException refused) {
-        if (!Reading.postpone(refused, context)) {
-          throw refused;
-        }
+        Reading.postponeOrThrow(refused, context);
         // Jackson calls the constructor after the last component, or at the end of the record.
         if (in.getParsingContext().getNestingDepth() >= depth) {
           Form.expect(JsonToken.END_OBJECT, in.nextToken());
