@@ -12,7 +12,6 @@ import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -36,6 +35,7 @@ import org.remora.group.Command;
 import org.remora.group.Query;
 import org.remora.group.Removed;
 import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 
 /**
  * The codecs of one service. A command or query is the CBOR array {@code [1, name, fields]}, a
@@ -169,7 +169,7 @@ public final class Schema {
     if (program.undoes) {
       roots.put(UNDO, Types.of(String.class));
     }
-    shape = new Shape(roots, program.comparators.keySet(), program.conversions, part -> true);
+    shape = new Shape(roots, program, part -> true);
     current = withoutRemoved(roots, types);
     hasRemovals = !current.encode().equals(shape.encode());
     // Without its added fields, the initial state need not be valid. Nobody uses it then.
@@ -188,12 +188,7 @@ public final class Schema {
             Stream.of(REQUEST, RESULT, ANSWER, WHEN_FULL).forEach(kind -> kept.remove(kind + name));
           }
         });
-    Shape rest =
-        new Shape(
-            kept,
-            program.comparators.keySet(),
-            program.conversions,
-            part -> !Types.isRemoved(part));
+    Shape rest = new Shape(kept, program, part -> !Types.isRemoved(part));
     Optional<String> read =
         shape.fieldAddedTo(rest, root -> !root.equals(STATE) && !root.startsWith(REQUEST), false);
     if (read.isPresent()) {
@@ -444,17 +439,13 @@ public final class Schema {
     if (text.length > 255) {
       throw new IllegalArgumentException("a name may have at most 255 bytes: " + name);
     }
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    bytes.write(ARRAY_OF_THREE);
-    bytes.write(VERSION);
+    ValueWriter out = new ValueWriter().putByte(ARRAY_OF_THREE).putByte(VERSION);
     if (SHORT_TEXT + text.length < TEXT) {
-      bytes.write(SHORT_TEXT + text.length);
+      out.putByte(SHORT_TEXT + text.length);
     } else {
-      bytes.write(TEXT);
-      bytes.write(text.length);
+      out.putByte(TEXT).putByte(text.length);
     }
-    bytes.writeBytes(text);
-    return Value.of(bytes.toByteArray());
+    return out.putBytes(Value.of(text)).toValue();
   }
 
   /** The bytes of a command or query. They are decoded as a test, before any replica gets them. */

@@ -19,7 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -60,13 +59,10 @@ public final class Shape {
    * accepts.
    */
   Shape(
-      SortedMap<String, JavaType> roots,
-      Set<String> comparators,
-      Map<Class<?>, Conversion> conversions,
-      Predicate<AnnotatedElement> has) {
+      SortedMap<String, JavaType> roots, Schema.Declared program, Predicate<AnnotatedElement> has) {
     add(Kind.FIELDS, null);
     add(Kind.SCALAR, null);
-    Builder builder = new Builder(comparators, conversions, has);
+    Builder builder = new Builder(program, has);
     roots.forEach((name, type) -> nodes.get(ROOTS).parts.put(name, builder.visit(type)));
   }
 
@@ -99,21 +95,16 @@ public final class Shape {
   private final class Builder {
     private final Map<JavaType, Integer> numbers = new HashMap<>();
     private final Predicate<AnnotatedElement> has;
-    private final Set<String> comparators;
-    private final Map<Class<?>, Conversion> conversions;
+    private final Schema.Declared program;
 
-    Builder(
-        Set<String> comparators,
-        Map<Class<?>, Conversion> conversions,
-        Predicate<AnnotatedElement> has) {
+    Builder(Schema.Declared program, Predicate<AnnotatedElement> has) {
       this.has = has;
-      this.comparators = comparators;
-      this.conversions = conversions;
+      this.program = program;
     }
 
     int visit(JavaType type) {
       Class<?> raw = type.getRawClass();
-      Conversion conversion = conversions.get(raw);
+      Conversion conversion = program.conversions().get(raw);
       if (conversion != null) {
         return visit(Types.of(conversion.encoded()));
       }
@@ -154,7 +145,7 @@ public final class Shape {
       Container container = type.isArrayType() ? null : Container.allowedBy(type.getRawClass());
       if (container != null && container.hasComparator()) {
         parts.put(COMPARATOR, nodes.size());
-        addConstants(Stream.concat(Stream.of(""), comparators.stream()));
+        addConstants(Stream.concat(Stream.of(""), program.comparators().keySet().stream()));
       }
       // A set refuses the repeated elements that a list takes.
       parts.put(
@@ -218,7 +209,7 @@ public final class Shape {
    * has another type.
    */
   Optional<String> lacks(Shape other, Predicate<String> roots) {
-    return matchRoots(other, roots, (mine, match) -> {}).stream().findFirst();
+    return new Comparison(other, roots).missing.stream().findFirst();
   }
 
   /**
@@ -227,77 +218,60 @@ public final class Shape {
    * @param mustReplace whether it counts only in a class that lacks a field of the other shape
    */
   Optional<String> fieldAddedTo(Shape other, Predicate<String> roots, boolean mustReplace) {
-    List<String> added = new ArrayList<>();
-    BiConsumer<Node, Node> visitor =
-        (mine, match) -> {
-          if (mine.kind == Kind.FIELDS
-              && mine.type != null
-              && !(mustReplace && mine.parts.keySet().containsAll(match.parts.keySet()))) {
-            for (String name : mine.parts.keySet()) {
-              if (!match.parts.containsKey(name)) {
-                added.add(mine.type.getSimpleName() + "." + name);
-              }
-            }
-          }
-        };
-    var unused = matchRoots(other, roots, visitor);
-    return added.stream().findFirst();
+    for (Fields fields : new Comparison(other, roots).classes) {
+      boolean counts = !mustReplace || !fields.own.containsAll(fields.theirs);
+      for (String name : fields.own) {
+        if (counts && !fields.theirs.contains(name)) {
+          return Optional.of(fields.type.getSimpleName() + "." + name);
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /** By class, the fields that an earlier shape lacks at every place where it has that class. */
   Map<Class<?>, Set<String>> fieldsAddedTo(Shape earlier) {
     Map<Class<?>, Set<String>> added = new HashMap<>();
-    BiConsumer<Node, Node> visitor =
-        (mine, match) -> {
-          if (mine.kind == Kind.FIELDS && mine.type != null) {
-            added
-                .computeIfAbsent(mine.type, type -> new HashSet<>(mine.parts.keySet()))
-                .removeAll(match.parts.keySet());
-          }
-        };
-    match("", ROOTS, earlier, ROOTS, new HashSet<>(), visitor, new ArrayList<>());
+    for (Fields each : new Comparison(earlier, root -> true).classes) {
+      added.computeIfAbsent(each.type, type -> new HashSet<>(each.own)).removeAll(each.theirs);
+    }
     return added;
   }
 
-  /** Matches each root that is asked for, and returns the paths that only the other shape has. */
-  private List<String> matchRoots(
-      Shape other, Predicate<String> roots, BiConsumer<Node, Node> visitor) {
-    List<String> missing = new ArrayList<>();
-    for (Map.Entry<String, Integer> root : other.nodes.get(ROOTS).parts.entrySet()) {
-      if (roots.test(root.getKey())) {
-        Integer own = nodes.get(ROOTS).parts.get(root.getKey());
-        match(root.getKey(), own, other, root.getValue(), new HashSet<>(), visitor, missing);
+  /** The fields of a class of this program, and those at the same path in another shape. */
+  private record Fields(Class<?> type, Set<String> own, Set<String> theirs) {}
+
+  /** Visits the pairs of nodes that the same path leads to, under the roots that are asked for. */
+  private final class Comparison {
+    /** The paths that only the other shape has. */
+    final List<String> missing = new ArrayList<>();
+
+    final List<Fields> classes = new ArrayList<>();
+    private final Set<List<Integer>> seen = new HashSet<>();
+
+    Comparison(Shape other, Predicate<String> roots) {
+      for (Map.Entry<String, Integer> root : other.nodes.get(ROOTS).parts.entrySet()) {
+        if (roots.test(root.getKey())) {
+          match(root.getKey(), nodes.get(ROOTS).parts.get(root.getKey()), other, root.getValue());
+        }
       }
     }
-    return missing;
-  }
 
-  /**
-   * Visits the pairs of nodes that the same path leads to, and notes the paths that only the other
-   * shape has.
-   */
-  private void match(
-      String path,
-      @Nullable Integer own,
-      Shape other,
-      int theirs,
-      Set<List<Integer>> seen,
-      BiConsumer<Node, Node> visitor,
-      List<String> missing) {
-    Node match = other.nodes.get(theirs);
-    if (own == null || nodes.get(own).kind != match.kind) {
-      missing.add(path);
-    } else if (seen.add(List.of(own, theirs))) {
-      Node mine = nodes.get(own);
-      visitor.accept(mine, match);
-      match.parts.forEach(
-          (name, part) -> {
-            String step =
-                match.kind == Kind.ELEMENTS
-                    ? ""
-                    : (match.kind == Kind.SCALAR ? " of type " : ".") + name;
-            match(path + step, mine.parts.get(name), other, part, seen, visitor, missing);
-          });
+    private void match(String path, @Nullable Integer own, Shape other, int theirs) {
+      Node match = other.nodes.get(theirs);
+      if (own == null || nodes.get(own).kind != match.kind) {
+        missing.add(path);
+      } else if (seen.add(List.of(own, theirs))) {
+        Node mine = nodes.get(own);
+        if (mine.kind == Kind.FIELDS && mine.type != null) {
+          classes.add(new Fields(mine.type, mine.parts.keySet(), match.parts.keySet()));
+        }
+        String separator = match.kind == Kind.SCALAR ? " of type " : ".";
+        for (Map.Entry<String, Integer> part : match.parts.entrySet()) {
+          String step = match.kind == Kind.ELEMENTS ? "" : separator + part.getKey();
+          match(path + step, mine.parts.get(part.getKey()), other, part.getValue());
+        }
+      }
     }
   }
 
