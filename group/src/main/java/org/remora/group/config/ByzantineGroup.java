@@ -48,7 +48,6 @@ import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.platform.Platform;
 import org.remora.socket.SocketGuest;
-import org.remora.socket.SocketProcess;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -302,12 +301,7 @@ public final class ByzantineGroup {
     return KeyFiles.loadPrivate(file).publicKey();
   }
 
-  /** The file for the private key of the replica that is to replace this one. */
-  public Path newKeyFile(int replica) {
-    return newKeyFile("process-" + replica);
-  }
-
-  /** The same for any member, such as {@code memory-4}. */
+  /** The file for the private key of the replacement of a member, such as {@code memory-4}. */
   public Path newKeyFile(String member) {
     return keyFile(member + "." + (step == null ? 1 : step.generation() + 1));
   }
@@ -537,13 +531,6 @@ public final class ByzantineGroup {
     };
   }
 
-  /** Lets a replica's process answer learners at its address for members, if that is a socket. */
-  public void serveLearners(Node process, Function<Value, CompletableFuture<Value>> answers) {
-    if (process instanceof SocketProcess sockets) {
-      sockets.serveGuests(log.entryBytes(), answers); // A request fits into an entry.
-    }
-  }
-
   /** Starts a learner. {@code watch} gets the source of the reason why it has stopped. */
   public Log learn(
       int client,
@@ -618,17 +605,17 @@ public final class ByzantineGroup {
     if (!mayChange) {
       return signer(implementation, members, log.processes() + number, name);
     }
-    return ofClientKey(implementation, name);
+    return Ed25519Signer.ofClient(implementation, privateKey(name), members);
   }
 
   /** The signer of a client whose private key is in the {@link #keyFile} with this name. */
   public Signer ofClientKey(String name) {
-    return ofClientKey(Ed25519.bouncyCastle(), name);
+    return Ed25519Signer.ofClient(Ed25519.bouncyCastle(), privateKey(name), members);
   }
 
-  private Signer ofClientKey(Ed25519 implementation, String name) {
+  private PrivateKey privateKey(String name) {
     try {
-      return Ed25519Signer.ofClient(implementation, KeyFiles.loadPrivate(keyFile(name)), members);
+      return KeyFiles.loadPrivate(keyFile(name));
     } catch (IOException e) {
       throw new GroupException("cannot load the key of " + name + ": " + e.getMessage());
     }
@@ -636,9 +623,7 @@ public final class ByzantineGroup {
 
   private Signer signer(Ed25519 implementation, Membership among, int member, String name) {
     try {
-      return new Ed25519Signer(implementation, member, KeyFiles.loadPrivate(keyFile(name)), among);
-    } catch (IOException e) {
-      throw new GroupException("cannot load the key of " + name + ": " + e.getMessage());
+      return new Ed25519Signer(implementation, member, privateKey(name), among);
     } catch (IllegalArgumentException e) {
       throw new GroupException(name + ".pem: " + e.getMessage());
     }

@@ -81,7 +81,8 @@ byzantine: {members: members, keys: ., administrator: 1, signed-notes: true%s}
     var memory =
         new Replacement.Memory(1, ByzantineGroup.keyAt(old.newKeyFile("memory-1")), "unix:m2");
     var both =
-        new Replacement(1, ByzantineGroup.keyAt(old.newKeyFile(1)), Map.of(), memory, Set.of());
+        new Replacement(
+            1, ByzantineGroup.keyAt(old.newKeyFile("process-1")), Map.of(), memory, Set.of());
     assertThat(Replacement.ofNote(both.note())).contains(both);
     ByzantineGroup next =
         ByzantineGroup.of(Successions.after(Successions.after(group, both), replacement));

@@ -25,6 +25,7 @@ import org.remora.log.Origin;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
+import org.remora.socket.SocketProcess;
 import org.remora.tests.support.Ports;
 
 /**
@@ -109,7 +110,7 @@ final class LyingGroup implements AutoCloseable {
               states.add(state());
               return states.get(states.size() - 1);
             });
-    keys.serveLearners(node, running.answers());
+    ((SocketProcess) node).serveGuests(keys.log().entryBytes(), running.answers());
     if (!states.isEmpty()) {
       Log log = running.replicas().get(0).asLog();
       List.of(CoordinationLiar.values()).forEach(serve(node, log, states.get(0), UNUSED)::lie);
