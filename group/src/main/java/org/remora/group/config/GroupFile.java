@@ -75,15 +75,15 @@ public final class GroupFile implements Group {
     service = top.has("service") ? top.value("service", GroupFile::service) : null;
     id = top.valueOr("id", 0, Ownership::parseId);
     machineList = new MachineList(id, 0, null, List.of());
-    List<Integer> firstMemories = new ArrayList<>();
+    ProcessSet firstMemories = ProcessSet.none();
     memoryEntries = top.list("memories", FileSection.MEMORIES);
     for (YamlMap memory : memoryEntries) {
       memories.add(memory.endpoint("listen"));
       if (!memory.is("spare")) {
-        firstMemories.add(memories.size());
+        firstMemories = firstMemories.union(ProcessSet.of(memories.size()));
       }
     }
-    List<Integer> firstReplicas = new ArrayList<>();
+    ProcessSet firstReplicas = ProcessSet.none();
     int begun = 0;
     for (YamlMap replica : top.list("replicas", FileSection.REPLICAS)) {
       replicas.add(replica.endpoint("listen"));
@@ -103,7 +103,7 @@ public final class GroupFile implements Group {
         }
         begun++;
         if (!replica.is("spare")) {
-          firstReplicas.add(replicas.size());
+          firstReplicas = firstReplicas.union(ProcessSet.of(replicas.size()));
         }
       }
     }
@@ -112,7 +112,7 @@ public final class GroupFile implements Group {
     if (firstMemories.isEmpty() || firstReplicas.isEmpty()) {
       throw top.mistake("the group needs at least one memory and one replica that are not spares");
     }
-    members = new Configuration(0, set(firstReplicas), set(firstMemories));
+    members = new Configuration(0, firstReplicas, firstMemories);
     log = LogSection.of(top, transport, memories.size(), begun < replicas.size() ? begun : 0);
     rdma = RdmaSection.of(top);
     stateLimit = top.valueOr("state-limit", LimitSetting.OFF, LimitSetting::parse);
@@ -121,11 +121,7 @@ public final class GroupFile implements Group {
     hidesSessions = top.is("hide-sessions");
     stores =
         new Stores(
-            top,
-            transport == Transport.RDMA && rdma.answersFromRam(),
-            directory,
-            memoryEntries,
-            replicaEntries);
+            top, isOverRdma() && rdma.answersFromRam(), directory, memoryEntries, replicaEntries);
   }
 
   private static Transport transportIn(YamlMap top) {
@@ -351,10 +347,6 @@ public final class GroupFile implements Group {
             .formatted(artifact, type.replaceAll("^(org\\.remora\\.\\w+).*", "$1")));
   }
 
-  private static ProcessSet set(List<Integer> numbers) {
-    return ProcessSet.of(numbers.stream().mapToInt(Integer::intValue).toArray());
-  }
-
   /** The random id that {@code remora init} gave the group; 0 for none. */
   int id() {
     return id;
@@ -371,11 +363,6 @@ public final class GroupFile implements Group {
   /** The address at which a memory that runs alone serves its metrics, if it has one. */
   public Optional<InetSocketAddress> memoryMetrics(int memory) {
     return new MemorySettings(List.of(memory(memory))).metrics();
-  }
-
-  /** The transport between the members. */
-  Transport transport() {
-    return transport;
   }
 
   RdmaSection rdma() {

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
@@ -75,9 +76,17 @@ public final class Ownership {
             file.memories().size(),
             file.members().memories());
     if (group != 0) {
-      Recorder recorder = new Recorder(file, identity);
-      recorder.check(Runnable::run);
-      identity.onChange(() -> recorder.check(background));
+      // The founding is recorded once the replica knows its log.
+      AtomicBoolean isRecorded = new AtomicBoolean(LogIdentity.isLog(identity.value()));
+      if (isRecorded.get()) {
+        recordFounding(file);
+      }
+      identity.onChange(
+          () -> {
+            if (LogIdentity.isLog(identity.value()) && !isRecorded.getAndSet(true)) {
+              background.execute(() -> recordFounding(file));
+            }
+          });
     }
     return identity;
   }
@@ -162,35 +171,16 @@ public final class Ownership {
     return group.toleratesLies() ? ByzantineGroup.of(group).first().region().name() : nameOf(group);
   }
 
-  /** Records the founding once the replica knows its log. */
-  private static final class Recorder {
-    private final GroupFile file;
-    private final LogIdentity identity;
-    private boolean done;
-
-    Recorder(GroupFile file, LogIdentity identity) {
-      this.file = file;
-      this.identity = identity;
-    }
-
-    void check(Executor writer) {
-      if (done || !LogIdentity.isLog(identity.value())) {
-        return;
-      }
-      done = true;
-      writer.execute(this::write);
-    }
-
-    private void write() {
-      try {
-        var unused = create(FoundingSigns.note(file), "This group was founded. Keep this file.\n");
-      } catch (IOException e) {
-        LoggerFactory.getLogger(Ownership.class)
-            .info(
-                "cannot write {}. While that folder is read-only, a log begins only on request ({})",
-                FoundingSigns.note(file),
-                e.toString());
-      }
+  private static void recordFounding(GroupFile file) {
+    Path note = FoundingSigns.note(file);
+    try {
+      var unused = create(note, "This group was founded. Keep this file.\n");
+    } catch (IOException e) {
+      LoggerFactory.getLogger(Ownership.class)
+          .info(
+              "cannot write {}. While that folder is read-only, a log begins only on request ({})",
+              note,
+              e.toString());
     }
   }
 

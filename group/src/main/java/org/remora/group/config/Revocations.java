@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -123,9 +122,7 @@ public final class Revocations implements Predicate<String> {
               ? "the list of revocations has the format of a later release"
               : "this is no list of revocations");
     }
-    List<Entry> all = new ArrayList<>();
-    lines.subList(1, lines.size()).forEach(line -> all.add(Entry.parse(line)));
-    return all;
+    return lines.stream().skip(1).map(Entry::parse).toList();
   }
 
   /**

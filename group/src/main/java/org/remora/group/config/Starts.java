@@ -97,7 +97,7 @@ public final class Starts {
               number,
               file);
     }
-    if (file.transport() == Transport.RDMA) {
+    if (file.isOverRdma()) {
       return Rdma.memory(file, number, given);
     } else if (file.rdma().isGiven()) {
       LoggerFactory.getLogger(Starts.class)
@@ -251,7 +251,7 @@ public final class Starts {
         store instanceof FileArchive files
             ? RunFile.next(files.directory(), byClock, since)
             : byClock;
-    if (file.transport() == Transport.RDMA) {
+    if (file.isOverRdma()) {
       return Rdma.process(file, self, signer, identity, epoch);
     }
     SocketProcess.Settings settings =
