@@ -221,16 +221,12 @@ public record MachineList(int group, int version, @Nullable Restored restored, L
         number <= file.memories().size() || seat(Seat.nameOfMemory(number)).isPresent();
         number++) {
       if (number > replicas || !seats.get(number - 1).hasMemory()) {
-        Seat listed = seat(Seat.nameOfMemory(number)).orElse(null);
-        seats.add(
-            listed != null
-                ? listed
-                : new Seat(
-                    number,
-                    0,
-                    0,
-                    false,
-                    Map.of("memory", file.memories().get(number - 1).toString())));
+        Seat seat = seat(Seat.nameOfMemory(number)).orElse(null);
+        if (seat == null) {
+          String address = file.memories().get(number - 1).toString();
+          seat = new Seat(number, 0, 0, false, Map.of("memory", address));
+        }
+        seats.add(seat);
       }
     }
     for (Seat seat : changed) {
@@ -313,14 +309,9 @@ public record MachineList(int group, int version, @Nullable Restored restored, L
         new ArrayList<>(
             List.of(FORMAT + format, "group %08x version %s".formatted(group, version)));
     if (restored != null) {
-      lines.add(
-          "restored %08x %s %s"
-              .formatted(
-                  restored.id,
-                  restored.seats,
-                  restored.founders.stream()
-                      .mapToObj(Integer::toString)
-                      .collect(Collectors.joining(","))));
+      String founders =
+          restored.founders.stream().mapToObj(Integer::toString).collect(Collectors.joining(","));
+      lines.add("restored %08x %s %s".formatted(restored.id, restored.seats, founders));
     }
     for (Seat seat : changed) {
       StringBuilder line =

@@ -155,17 +155,14 @@ public final class MachineListFiles {
     } else {
       files.add(beside(file).orElseThrow());
     }
-    files.addAll(file.credentials().secretFiles());
-    file.credentials()
-        .certificateFile("ca")
-        .ifPresent(
-            ca -> {
-              files.add(ca);
-              for (String name : holders) {
-                files.addAll(
-                    List.of(ca.resolveSibling(name + ".crt"), ca.resolveSibling(name + ".key")));
-              }
-            });
+    files.addAll(credentials.secretFiles());
+    Path ca = credentials.certificateFile("ca").orElse(null);
+    if (ca != null) {
+      files.add(ca);
+      for (String name : holders) {
+        files.addAll(List.of(ca.resolveSibling(name + ".crt"), ca.resolveSibling(name + ".key")));
+      }
+    }
     Path base = group.file().toAbsolutePath().normalize().resolveSibling("");
     return files.stream()
         .map(each -> base.relativize(each.toAbsolutePath().normalize()).toString())

@@ -99,14 +99,10 @@ public final class Successions {
       if (note.isEmpty()) {
         break;
       }
-      Path file = file(group, ".note");
-      group =
-          after(group, note.get())
-              .orElseThrow(
-                  () ->
-                      new GroupException(
-                          file
-                              + " is damaged. Remove it: it is then fetched from the replicas again"));
+      String damaged =
+          file(group, ".note")
+              + " is damaged. Remove it: it is then fetched from the replicas again";
+      group = after(group, note.get()).orElseThrow(() -> new GroupException(damaged));
     }
     return group;
   }
@@ -164,18 +160,14 @@ public final class Successions {
    */
   public static Optional<GroupFile> after(GroupFile group, Value signedNote) {
     ByzantineGroup old = keys(group);
-    return SignedNote.of(old.log(), old.verifier(), signedNote)
-        .flatMap(
-            note ->
-                Replacement.ofNote(note.note().asText())
-                    .map(
-                        replacement ->
-                            after(
-                                group,
-                                replacement,
-                                NoteSignatures.signer(note.note().asText()),
-                                signedNote))
-                    .filter(next -> note.names(keys(next).log(), keys(next).verifier().group())));
+    SignedNote note = SignedNote.of(old.log(), old.verifier(), signedNote).orElse(null);
+    if (note == null) {
+      return Optional.empty();
+    }
+    String text = note.note().asText();
+    return Replacement.ofNote(text)
+        .map(replacement -> after(group, replacement, NoteSignatures.signer(text), signedNote))
+        .filter(next -> note.names(keys(next).log(), keys(next).verifier().group()));
   }
 
   /**

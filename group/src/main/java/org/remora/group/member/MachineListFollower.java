@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.remora.group.Group;
 import org.remora.group.Location;
 import org.remora.group.Member;
@@ -241,11 +240,10 @@ public final class MachineListFollower implements AddressBook.Follower {
   /** The log has the machine list too, so a failure here only makes the next start slower. */
   private synchronized void save() {
     MachineList newest = machineList;
-    for (Path file :
-        Stream.concat(
-                MachineListFiles.inStore(group, node.self()).stream(),
-                MachineListFiles.beside(group).stream())
-            .toList()) {
+    List<Path> files = new ArrayList<>();
+    MachineListFiles.inStore(group, node.self()).ifPresent(files::add);
+    MachineListFiles.beside(group).ifPresent(files::add);
+    for (Path file : files) {
       try {
         MachineListFiles.save(newest, file);
       } catch (IOException e) {
