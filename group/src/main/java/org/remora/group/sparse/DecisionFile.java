@@ -19,7 +19,6 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.HybridSequence;
 import org.remora.crash.HybridSequence.Entry;
@@ -120,16 +119,13 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
       }
       byte[] bytes = new byte[length];
       in.readFully(bytes);
-      return checksum == checksum(bytes) ? Entry.take(new ValueReader(Value.of(bytes))) : null;
+      Value body = Value.of(bytes);
+      return checksum == (int) SparseCluster.checksum(body)
+          ? Entry.take(new ValueReader(body))
+          : null;
     } catch (EOFException cut) {
       return null;
     }
-  }
-
-  private static int checksum(byte[] bytes) {
-    CRC32C sum = new CRC32C();
-    sum.update(bytes);
-    return (int) sum.getValue();
   }
 
   /** Notes the record at the end of the file. */
@@ -206,7 +202,7 @@ final class DecisionFile implements HybridSequence.Store, AutoCloseable {
       ValueWriter records = new ValueWriter();
       for (Entry entry : entries) {
         Value bytes = entry.put(new ValueWriter()).toValue();
-        records.putInt(bytes.length()).putInt(checksum(bytes.toBytes())).putBytes(bytes);
+        records.putInt(bytes.length()).putInt((int) SparseCluster.checksum(bytes)).putBytes(bytes);
       }
       try {
         wasShortened |= file.size() < end; // The write would hide that.

@@ -404,11 +404,8 @@ public record Deployment(Path plan) {
     List<Endpoint> processes = nodes.stream().map(node -> endpoint(node.process)).toList();
     List<Endpoint> memories = nodes.stream().map(node -> endpoint(node.memory)).toList();
     try {
-      SparseCluster cluster =
-          rdma
-              ? SparseCluster.overRdma(shared, processes, memories, key)
-              : SparseCluster.overSockets(shared, processes, memories, key);
-      return cluster.from(graph.labels(), new Deployment(plan.toAbsolutePath()), inherited);
+      return SparseCluster.first(shared, processes, memories, key, rdma)
+          .from(graph.labels(), new Deployment(plan.toAbsolutePath()), inherited);
     } catch (GroupException e) {
       throw new GroupException(addresses() + ": " + e.getMessage());
     }

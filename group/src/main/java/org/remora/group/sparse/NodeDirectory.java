@@ -15,7 +15,6 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.GroupException;
 import org.remora.memory.Value;
@@ -329,9 +328,8 @@ final class NodeDirectory {
   }
 
   private static String line(Value value) {
-    CRC32C checksum = new CRC32C();
-    checksum.update(value.toBytes());
-    return HEX.toHexDigits((int) checksum.getValue()) + ":" + HEX.formatHex(value.toBytes());
+    int checksum = (int) SparseCluster.checksum(value);
+    return HEX.toHexDigits(checksum) + ":" + HEX.formatHex(value.toBytes());
   }
 
   private static String read(Path file) throws IOException {

@@ -92,7 +92,6 @@ public final class SparseCluster {
   private final Neighbourhoods graph;
   private final List<Endpoint> processes;
   private final List<Endpoint> memories;
-  private final boolean rdma;
 
   private final Origin origin;
   private final History history;
@@ -114,6 +113,7 @@ public final class SparseCluster {
   private record Origin(
       Value secret,
       int founders,
+      boolean rdma,
       @Nullable Deployment files,
       InheritedDecisions inherited,
       @Nullable SparseCluster first) {}
@@ -131,21 +131,21 @@ public final class SparseCluster {
       Neighbourhoods graph,
       List<Endpoint> processes,
       List<Endpoint> memories,
-      boolean rdma,
       Origin origin,
       History history,
       List<String> names) {
     this.graph = graph;
     this.processes = List.copyOf(processes);
     this.memories = List.copyOf(memories);
-    this.rdma = rdma;
     this.origin = origin;
     this.history = history;
     this.names = List.copyOf(names);
     if (nodes() > capacity()) {
       throw new GroupException(
           tooMany(nodes(), capacity())
-              + (isSmall() ? " in a cluster that began with no more" : rdma ? " over RDMA" : ""));
+              + (isSmall()
+                  ? " in a cluster that began with no more"
+                  : origin.rdma ? " over RDMA" : ""));
     }
     checkAddresses();
     encoded = history.generation == 0 ? Value.EMPTY : write();
@@ -153,7 +153,7 @@ public final class SparseCluster {
         history.generation == 0 ? firstPlanId() : ByteBuffer.wrap(mac(encoded.toBytes())).getLong();
   }
 
-  private static SparseCluster first(
+  static SparseCluster first(
       Neighbourhoods graph,
       List<Endpoint> processes,
       List<Endpoint> memories,
@@ -181,8 +181,7 @@ public final class SparseCluster {
         graph,
         processes,
         memories,
-        rdma,
-        new Origin(secret, nodes, null, InheritedDecisions.NONE, null),
+        new Origin(secret, nodes, rdma, null, InheritedDecisions.NONE, null),
         new History(0, 0, Collections.nCopies(nodes, 0)),
         Collections.nCopies(nodes, ""));
   }
@@ -227,7 +226,7 @@ public final class SparseCluster {
 
   /** The most nodes of any plan of this cluster. */
   int capacity() {
-    return isSmall() ? SMALL_NODES_MAX : rdma ? RDMA_NODES_MAX : NODES_MAX;
+    return isSmall() ? SMALL_NODES_MAX : origin.rdma ? RDMA_NODES_MAX : NODES_MAX;
   }
 
   /** A node and its neighbours. Their {@link ProcessSet} would take a bit for each node. */
@@ -248,7 +247,7 @@ public final class SparseCluster {
     }
     Set<Endpoint> seen = new HashSet<>();
     for (Endpoint address : Stream.concat(processes.stream(), memories.stream()).toList()) {
-      if (address.path() == null ? address.port() == 0 : rdma) {
+      if (address.path() == null ? address.port() == 0 : origin.rdma) {
         throw new GroupException("the address " + address + " needs a host and a port above 0");
       }
       if (!seen.add(address)) {
@@ -287,7 +286,7 @@ public final class SparseCluster {
 
   /** Whether the addresses are those of RDMA cards. */
   public boolean isOverRdma() {
-    return rdma;
+    return origin.rdma;
   }
 
   /**
@@ -358,7 +357,6 @@ public final class SparseCluster {
         other,
         ofProcesses,
         ofMemories,
-        rdma,
         laterOrigin(),
         new History(generation, planId, since),
         known);
@@ -366,14 +364,9 @@ public final class SparseCluster {
 
   /** This cluster with the names of its plan's file, and the files from which it was read. */
   SparseCluster from(List<String> labels, Deployment files, InheritedDecisions inherited) {
-    return new SparseCluster(
-        graph,
-        processes,
-        memories,
-        rdma,
-        new Origin(origin.secret, origin.founders, files, inherited, origin.first),
-        history,
-        labels);
+    Origin read =
+        new Origin(origin.secret, founders(), origin.rdma, files, inherited, origin.first);
+    return new SparseCluster(graph, processes, memories, read, history, labels);
   }
 
   List<String> names() {
@@ -395,7 +388,7 @@ public final class SparseCluster {
 
   private Origin laterOrigin() {
     return new Origin(
-        origin.secret, origin.founders, origin.files, origin.inherited, underFirstPlan());
+        origin.secret, founders(), origin.rdma, origin.files, origin.inherited, underFirstPlan());
   }
 
   int founders() {
@@ -494,9 +487,10 @@ public final class SparseCluster {
         .toArray();
   }
 
-  private static long checksum(Value bytes) {
+  /** The CRC32C in plans and in the files of a node. */
+  static long checksum(Value bytes) {
     CRC32C sum = new CRC32C();
-    sum.update(bytes.asBuffer());
+    bytes.addTo(sum);
     return sum.getValue();
   }
 
@@ -531,7 +525,7 @@ public final class SparseCluster {
       neighbours[i] = neighboursIn(in.takeValue());
     }
     return new SparseCluster(
-        Neighbourhoods.of(neighbours), ofProcesses, ofMemories, rdma, laterOrigin(), read, labels);
+        Neighbourhoods.of(neighbours), ofProcesses, ofMemories, laterOrigin(), read, labels);
   }
 
   // The settings of a node's parts.
@@ -559,7 +553,7 @@ public final class SparseCluster {
    * The sockets at which the processes answer clients. A card leaves the memory's TCP port free.
    */
   List<Endpoint> commands() {
-    return rdma ? memories : processes;
+    return origin.rdma ? memories : processes;
   }
 
   /** The credentials for sockets. */

@@ -60,7 +60,19 @@ public final class SparseNode implements AutoCloseable {
 
   /** The parts of the process that outlive a change of plan. */
   private record Parts(
-      LockFile lock, DecisionFile decisions, HybridSequence sequence, Commands commands) {}
+      LockFile lock, DecisionFile decisions, HybridSequence sequence, Commands commands) {
+    CompletableFuture<Entry> change(long from, long to) {
+      return sequence
+          .change(from, to)
+          .exceptionally(
+              thrown -> {
+                String why =
+                    "" + Objects.requireNonNullElse(thrown.getCause(), thrown).getMessage();
+                // Another node may have proposed the same.
+                return decisions.changeTo(to).orElseThrow(() -> new GroupException(why));
+              });
+    }
+  }
 
   private SparseNode(SparseCluster cluster, int number, NodeDirectory directory) {
     this.cluster = cluster;
@@ -137,22 +149,7 @@ public final class SparseNode implements AutoCloseable {
       return CompletableFuture.completedFuture(earlier.get());
     }
     NodeProcess now = process();
-    return now.offer(next)
-        .thenCompose(
-            offered ->
-                own.sequence
-                    .change(now.cluster.planId(), next.planId())
-                    .exceptionally(
-                        thrown ->
-                            own.decisions
-                                .changeTo(next.planId()) // Another node may have proposed the same.
-                                .orElseThrow(
-                                    () ->
-                                        new GroupException(
-                                            ""
-                                                + Objects.requireNonNullElse(
-                                                        thrown.getCause(), thrown)
-                                                    .getMessage()))));
+    return now.offer(next).thenCompose(offered -> own.change(now.cluster.planId(), next.planId()));
   }
 
   /**
