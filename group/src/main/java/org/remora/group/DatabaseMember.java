@@ -92,7 +92,7 @@ public final class DatabaseMember<D extends Database> extends Member implements 
   public <R extends @Nullable Object> CompletableFuture<R> readStale(Query<D, R> query) {
     // On the Byzantine log the machine would reload the database to answer this.
     return DatabaseMachine.withOriginalFailure(
-        typed.readStale(
+        typed.ask(
             query,
             (parts, encoded) ->
                 machine(parts).isAhead()

@@ -75,18 +75,15 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
   /** Answers a query from a state that includes every command that any member has answered. */
   @Override
   public <R extends @Nullable Object> CompletableFuture<R> read(Query<S, R> query) {
-    Value encoded = service.encode(query);
-    return lifetime
-        .query(parts -> parts.read(encoded))
-        .thenApply(bytes -> service.result(query, bytes));
+    return ask(query, MemberParts::read);
   }
 
   /** Answers a query from this replica's state as it is, which may lag by any time. */
   public <R extends @Nullable Object> CompletableFuture<R> readStale(Query<S, R> query) {
-    return readStale(query, MemberParts::readStale);
+    return ask(query, MemberParts::readStale);
   }
 
-  <R extends @Nullable Object> CompletableFuture<R> readStale(
+  <R extends @Nullable Object> CompletableFuture<R> ask(
       Query<S, R> query, BiFunction<MemberParts, Value, CompletableFuture<Value>> read) {
     Value encoded = service.encode(query);
     return lifetime

@@ -19,8 +19,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
@@ -375,17 +375,13 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
 
   /** As {@link #leader()}, with another time limit. */
   public M leader(Duration timeout) throws InterruptedException {
-    return member(
-        await(
-            timeout,
-            "no member leads",
-            all ->
-                all.stream()
-                    .filter(one -> one.leads() && one.health().serves())
-                    .map(LogStatus::process)
-                    .filter(number -> all.stream().allMatch(each -> each.leader() == number))
-                    .findFirst()
-                    .orElse(null)));
+    return member(await(timeout, "no member leads", TestGroup::haveLeader).get(0).leader());
+  }
+
+  private static boolean haveLeader(List<LogStatus> all) {
+    return all.stream()
+        .filter(one -> one.leads() && one.health().serves())
+        .anyMatch(one -> all.stream().allMatch(each -> each.leader() == one.process()));
   }
 
   /** Ends a member and its memory as a crash would. Its files stay. No effect if it is killed. */
@@ -501,10 +497,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
         "the members are not ready",
         all ->
             all.stream().allMatch(each -> each.health().serves())
-                    && reachable().stream()
-                        .allMatch(each -> each.parts().serviceWaitsFor().isEmpty())
-                ? all
-                : null);
+                && reachable().stream().allMatch(each -> each.parts().serviceWaitsFor().isEmpty()));
   }
 
   /**
@@ -658,27 +651,24 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
 
   private void checkFailures() {
     forgetCrashed();
-    running.forEach(
-        (number, member) ->
-            member
-                .failure()
-                .ifPresent(
-                    why -> {
-                      throw new IllegalStateException("member " + number + " has stopped: " + why);
-                    }));
+    for (Map.Entry<Integer, M> each : running.entrySet()) {
+      String why = each.getValue().failure().orElse(null);
+      if (why != null) {
+        throw new IllegalStateException("member " + each.getKey() + " has stopped: " + why);
+      }
+    }
   }
 
-  /** Polls the status of the reachable members until the condition has a result. */
-  private <T> T await(
-      Duration timeout, String otherwise, Function<List<LogStatus>, @Nullable T> condition)
+  /** Polls the status of the reachable members until the condition holds. Returns the last. */
+  private List<LogStatus> await(
+      Duration timeout, String otherwise, Predicate<List<LogStatus>> condition)
       throws InterruptedException {
     long start = machines.nanoTime();
     long nanos = TimeUnit.NANOSECONDS.convert(timeout);
     while (true) {
       List<LogStatus> all = statuses();
-      T result = condition.apply(all);
-      if (result != null) {
-        return result;
+      if (condition.test(all)) {
+        return all;
       }
       if (machines.nanoTime() - start > nanos) {
         throw new IllegalStateException(
