@@ -63,7 +63,7 @@ final class Arrivals {
     this.process = process;
     automaton = world.automata[process - 1];
     node = world.node(state, process);
-    eventsMax = world.bounds.depthMax() - world.processes + world.adversary.processes.size();
+    eventsMax = world.settings.depthMax - world.processes + world.adversary.processes.size();
     for (int i = 0; i < offers.length; i += 2) {
       int number = offers[i];
       InFlight moving = world.inFlight.get(number);
@@ -73,7 +73,7 @@ final class Arrivals {
               : NO_EFFECTS;
       there.add(new Offer(number, offers[i + 1], moving, effects));
     }
-    majorities = world.bounds.readsMajorities() ? new MajorityReads(world, automaton, there) : null;
+    majorities = world.settings.readsMajorities ? new MajorityReads(world, automaton, there) : null;
   }
 
   /**
@@ -166,7 +166,7 @@ final class Arrivals {
   }
 
   private void extend(Chain chain) {
-    for (int timers = chain.end.timers(); timers != 0; timers &= timers - 1) {
+    for (int timers = chain.end.timers; timers != 0; timers &= timers - 1) {
       int slot = Integer.numberOfTrailingZeros(timers);
       int input = ProcessAutomaton.expiry(slot);
       if (endsWith(chain, input, chain.taken.length)) {
@@ -327,7 +327,7 @@ final class Arrivals {
     // other order one step must have them all, too.
     boolean alike =
         sooner.isSilent() ? emitsAs(later, here) : later.isSilent() && emitsAs(sooner, here);
-    return alike && later.failure() == null && later.next().id() == here.next().id();
+    return alike && later.failure() == null && later.next().id == here.next().id;
   }
 
   /**
@@ -350,7 +350,7 @@ final class Arrivals {
         ProcessAutomaton.Step sooner = automaton.step(without, input);
         if (sooner.failure() == null && emitsAs(sooner, last)) {
           ProcessAutomaton.Step later = automaton.step(sooner.next(), arrival(chain, i));
-          if (later.isSilent() && later.next().id() == last.next().id()) {
+          if (later.isSilent() && later.next().id == last.next().id) {
             return false;
           }
         }
@@ -413,7 +413,7 @@ final class Arrivals {
     seen.add(Arrays.stream(requests).boxed().toList());
     seen.add(Arrays.stream(choices).boxed().toList());
     seen.add(List.copyOf(needs));
-    seen.add(step.next().id());
+    seen.add(step.next().id);
     seen.add(Arrays.stream(step.emitted()).sorted().boxed().toList());
     seen.add(expires);
     seen.add(step.failure() == null ? "" : step.failure());
@@ -446,7 +446,7 @@ final class Arrivals {
   }
 
   private static boolean isAlike(ProcessAutomaton.Step one, ProcessAutomaton.Step other) {
-    return one.next().id() == other.next().id()
+    return one.next().id == other.next().id
         && Arrays.equals(one.emitted(), other.emitted())
         && one.decidedAfter() == other.decidedAfter()
         && one.failure() == null
@@ -454,7 +454,7 @@ final class Arrivals {
   }
 
   private static boolean isPossible(ProcessAutomaton.Node node, int input) {
-    return input >= 0 || (node.timers() & 1 << ProcessAutomaton.expiring(input)) != 0;
+    return input >= 0 || (node.timers & 1 << ProcessAutomaton.expiring(input)) != 0;
   }
 
   private static boolean emitsAs(ProcessAutomaton.Step one, ProcessAutomaton.Step other) {

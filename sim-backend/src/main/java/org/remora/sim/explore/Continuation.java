@@ -157,7 +157,7 @@ final class Continuation {
     int[] state = begin;
     for (int p = 1; p <= world.processes; p++) {
       for (int slot = 0; slot < Integer.SIZE; slot++) {
-        if ((world.node(state, p).timers() & 1 << slot) != 0) {
+        if ((world.node(state, p).timers & 1 << slot) != 0) {
           state = step(state, p, ProcessAutomaton.expiry(slot), -1);
         }
       }
@@ -180,7 +180,7 @@ final class Continuation {
   private int[] arrive(
       int[] state, int index, InFlight.Request request, MemoryAutomaton.Effect effect) {
     int[] after = world.takeEffect(state, index, effect);
-    return world.node(after, request.process()).crashed()
+    return world.node(after, request.process()).crashed
         ? after
         : step(after, request.process(), effect.answer(), world.indexOf(after, effect.answer()));
   }

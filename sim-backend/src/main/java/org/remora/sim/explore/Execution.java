@@ -1,6 +1,7 @@
 package org.remora.sim.explore;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -67,12 +68,7 @@ final class Execution {
   }
 
   private boolean hasBegun() {
-    for (int p = 1; p <= world.processes; p++) {
-      if (state[p - 1] == 0) {
-        return false;
-      }
-    }
-    return true;
+    return Arrays.stream(state, 0, world.processes).noneMatch(node -> node == 0);
   }
 
   int[] state() {
@@ -128,10 +124,7 @@ final class Execution {
 
   private boolean effect(int number) {
     int index = world.indexOf(state, number);
-    if (index < 0) {
-      return false;
-    }
-    if (!(world.inFlight.get(number) instanceof InFlight.Request request)) {
+    if (index < 0 || !(world.inFlight.get(number) instanceof InFlight.Request request)) {
       return false;
     }
     MemoryAutomaton.Effect effect =
@@ -208,9 +201,9 @@ final class Execution {
 
   private boolean expire(int process, int slot) {
     ProcessAutomaton.Node node = world.node(state, process);
-    return !node.crashed()
-        && (node.timers() & 1 << slot) != 0
-        && (node.expiries() < world.bounds.expiriesMax()[process - 1]
+    return !node.crashed
+        && (node.timers & 1 << slot) != 0
+        && (node.expiries < world.automata[process - 1].expiriesMax
             || (world.automata[process - 1].restarts() && slot == ProcessAutomaton.RESTART_TIMER))
         && step(process, ProcessAutomaton.expiry(slot), -1);
   }
@@ -227,7 +220,7 @@ final class Execution {
   }
 
   private boolean crashProcess(int event) {
-    if (world.node(state, Events.process(event)).crashed() || crash != 0) {
+    if (world.node(state, Events.process(event)).crashed || crash != 0) {
       return false;
     }
     crash = event;
@@ -236,7 +229,7 @@ final class Execution {
 
   private boolean step(int process, int input, int consumed) {
     ProcessAutomaton.Node node = world.node(state, process);
-    if ((node.id() == 0) != (input == ProcessAutomaton.START)) {
+    if ((node.id == 0) != (input == ProcessAutomaton.START)) {
       return false;
     }
     ProcessAutomaton.Step step = world.automata[process - 1].step(node, input);
@@ -274,7 +267,7 @@ final class Execution {
 
   private void traceStep(int process, ProcessAutomaton.Step step, int emitted, boolean crashes) {
     if (tracer != null) {
-      Value decision = step.next().decision();
+      Value decision = step.next().decision;
       for (int i = 0; i <= emitted; i++) {
         if (i == step.decidedAfter() && decision != null) {
           tracer.decided(process, decision);

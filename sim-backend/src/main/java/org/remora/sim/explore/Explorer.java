@@ -7,10 +7,6 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
-import org.remora.sim.explore.event.InFlight;
-import org.remora.sim.explore.event.Runs;
-import org.remora.sim.explore.event.Traits;
-import org.remora.sim.explore.table.Interner;
 
 /**
  * A model checker that explores every execution of a small system of processes and memories (a
@@ -49,29 +45,7 @@ public final class Explorer {
   /** Separates the decisions of a process's runs; see {@link #restarts}. */
   public static final String NEXT_RUN = "\n";
 
-  private final int processes;
-  private final int memories;
-  private final Program program;
-  private List<Region> regions = List.of();
-  private RegionTable.Enforcement enforcement = RegionTable.Enforcement.ENFORCED;
-  private List<Property> properties = List.of();
-  private final int[] expiriesMax;
-  private Adversary adversary = Adversary.NONE;
-  private int decisionsMax = 1;
-  private int restarting;
-  private boolean staysActive;
-  private boolean fenced = true;
-  private int processCrashesMax;
-  private int memoryCrashesMax;
-  private boolean memoriesAlike;
-  private boolean readsMajorities;
-  private int switchesMax = Integer.MAX_VALUE;
-  private int depthMax = Integer.MAX_VALUE;
-  private long statesMax = Long.MAX_VALUE;
-  private long bytesMax = 1L << 30;
-  private int workers = Runtime.getRuntime().availableProcessors();
-  private Consumer<Progress> progress = seen -> {};
-  private String beginning = "";
+  private final Settings settings;
 
   private Explorer(int processes, int memories, Program program) {
     if (processes < 1 || memories < 0) {
@@ -82,14 +56,8 @@ public final class Explorer {
               + " and "
               + memories);
     }
-    this.processes = processes;
-    this.memories = memories;
-    this.program = Objects.requireNonNull(program);
-    expiriesMax = new int[processes];
+    settings = new Settings(processes, memories, Objects.requireNonNull(program));
   }
-
-  /** The limits of a search. */
-  record Limits(int workers, long bytesMax, long statesMax, int depthMax) {}
 
   /** A world of so many memories and so many processes, which all run {@code program}. */
   public static Explorer of(int processes, int memories, Program program) {
@@ -98,24 +66,24 @@ public final class Explorer {
 
   /** The regions of every memory. */
   public List<Region> regions() {
-    return regions;
+    return settings.regions;
   }
 
   /** Sets the regions of every memory; none by default. */
   public Explorer regions(List<Region> regions) {
-    this.regions = List.copyOf(regions);
+    settings.regions = List.copyOf(regions);
     return this;
   }
 
   /** Sets whether memories enforce permissions; by default they do. */
   public Explorer enforcement(RegionTable.Enforcement enforcement) {
-    this.enforcement = Objects.requireNonNull(enforcement);
+    settings.enforcement = Objects.requireNonNull(enforcement);
     return this;
   }
 
   /** Sets the properties to check; none by default. */
   public Explorer properties(List<Property> properties) {
-    this.properties = List.copyOf(properties);
+    settings.properties = List.copyOf(properties);
     return this;
   }
 
@@ -124,7 +92,7 @@ public final class Explorer {
    * not count.
    */
   public Explorer expiriesMax(int expiries) {
-    Arrays.fill(expiriesMax, expiries);
+    Arrays.fill(settings.expiriesMax, expiries);
     return this;
   }
 
@@ -135,7 +103,7 @@ public final class Explorer {
 
   /** Sets the behaviour of the Byzantine processes. They do not run the program. */
   public Explorer adversary(Adversary adversary) {
-    this.adversary = Objects.requireNonNull(adversary);
+    settings.adversary = Objects.requireNonNull(adversary);
     return this;
   }
 
@@ -144,13 +112,13 @@ public final class Explorer {
    * decisions. An execution ends when all processes have decided this often.
    */
   public Explorer decisionsMax(int decisions) {
-    decisionsMax = decisions;
+    settings.decisionsMax = decisions;
     return this;
   }
 
   /** Sets how many timers of process {@code process} may expire. */
   public Explorer expiriesMax(int process, int expiries) {
-    expiriesMax[process - 1] = expiries;
+    settings.expiriesMax[process - 1] = expiries;
     return this;
   }
 
@@ -170,8 +138,8 @@ public final class Explorer {
    * this process.
    */
   public Explorer restarts(int process) {
-    restarting = Objects.checkIndex(process - 1, processes) + 1;
-    staysActive = false;
+    settings.restarting = Objects.checkIndex(process - 1, settings.processes) + 1;
+    settings.staysActive = false;
     return this;
   }
 
@@ -189,7 +157,7 @@ public final class Explorer {
    */
   public Explorer replaces(int process) {
     restarts(process);
-    staysActive = true;
+    settings.staysActive = true;
     return this;
   }
 
@@ -198,7 +166,7 @@ public final class Explorer {
    * model, to show that a program depends on fencing and that its properties notice.
    */
   public Explorer unfenced() {
-    fenced = false;
+    settings.fenced = false;
     return this;
   }
 
@@ -207,8 +175,8 @@ public final class Explorer {
    * together with an adversary.
    */
   public Explorer crashesMax(int processCrashes, int memoryCrashes) {
-    processCrashesMax = processCrashes;
-    memoryCrashesMax = memoryCrashes;
+    settings.processCrashesMax = processCrashes;
+    settings.memoryCrashesMax = memoryCrashes;
     return this;
   }
 
@@ -223,7 +191,7 @@ public final class Explorer {
 
   /** Sets whether to use the symmetry between memories, as {@link #memoriesAlike()} does. */
   public Explorer memoriesAlike(boolean alike) {
-    memoriesAlike = alike;
+    settings.memoriesAlike = alike;
     return this;
   }
 
@@ -245,13 +213,13 @@ public final class Explorer {
    * </ul>
    */
   public Explorer readsMajorities() {
-    readsMajorities = true;
+    settings.readsMajorities = true;
     return this;
   }
 
   /** Sets how often the execution may switch from one process to another; unbounded by default. */
   public Explorer switchesMax(int switches) {
-    switchesMax = switches;
+    settings.switchesMax = switches;
     return this;
   }
 
@@ -261,7 +229,7 @@ public final class Explorer {
       throw new IllegalArgumentException(
           "the depth limit (events per execution) must be at most " + Short.MAX_VALUE);
     }
-    depthMax = events;
+    settings.depthMax = events;
     return this;
   }
 
@@ -269,7 +237,7 @@ public final class Explorer {
    * Sets the approximate number of states after which the search gives up; unbounded by default.
    */
   public Explorer statesMax(long states) {
-    statesMax = states;
+    settings.statesMax = states;
     return this;
   }
 
@@ -279,7 +247,7 @@ public final class Explorer {
    * the search ends without being exhausted.
    */
   public Explorer bytesMax(long bytes) {
-    bytesMax = bytes;
+    settings.bytesMax = bytes;
     return this;
   }
 
@@ -288,13 +256,13 @@ public final class Explorer {
     if (workers < 1) {
       throw new IllegalArgumentException("the explorer needs at least one worker, not " + workers);
     }
-    this.workers = workers;
+    settings.workers = workers;
     return this;
   }
 
   /** Sets a listener that receives the progress about once a second. */
   public Explorer progress(Consumer<Progress> progress) {
-    this.progress = Objects.requireNonNull(progress);
+    settings.progress = Objects.requireNonNull(progress);
     return this;
   }
 
@@ -307,7 +275,7 @@ public final class Explorer {
    *     default, for the whole world
    */
   public Explorer after(String schedule) {
-    beginning = schedule.strip();
+    settings.beginning = schedule.strip();
     return this;
   }
 
@@ -320,19 +288,18 @@ public final class Explorer {
   public Report run() {
     World world = world();
     Execution begun = new Execution(world, null);
-    happen(world, begun, beginning);
-    Symmetry symmetry = new Symmetry(world, !memoriesAlike || processCrashesMax > 0);
-    Search search =
-        new Search(
-            world, symmetry, new Limits(workers, bytesMax, statesMax, depthMax), begun, progress);
+    happen(world, begun, settings.beginning);
+    Symmetry symmetry =
+        new Symmetry(world, !settings.memoriesAlike || settings.processCrashesMax > 0);
+    Search search = new Search(world, symmetry, begun);
     search.run();
     Search.Found found = search.found();
     if (found == null) {
       // States were left out under assumptions, so check these now: a violation could be among
       // those states. After a violation no check is needed, because the execution found is
       // possible in any case.
-      symmetry.check(workers > 1);
-      world.check();
+      symmetry.check(settings.workers > 1);
+      world.ignoredReads.check();
     }
     return search.report(found == null ? Optional.empty() : Optional.of(shrunk(world, found)));
   }
@@ -346,7 +313,7 @@ public final class Explorer {
    */
   public Counterexample replay(String schedule) {
     World world = world();
-    Tracer tracer = new Tracer(world, program, regions);
+    Tracer tracer = new Tracer(world);
     Execution execution = new Execution(world, tracer);
     happen(world, execution, schedule.strip());
     execution.end();
@@ -367,62 +334,12 @@ public final class Explorer {
   }
 
   World world() {
-    if (!adversary.processes.isEmpty() && processCrashesMax + memoryCrashesMax > 0) {
-      throw new IllegalStateException(
-          "the explorer cannot combine Byzantine processes (an adversary) with crash events");
-    }
-    if (restarting > 0
-        && (!adversary.moves.isEmpty()
-            || adversary.isByzantine(restarting)
-            || processCrashesMax + memoryCrashesMax > 0
-            || readsMajorities)) {
-      throw new IllegalStateException(
-          "the model checker cannot combine restarts() or replaces() with adversary(),"
-              + " crashesMax() or readsMajorities()");
-    }
-    Interner<InFlight> inFlight = new Interner<>();
-    Runs runs = staysActive ? new Runs(restarting, processes + 1, fenced) : new Runs(0, 0, fenced);
-    int[] expiries = new int[Math.max(processes, runs.newer())];
-    Arrays.setAll(expiries, i -> expiriesMax[runs.process(i + 1) - 1]);
-    Traits traits = new Traits(inFlight, runs);
-    Properties checked = new Properties(properties);
-    ProcessAutomaton[] automata = new ProcessAutomaton[expiries.length];
-    for (int p = 1; p <= automata.length; p++) {
-      automata[p - 1] =
-          new ProcessAutomaton(
-              p,
-              processes,
-              memories,
-              new ProcessAutomaton.Rules(
-                  decisionsMax,
-                  expiries[p - 1] < Integer.MAX_VALUE,
-                  readsMajorities,
-                  p == restarting && !staysActive,
-                  runs),
-              program,
-              inFlight);
-    }
-    return new World(
-        memories,
-        new World.Bounds(
-            expiries,
-            processCrashesMax,
-            memoryCrashesMax,
-            switchesMax,
-            decisionsMax,
-            depthMax,
-            readsMajorities),
-        inFlight,
-        traits,
-        automata,
-        new MemoryAutomaton(regions, enforcement, inFlight, traits, checked, adversary, runs),
-        checked,
-        adversary,
-        runs);
+    settings.check();
+    return new World(settings);
   }
 
-  private Counterexample shrunk(World world, Search.Found found) {
-    Tracer tracer = new Tracer(world, program, regions);
+  private static Counterexample shrunk(World world, Search.Found found) {
+    Tracer tracer = new Tracer(world);
     return counterexample(Execution.of(world, Shrinker.shrink(world, found), tracer), tracer);
   }
 

@@ -46,10 +46,6 @@ public final class IdealSignature {
     return Value.of(bytes);
   }
 
-  static boolean isValid(int process, Value message, Value signature) {
-    return signature.equals(of(process, message)) || signature.equals(other(process, message));
-  }
-
   /** The name of a signature, which identifies it in ordered sets. */
   static String name(Value signature) {
     return HexFormat.of().formatHex(signature.toBytes());
@@ -66,7 +62,7 @@ public final class IdealSignature {
 
     @Override
     public boolean verify(int process, Value message, Value signature) {
-      return isValid(process, message, signature);
+      return signature.equals(of(process, message)) || signature.equals(other(process, message));
     }
 
     @Override

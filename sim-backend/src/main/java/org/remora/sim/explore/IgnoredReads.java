@@ -46,13 +46,13 @@ final class IgnoredReads {
 
   /** Whether a process ignores the result of one of its reads. */
   boolean is(int process, ProcessAutomaton.Node node, int read) {
-    return node.ignoredReads().get(read, r -> test(process, node, r));
+    return node.ignoredReads.get(read, r -> test(process, node, r));
   }
 
   private synchronized boolean test(int process, ProcessAutomaton.Node node, int read) {
     boolean holds = holds(process, node, read);
     if (holds) {
-      assumed.add(new Assumption(process, node.id(), read));
+      assumed.add(new Assumption(process, node.id, read));
     }
     return holds;
   }
@@ -67,7 +67,7 @@ final class IgnoredReads {
       }
       if (first == null) {
         first = step;
-      } else if (step.next().id() != first.next().id()
+      } else if (step.next().id != first.next().id
           || !Arrays.equals(step.emitted(), first.emitted())) {
         return false;
       }
@@ -109,9 +109,9 @@ final class IgnoredReads {
                 + " To turn that optimisation off, limit the number of timer expiries with"
                 + " Explorer.expiriesMax()");
       }
-      for (int input : node.steps().keys()) {
+      for (int input : node.steps.keys()) {
         ProcessAutomaton.Step step = automaton.step(node, input);
-        Assumption after = new Assumption(next.process, step.next().id(), next.read);
+        Assumption after = new Assumption(next.process, step.next().id, next.read);
         if (step.failure() == null && !isAnswer(input, next.read) && met.add(after)) {
           left.push(after);
         }

@@ -4,7 +4,6 @@ import static org.remora.sim.explore.IntArrays.append;
 import static org.remora.sim.explore.IntArrays.concat;
 import static org.remora.sim.explore.IntArrays.contains;
 
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.remora.sim.explore.event.Events;
@@ -128,19 +127,18 @@ final class LazyOrders {
     this.world = world;
     changes = new int[world.memories][];
     for (int m = 1; m <= world.memories; m++) {
-      List<Integer> numbers = new ArrayList<>();
+      changes[m - 1] = NO_NUMBERS;
       for (int move = 0; move < world.adversary.moves.size(); move++) {
         if (world.adversary.moves.get(move).isChange()) {
-          numbers.add(world.inFlight.number(world.change(m, move)));
+          changes[m - 1] = append(changes[m - 1], world.inFlight.number(world.change(m, move)));
         }
       }
-      changes[m - 1] = numbers.stream().mapToInt(n -> n).toArray();
     }
   }
 
   void expand(int[] state, World.Sink sink) {
     for (int p = 1; p <= world.processes; p++) {
-      if (!world.node(state, p).crashed()) {
+      if (!world.node(state, p).crashed) {
         deliver(state, p, sink);
       }
     }
@@ -179,7 +177,7 @@ final class LazyOrders {
         boolean reads = Traits.isReadRequest(traits);
         if (!reads || !isIgnored(state, other, Traits.process(traits))) {
           conflicts = true;
-          if (reads && !world.bounds.readsMajorities()) {
+          if (reads && !world.settings.readsMajorities) {
             before = append(before, other);
           }
         }
@@ -206,7 +204,7 @@ final class LazyOrders {
    * saves.
    */
   private boolean isIgnored(int[] state, int number, int process) {
-    return world.bounds.expiriesMax()[process - 1] == Integer.MAX_VALUE
+    return world.automata[process - 1].expiriesMax == Integer.MAX_VALUE
         && world.ignoredReads.is(process, world.node(state, process), number);
   }
 
@@ -294,18 +292,18 @@ final class LazyOrders {
       }
     }
     ProcessAutomaton.Node node = world.node(state, process);
-    Delivery[] known = node.deliveries().find(row, length);
+    Delivery[] known = node.deliveries.find(row, length);
     if (known == null) {
       int[] offers = Arrays.copyOf(row, length);
       known = new Arrivals(world, state, process, offers).deliveries();
-      node.deliveries().put(offers, known);
+      node.deliveries.put(offers, known);
       world.deliveriesBytes.add(
           ROW_BYTES + Integer.BYTES * length + (long) DELIVERY_BYTES * known.length);
     }
     for (Delivery delivery : known) {
       if (world.haveSigned(state, delivery.needs)
           && !(delivery.expires
-              && node.expiries() >= world.bounds.expiriesMax()[process - 1]
+              && node.expiries >= world.automata[process - 1].expiriesMax
               && !isRestart(process, delivery))) {
         take(state, process, delivery, sink);
       }
@@ -350,7 +348,7 @@ final class LazyOrders {
     int[] after = new int[state.length - taken.length + added.length];
     int head = world.head;
     System.arraycopy(state, 0, after, 0, head);
-    after[process - 1] = step.next().id();
+    after[process - 1] = step.next().id;
     if (!world.mayStep(after, process)) {
       return;
     }

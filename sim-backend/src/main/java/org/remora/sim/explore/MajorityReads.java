@@ -118,7 +118,7 @@ final class MajorityReads {
       row[2 * i] = there.get(parts.get(i)).number();
       row[2 * i + 1] = there.get(parts.get(i)).answers();
     }
-    List<Outcome> known = node.reads().find(row, row.length);
+    List<Outcome> known = node.reads.find(row, row.length);
     if (known == null) {
       Computation computation = new Computation(parts);
       computation.answer(
@@ -129,7 +129,7 @@ final class MajorityReads {
               Collections.emptySet(),
               new ProcessAutomaton.Step(node, new int[0], new int[0], -1, true, null)));
       known = List.copyOf(computation.found);
-      node.reads().put(row, known);
+      node.reads.put(row, known);
     }
     return known;
   }
@@ -228,7 +228,7 @@ final class MajorityReads {
       ProcessAutomaton.Step step = next.step;
       List<Object> key = new ArrayList<>();
       key.add(gone);
-      key.add(step.next().id());
+      key.add(step.next().id);
       for (int emitted : step.emitted()) {
         key.add(emitted);
       }

@@ -57,20 +57,14 @@ final class MemoryAutomaton {
   private volatile Content[] byId = new Content[64];
 
   MemoryAutomaton(
-      List<Region> regions,
-      RegionTable.Enforcement enforcement,
-      Interner<InFlight> inFlight,
-      Traits traits,
-      Properties properties,
-      Adversary adversary,
-      Runs runs) {
-    this.runs = runs;
-    this.regions = regions;
-    this.enforcement = enforcement;
+      Settings settings, Interner<InFlight> inFlight, Traits traits, Properties properties) {
+    runs = settings.runs();
+    regions = settings.regions;
+    enforcement = settings.enforcement;
+    adversary = settings.adversary;
     this.inFlight = inFlight;
     this.traits = traits;
     this.properties = properties;
-    this.adversary = adversary;
     content(table(null), new Step(null, new int[0], 0), new TreeSet<>(), false);
     // The values of a crashed memory do not matter.
     byId[1] =

@@ -39,7 +39,7 @@ final class PastAnswers {
   boolean keep(int[] before, int[] after, int memory, int[] later) {
     MemoryAutomaton.Content old = world.content(before, memory);
     MemoryAutomaton.Content now = world.content(after, memory);
-    if (!world.bounds.readsMajorities() || old.id() == now.id()) {
+    if (!world.settings.readsMajorities || old.id() == now.id()) {
       return false;
     }
     boolean changed = false;

@@ -12,7 +12,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.sim.explore.event.InFlight;
-import org.remora.sim.explore.event.Runs;
 import org.remora.sim.explore.table.DeliveryCache;
 import org.remora.sim.explore.table.HeapDigest;
 import org.remora.sim.explore.table.Interner;
@@ -35,53 +34,28 @@ final class ProcessAutomaton {
 
   private static final int[] NOTHING = {};
 
+  /** How often timers of the process may expire. */
+  final int expiriesMax;
+
   private final int self;
-  private final int processes;
-  private final int memories;
-  private final Rules rules;
-  private final Program program;
+  private final Settings settings;
   private final Interner<InFlight> inFlight;
   private final Map<Object, Node> nodes = new HashMap<>();
   private volatile Node[] byId = new Node[64];
   private final AtomicLong steps = new AtomicLong();
 
-  /**
-   * The rules for a process.
-   *
-   * @param decisionsMax how often it may decide
-   * @param countsExpiries whether nodes that differ only in the number of past expiries are
-   *     different
-   * @param readsMajorities whether reads that nobody waits for end at once; see {@link SpentReads}
-   * @param restarts whether the process restarts once, at any time
-   * @param runs the runs that are active at the same time
-   */
-  record Rules(
-      int decisionsMax,
-      boolean countsExpiries,
-      boolean readsMajorities,
-      boolean restarts,
-      Runs runs) {}
-
-  ProcessAutomaton(
-      int self,
-      int processes,
-      int memories,
-      Rules rules,
-      Program program,
-      Interner<InFlight> inFlight) {
-    this.rules = rules;
+  ProcessAutomaton(int self, Settings settings, Interner<InFlight> inFlight) {
     this.self = self;
-    this.processes = processes;
-    this.memories = memories;
-    this.program = program;
+    this.settings = settings;
+    expiriesMax = settings.expiriesMax[settings.runs().process(self) - 1];
     this.inFlight = inFlight;
     // The initial node.
-    node("start", idleNode(null, false));
+    node("start", new Node(0, null, false));
   }
 
   /** Whether the process can restart. */
   boolean restarts() {
-    return rules.restarts;
+    return self == settings.restarting && !settings.staysActive;
   }
 
   /** The input for the expiry of timer {@code slot}. */
@@ -101,78 +75,74 @@ final class ProcessAutomaton {
   @SuppressWarnings("ArrayRecordComponent") // not compared
   record Link(@Nullable Node before, int input, int[] spent, int depth) {
     static Link of(Node before, int input, int[] spent) {
-      return new Link(before, input, spent, before.origin.link.depth + 1);
+      return new Link(before, input, spent, before.origin.depth + 1);
     }
   }
 
-  /** The shortest known path to a node. */
-  static final class Origin {
-    private volatile Link link;
+  /** A state of a process. */
+  static final class Node {
+    /** Its number; 0 if the process has not started. */
+    final int id;
 
-    Origin(Link link) {
-      this.link = link;
+    /** The timers that are set, as bits. */
+    final int timers;
+
+    /** The number of past expiries. */
+    final int expiries;
+
+    /** The last decision. */
+    final @Nullable Value decision;
+
+    /** The number of decisions. */
+    final int decisions;
+
+    /** The names of the signatures that the process has made. */
+    final List<String> signed;
+
+    final boolean crashed;
+
+    /** The number of the current run, from 0. */
+    final int run;
+
+    /** The steps computed so far, by input. */
+    final Memo<Step> steps = new Memo<>();
+
+    /** The possible deliveries, by everything that can arrive. */
+    final DeliveryCache<LazyOrders.Delivery[]> deliveries = new DeliveryCache<>();
+
+    /** The results of majority reads, by the possible answers. */
+    final DeliveryCache<List<MajorityReads.Outcome>> reads = new DeliveryCache<>();
+
+    /** By read, whether the process ignores its result. */
+    final Memo<Boolean> ignoredReads = new Memo<>();
+
+    /** The shortest known path to it. */
+    volatile Link origin;
+
+    /** The state of a running process. */
+    Node(int id, Link origin, RecordingProcess process, int expiries) {
+      this.id = id;
+      this.origin = origin;
+      this.expiries = expiries;
+      timers = process.timers();
+      decision = process.decision();
+      decisions = process.decisions();
+      signed = process.signed();
+      run = process.run();
+      crashed = false;
     }
 
-    Link link() {
-      return link;
-    }
-  }
-
-  /**
-   * A state of a process.
-   *
-   * @param id its number; 0 if the process has not started
-   * @param origin the shortest known path to it
-   * @param timers the timers that are set, as bits
-   * @param expiries the number of past expiries
-   * @param decision the last decision
-   * @param decisions the number of decisions
-   * @param signed the names of the signatures that the process has made
-   * @param crashed whether the process has crashed
-   * @param run the number of the current run, from 0
-   * @param steps the steps computed so far, by input
-   * @param deliveries the possible deliveries, by everything that can arrive
-   * @param reads the results of majority reads, by the possible answers
-   * @param ignoredReads by read, whether the process ignores its result
-   */
-  record Node(
-      int id,
-      Origin origin,
-      int timers,
-      int expiries,
-      @Nullable Value decision,
-      int decisions,
-      List<String> signed,
-      boolean crashed,
-      int run,
-      Memo<Step> steps,
-      DeliveryCache<LazyOrders.Delivery[]> deliveries,
-      DeliveryCache<List<MajorityReads.Outcome>> reads,
-      Memo<Boolean> ignoredReads) {
-    Node(
-        int id,
-        Link link,
-        int timers,
-        int expiries,
-        @Nullable Value decision,
-        int decisions,
-        List<String> signed,
-        boolean crashed,
-        int run) {
-      this(
-          id,
-          new Origin(link),
-          timers,
-          expiries,
-          decision,
-          decisions,
-          signed,
-          crashed,
-          run,
-          new Memo<>(),
-          new DeliveryCache<>(),
-          new DeliveryCache<>(),
-          new Memo<>());
+    /** The state of a process that has not started, or has crashed. No path leads to it. */
+    Node(int id, @Nullable Value decision, boolean crashed) {
+      this.id = id;
+      this.decision = decision;
+      this.crashed = crashed;
+      origin = new Link(null, 0, NOTHING, 0);
+      timers = 0;
+      expiries = 0;
+      decisions = 0;
+      signed = List.of();
+      run = 0;
     }
 
     /**
@@ -183,8 +153,8 @@ final class ProcessAutomaton {
      * the depth of a node never grows.
      */
     void reachedBy(Link link) {
-      if (link.depth < origin.link.depth) {
-        origin.link = link;
+      if (link.depth < origin.depth) {
+        origin = link;
       }
     }
   }
@@ -238,13 +208,7 @@ final class ProcessAutomaton {
   synchronized Node crashed(@Nullable Value decision) {
     Object key = decision == null ? "crashed" : decision;
     Node known = nodes.get(key);
-    return known != null ? known : node(key, idleNode(decision, true));
-  }
-
-  /** The next node, for a process that has not started or has crashed. No path leads to it. */
-  private Node idleNode(@Nullable Value decision, boolean crashed) {
-    Link none = new Link(null, 0, NOTHING, 0);
-    return new Node(nodes.size(), none, 0, 0, decision, 0, List.of(), crashed, 0);
+    return known != null ? known : node(key, new Node(nodes.size(), decision, true));
   }
 
   /**
@@ -268,7 +232,7 @@ final class ProcessAutomaton {
     int decidedAfter = decides ? process.decidedAfter() : -1;
     int[] spent = NOTHING;
     Optional<String> digest;
-    if (rules.readsMajorities && !reads.isEmpty()) {
+    if (settings.readsMajorities && !reads.isEmpty()) {
       inputs.add(input);
       SpentReads ended = new SpentReads(process, inputs, this::run, inFlight);
       ended.end(reads, emitted.length == 0 && !decides ? input : START);
@@ -278,7 +242,8 @@ final class ProcessAutomaton {
     } else {
       digest = HeapDigest.of(process.roots());
     }
-    boolean counts = rules.countsExpiries && isExpiry(input);
+    // Without a bound, nodes that differ only in the number of past expiries are the same.
+    boolean counts = expiriesMax < Integer.MAX_VALUE && isExpiry(input);
     int expiries = from.expiries + (counts ? 1 : 0);
     Object key =
         digest
@@ -298,7 +263,7 @@ final class ProcessAutomaton {
 
   /** Whether an input is the expiry of one of the program's timers. */
   private boolean isExpiry(int input) {
-    return input < 0 && input != START && !(rules.restarts && input == expiry(RESTART_TIMER));
+    return input < 0 && input != START && !(restarts() && input == expiry(RESTART_TIMER));
   }
 
   /** The node that a step leads to. */
@@ -308,18 +273,7 @@ final class ProcessAutomaton {
       next.reachedBy(link);
       return next;
     }
-    return node(
-        key,
-        new Node(
-            nodes.size(),
-            link,
-            process.timers(),
-            expiries,
-            process.decision(),
-            process.decisions(),
-            process.signed(),
-            false,
-            process.run()));
+    return node(key, new Node(nodes.size(), link, process, expiries));
   }
 
   private static int[] without(int[] numbers, int[] others) {
@@ -332,8 +286,7 @@ final class ProcessAutomaton {
   /** Creates a process and replays these inputs. */
   private RecordingProcess run(List<Integer> inputs) {
     RecordingProcess process =
-        new RecordingProcess(
-            self, processes, memories, rules.decisionsMax, rules.restarts, rules.runs);
+        new RecordingProcess(self, settings, settings.decisionsMax, restarts());
     for (int input : inputs) {
       feed(process, input);
     }
@@ -361,7 +314,7 @@ final class ProcessAutomaton {
 
   private void feed(RecordingProcess process, int input) {
     if (input == START) {
-      process.start(program);
+      process.start();
     } else if (input < 0) {
       process.expired(expiring(input));
     } else if (inFlight.get(input) instanceof InFlight.Answer answer) {
@@ -375,7 +328,7 @@ final class ProcessAutomaton {
 
   private static List<Integer> history(Node node) {
     Deque<Link> links = new ArrayDeque<>();
-    for (Link link = node.origin.link; link.before != null; link = link.before.origin.link) {
+    for (Link link = node.origin; link.before != null; link = link.before.origin) {
       links.addFirst(link);
     }
     List<Integer> inputs = new ArrayList<>();

@@ -7,12 +7,10 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
@@ -67,7 +65,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
   /** Whether it has received a message of the run that fences an earlier one. */
   private boolean knowsNewerRun;
 
-  private @Nullable Program program;
+  private final Program program;
   private int run;
 
   /** The reads of ranges in flight, in the order of their submission. */
@@ -84,25 +82,24 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
   private int decisions;
   private int decidedAfter;
 
-  RecordingProcess(
-      int self, int processes, int memories, int decisionsMax, boolean restarts, Runs runs) {
-    this.runs = runs;
+  RecordingProcess(int self, Settings settings, int decisionsMax, boolean restarts) {
+    runs = settings.runs();
+    program = settings.program;
     this.restarts = restarts;
     this.decisionsMax = decisionsMax;
     this.self = self;
-    this.processes = processes;
-    for (int memory = 1; memory <= memories; memory++) {
+    processes = settings.processes;
+    for (int memory = 1; memory <= settings.memories; memory++) {
       clients.add(new MemoryClient(memory));
     }
   }
 
-  void start(Program begun) {
-    program = begun;
+  void start() {
     if (restarts) {
       // This is the first timer, so it gets the slot RESTART_TIMER.
       Timer unused = after(0, this::restart);
     }
-    begun.start(this, this::decide);
+    program.start(this, this::decide);
     runTasks();
   }
 
@@ -124,7 +121,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     channels.clear();
     tasks.clear();
     Collections.fill(alarms, null);
-    Objects.requireNonNull(program).start(this, this::decide);
+    program.start(this, this::decide);
   }
 
   void answered(InFlight.Answer answer) {
@@ -132,9 +129,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
       return;
     }
     reads.remove(answer.request());
-    Consumer<MemoryOperation.Result> completion =
-        clients.get(answer.memory() - 1).take(answer.operation(), answer.slot());
-    completion.accept(answer.result());
+    clients.get(answer.memory() - 1).complete(answer.operation(), answer.slot(), answer.result());
     runTasks();
   }
 
@@ -563,14 +558,13 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
       }
     }
 
-    /** Removes and returns the completion of an operation, which is then no longer in flight. */
-    Consumer<MemoryOperation.Result> take(MemoryOperation operation, int slot) {
+    /** Removes and calls the completion of an operation, which is then no longer in flight. */
+    void complete(MemoryOperation operation, int slot, MemoryOperation.Result result) {
       if (operation instanceof MemoryOperation.Greeting) {
-        return result -> {
-          connected = true;
-          emitted.addAll(held);
-          held.clear();
-        };
+        connected = true;
+        emitted.addAll(held);
+        held.clear();
+        return;
       }
       TreeMap<Integer, Object> equal = completions.getOrDefault(operation, new TreeMap<>());
       Object completion = equal.remove(slot);
@@ -578,22 +572,18 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
         completions.remove(operation);
       }
       if (completion instanceof Completion plain) {
-        return result -> plain.completed(result.outcome());
+        plain.completed(result.outcome());
+      } else if (completion instanceof ReadCompletion read) {
+        read.completed(
+            result.outcome(), result.values().isEmpty() ? Value.BOTTOM : result.values().get(0));
+      } else if (completion instanceof RangeCompletion range) {
+        range.completed(result.outcome(), result.values());
+      } else if (completion instanceof WordCompletion swap) {
+        swap.completed(result.outcome(), result.word());
+      } else {
+        throw new IllegalStateException(
+            "an answer has arrived for an operation that is not in flight: " + operation);
       }
-      if (completion instanceof ReadCompletion read) {
-        return result ->
-            read.completed(
-                result.outcome(),
-                result.values().isEmpty() ? Value.BOTTOM : result.values().get(0));
-      }
-      if (completion instanceof RangeCompletion range) {
-        return result -> range.completed(result.outcome(), result.values());
-      }
-      if (completion instanceof WordCompletion swap) {
-        return result -> swap.completed(result.outcome(), result.word());
-      }
-      throw new IllegalStateException(
-          "an answer has arrived for an operation that is not in flight: " + operation);
     }
 
     @Override

@@ -7,7 +7,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.sim.explore.table.Budget;
 import org.remora.sim.explore.table.Fingerprints;
@@ -26,12 +25,11 @@ final class Search {
 
   private final World world;
   private final Symmetry symmetry;
-  private final Explorer.Limits limits;
+  private final Settings settings;
   private final Execution begun;
   private final Fingerprints seen;
   private final Fingerprints good;
   private final Budget budget;
-  private final Consumer<Progress> progress;
   private final LongAdder states = new LongAdder();
   private final LongAdder transitions = new LongAdder();
   private final LongAdder revisits = new LongAdder();
@@ -44,7 +42,6 @@ final class Search {
   private int idle;
   private volatile boolean hungry;
   private volatile boolean over;
-  private volatile boolean cut;
   private @Nullable Found found;
   private @Nullable Throwable failure;
   private double explored;
@@ -61,19 +58,13 @@ final class Search {
    *
    * @param begun the execution to start from; all states that can follow it are visited
    */
-  Search(
-      World world,
-      Symmetry symmetry,
-      Explorer.Limits limits,
-      Execution begun,
-      Consumer<Progress> progress) {
+  Search(World world, Symmetry symmetry, Execution begun) {
     this.world = world;
     this.symmetry = symmetry;
-    this.limits = limits;
+    settings = world.settings;
     this.begun = begun;
-    this.progress = progress;
-    budget = new Budget(limits.bytesMax());
-    seen = new Fingerprints(budget, limits.depthMax() < Integer.MAX_VALUE);
+    budget = new Budget(settings.bytesMax);
+    seen = new Fingerprints(budget, settings.depthMax < Integer.MAX_VALUE);
     good = new Fingerprints(budget, false);
   }
 
@@ -117,7 +108,7 @@ final class Search {
       violated(new Found(broken, events));
     }
     List<Thread> threads = new ArrayList<>();
-    for (int i = 1; i < limits.workers(); i++) {
+    for (int i = 1; i < settings.workers; i++) {
       Thread thread = new Thread(this::work, "remora-explorer-" + i);
       thread.setDaemon(true);
       thread.start();
@@ -156,12 +147,12 @@ final class Search {
         peakBytes,
         seen.bytes(),
         budget.most(),
-        limits.workers());
+        settings.workers);
   }
 
   /** Whether every state was visited. */
   private boolean exhausted() {
-    return !cut && !over && !world.cut;
+    return !over && !world.cut;
   }
 
   synchronized @Nullable Found found() {
@@ -186,7 +177,7 @@ final class Search {
   private synchronized @Nullable Entry take() {
     idle++;
     while (shared.isEmpty() && !over) {
-      if (idle == limits.workers()) {
+      if (idle == settings.workers) {
         notifyAll();
         return null;
       }
@@ -196,10 +187,6 @@ final class Search {
       } catch (InterruptedException e) {
         end();
         Thread.currentThread().interrupt();
-      }
-      if (shared.isEmpty() && idle == limits.workers()) {
-        notifyAll();
-        return null;
       }
     }
     if (over) {
@@ -213,11 +200,6 @@ final class Search {
   private synchronized void end() {
     over = true;
     notifyAll();
-  }
-
-  private void endAtLimit() {
-    cut = true;
-    end();
   }
 
   private synchronized void violated(Found violation) {
@@ -234,7 +216,7 @@ final class Search {
     long now = System.nanoTime();
     if (now - reported > 1_000_000_000L) {
       reported = now;
-      progress.accept(new Progress(states.sum(), now - begin, Math.min(1, explored)));
+      settings.progress.accept(new Progress(states.sum(), now - begin, Math.min(1, explored)));
     }
   }
 
@@ -250,7 +232,7 @@ final class Search {
     private long[] fingerprints = new long[64];
     private int told;
     private boolean[] known = new boolean[64];
-    private final boolean bounded = limits.depthMax() < Integer.MAX_VALUE;
+    private final boolean bounded = settings.depthMax < Integer.MAX_VALUE;
     private long newStates;
     private long newTransitions;
     private long newRevisits;
@@ -305,7 +287,7 @@ final class Search {
 
     private void count() {
       if (!budget.count(grown)) {
-        endAtLimit();
+        end();
       }
       grown = 0;
     }
@@ -313,8 +295,8 @@ final class Search {
     @Override
     public void next(int[] state, int[] events) {
       newTransitions++;
-      if (at.depth + events.length > limits.depthMax()) {
-        cut = true;
+      if (at.depth + events.length > settings.depthMax) {
+        world.cut = true;
         return;
       }
       if (told == fingerprints.length) {
@@ -361,7 +343,7 @@ final class Search {
           }
         }
         case NEARER, SEEN -> newRevisits++;
-        case FULL -> endAtLimit();
+        case FULL -> end();
       }
       return added == Fingerprints.Added.NEW || added == Fingerprints.Added.NEARER;
     }
@@ -369,7 +351,7 @@ final class Search {
     @Override
     public void broken(String property, int[] events) {
       newTransitions++;
-      if (at.depth + events.length <= limits.depthMax()) {
+      if (at.depth + events.length <= settings.depthMax) {
         violated(new Found(property, at.path(events)));
       }
     }
@@ -402,11 +384,11 @@ final class Search {
         automataBytes += more;
       }
       if (!budget.count(more)) {
-        endAtLimit();
+        end();
       }
       done = 0;
-      if (states.sum() >= limits.statesMax()) {
-        endAtLimit();
+      if (states.sum() >= settings.statesMax) {
+        end();
       }
     }
   }

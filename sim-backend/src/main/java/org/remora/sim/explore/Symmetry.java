@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.remora.sim.explore.event.InFlight;
 import org.remora.sim.explore.table.Fingerprints;
 import org.remora.sim.explore.table.Memo;
@@ -38,10 +40,10 @@ final class Symmetry {
   private final List<int[]> renumberings = new ArrayList<>();
 
   /** By renumbering: the images of numbers in flight. */
-  private final List<Memo<Integer>> images = new ArrayList<>();
+  private final List<Memo<Integer>> images;
 
   /** By renumbering and process: the images of nodes. */
-  private final List<List<Memo<Integer>>> nodeImages = new ArrayList<>();
+  private final List<List<Memo<Integer>>> nodeImages;
 
   /**
    * By number in flight: the summand of its image in a fingerprint, for each renumbering. The next
@@ -50,10 +52,10 @@ final class Symmetry {
   private final RowTable ofInFlight = new RowTable();
 
   /** By process and number of the node. */
-  private final List<RowTable> ofNodes = new ArrayList<>();
+  private final List<RowTable> ofNodes;
 
   /** By memory and number of the content. */
-  private final List<RowTable> ofContents = new ArrayList<>();
+  private final List<RowTable> ofContents;
 
   Symmetry(World world, boolean trivial) {
     this.world = world;
@@ -64,20 +66,14 @@ final class Symmetry {
     } else {
       permute(identity, 0);
     }
-    for (int i = 0; i < renumberings.size(); i++) {
-      images.add(new Memo<>());
-      List<Memo<Integer>> ofProcesses = new ArrayList<>();
-      for (int p = 1; p <= world.processes; p++) {
-        ofProcesses.add(new Memo<>());
-      }
-      nodeImages.add(ofProcesses);
-    }
-    for (int p = 1; p <= world.processes; p++) {
-      ofNodes.add(new RowTable());
-    }
-    for (int m = 1; m <= world.memories; m++) {
-      ofContents.add(new RowTable());
-    }
+    images = tables(renumberings.size(), Memo::new);
+    nodeImages = tables(renumberings.size(), () -> tables(world.processes, Memo::new));
+    ofNodes = tables(world.processes, RowTable::new);
+    ofContents = tables(world.memories, RowTable::new);
+  }
+
+  private static <T> List<T> tables(int count, Supplier<T> empty) {
+    return Stream.generate(empty).limit(count).toList();
   }
 
   private void permute(int[] numbers, int from) {
@@ -193,12 +189,12 @@ final class Symmetry {
   private int computeNode(int process, int id, int r) {
     ProcessAutomaton automaton = world.automata[process - 1];
     ProcessAutomaton.Node node = automaton.node(id);
-    ProcessAutomaton.Link link = node.origin().link();
+    ProcessAutomaton.Link link = node.origin;
     ProcessAutomaton.Node before = link.before();
     int image = id;
     if (before != null) {
-      ProcessAutomaton.Node from = automaton.node(node(process, before.id(), r));
-      image = automaton.step(from, input(link.input(), r)).next().id();
+      ProcessAutomaton.Node from = automaton.node(node(process, before.id, r));
+      image = automaton.step(from, input(link.input(), r)).next().id;
     }
     int computed = image;
     return nodeImages.get(r).get(process - 1).get(id, i -> computed);
@@ -224,7 +220,7 @@ final class Symmetry {
   }
 
   private void check(int process, ProcessAutomaton.Node node) {
-    for (int input : node.steps().keys()) {
+    for (int input : node.steps.keys()) {
       for (int r = 1; r < renumberings.size(); r++) {
         check(process, node, input, r);
       }
@@ -235,14 +231,14 @@ final class Symmetry {
     ProcessAutomaton automaton = world.automata[process - 1];
     ProcessAutomaton.Step step = automaton.step(node, input);
     ProcessAutomaton.Step image =
-        automaton.step(automaton.node(node(process, node.id(), r)), input(input, r));
+        automaton.step(automaton.node(node(process, node.id, r)), input(input, r));
     int[] emitted = Arrays.stream(step.emitted()).map(n -> inFlight(n, r)).sorted().toArray();
     int[] emittedByImage = Arrays.stream(image.emitted()).sorted().toArray();
     ProcessAutomaton.Node next = step.next();
-    if (image.next().id() != node(process, next.id(), r)
-        || image.next().timers() != next.timers()
-        || !Objects.equals(image.next().decision(), next.decision())
-        || !image.next().signed().equals(next.signed())
+    if (image.next().id != node(process, next.id, r)
+        || image.next().timers != next.timers
+        || !Objects.equals(image.next().decision, next.decision)
+        || !image.next().signed.equals(next.signed)
         || (image.failure() == null) != (step.failure() == null) // the message may name the memory
         || !Arrays.equals(emitted, emittedByImage)) {
       throw new IllegalStateException(

@@ -34,21 +34,20 @@ final class Tracer {
   private long nanos;
   private long lastId;
 
-  Tracer(World world, Program program, List<Region> regions) {
-    regions.forEach(region -> this.regions.put(region.id(), region));
+  Tracer(World world) {
+    Settings settings = world.settings;
+    settings.regions.forEach(region -> regions.put(region.id(), region));
     runs = world.runs;
-    int processes = runs.newer() == 0 ? world.processes : world.processes - 1;
     for (int p = 1; p <= world.processes; p++) {
-      RecordingProcess process =
-          new RecordingProcess(p, processes, world.memories, Integer.MAX_VALUE, false, runs);
+      RecordingProcess process = new RecordingProcess(p, settings, Integer.MAX_VALUE, false);
       if (!world.adversary.isByzantine(p)) {
-        process.start(program);
+        process.start();
       }
       notations.add(process.notations());
     }
   }
 
-  private record Flight(long id, String text) {}
+  private record Flight(int process, int peer, long id, String text) {}
 
   List<TraceEvent> trace() {
     return List.copyOf(trace);
@@ -60,23 +59,23 @@ final class Tracer {
 
   void started(int process) {
     String text = process == runs.newer() ? "start as p" + runs.earlier() : "start";
-    add(TraceEvent.Kind.MARK, process, 0, 0, text, "");
+    add(TraceEvent.Kind.MARK, process, 0, text);
   }
 
   void expired(int process) {
-    add(TraceEvent.Kind.TIMER, process, 0, 0, "timer", "");
+    add(TraceEvent.Kind.TIMER, process, 0, "timer");
   }
 
   void memoryCrashed(int memory) {
-    add(TraceEvent.Kind.MEMORY_CRASH, 0, memory, 0, "crash", "");
+    add(TraceEvent.Kind.MEMORY_CRASH, 0, memory, "crash");
   }
 
   void processCrashed(int process) {
-    add(TraceEvent.Kind.PROCESS_CRASH, process, 0, 0, "crash", "");
+    add(TraceEvent.Kind.PROCESS_CRASH, process, 0, "crash");
   }
 
   void decided(int process, Value value) {
-    add(TraceEvent.Kind.MARK, process, 0, 0, "decides " + value, "");
+    add(TraceEvent.Kind.MARK, process, 0, "decides " + value);
   }
 
   void moved(int memory, Adversary.Move move) {
@@ -84,52 +83,40 @@ final class Tracer {
         move.operation() instanceof MemoryOperation.Write write && write.value().isBottom()
             ? "tears " + place(write, write.register())
             : text(move.operation());
-    add(TraceEvent.Kind.MARK, move.process(), 0, 0, text + " at m" + memory, "");
+    add(TraceEvent.Kind.MARK, move.process(), 0, text + " at m" + memory);
   }
 
   void broken(String property) {
-    add(TraceEvent.Kind.MARK, 1, 0, 0, "broken: " + property, "");
+    add(TraceEvent.Kind.MARK, 1, 0, "broken: " + property);
   }
 
   void emitted(InFlight moving) {
     long id = ++lastId;
     if (moving instanceof InFlight.Request request) {
-      String text = text(request.operation());
-      flights(request.submitted()).add(new Flight(id, text));
-      add(TraceEvent.Kind.REQUEST, request.process(), request.memory(), id, text, "");
+      Flight flight =
+          new Flight(request.process(), request.memory(), id, text(request.operation()));
+      flights(request.submitted()).add(flight);
+      add(TraceEvent.Kind.REQUEST, flight, "");
     } else if (moving instanceof InFlight.Message message) {
       Function<Value, String> notation =
           notations.get(message.from() - 1).getOrDefault(message.channel(), Value::toString);
-      String text = notation.apply(message.value());
-      flights(message).add(new Flight(id, text));
-      add(TraceEvent.Kind.SEND, message.from(), message.to(), id, text, "");
+      Flight flight = new Flight(message.from(), message.to(), id, notation.apply(message.value()));
+      flights(message).add(flight);
+      add(TraceEvent.Kind.SEND, flight, "");
     }
   }
 
   void effected(InFlight.Request request, MemoryOperation.Result result) {
     Flight flight = flights(request.submitted()).element();
-    add(
-        TraceEvent.Kind.EFFECT,
-        request.process(),
-        request.memory(),
-        flight.id,
-        flight.text,
-        text(request.operation(), result));
+    add(TraceEvent.Kind.EFFECT, flight, text(request.operation(), result));
   }
 
   void arrived(InFlight moving) {
     if (moving instanceof InFlight.Answer answer) {
       Flight flight = flights(answer.request()).remove();
-      add(
-          TraceEvent.Kind.ANSWER,
-          answer.process(),
-          answer.memory(),
-          flight.id,
-          flight.text,
-          text(answer.operation(), answer.result()));
+      add(TraceEvent.Kind.ANSWER, flight, text(answer.operation(), answer.result()));
     } else if (moving instanceof InFlight.Message message) {
-      Flight flight = flights(message).remove();
-      add(TraceEvent.Kind.RECEIVE, message.from(), message.to(), flight.id, flight.text, "");
+      add(TraceEvent.Kind.RECEIVE, flights(message).remove(), "");
     }
   }
 
@@ -137,9 +124,12 @@ final class Tracer {
     return flights.computeIfAbsent(sent, w -> new ArrayDeque<>());
   }
 
-  private void add(
-      TraceEvent.Kind kind, int process, int peer, long id, String text, String outcome) {
-    trace.add(new TraceEvent(nanos, kind, process, peer, id, text, outcome));
+  private void add(TraceEvent.Kind kind, int process, int peer, String text) {
+    trace.add(new TraceEvent(nanos, kind, process, peer, 0, text, ""));
+  }
+
+  private void add(TraceEvent.Kind kind, Flight of, String outcome) {
+    trace.add(new TraceEvent(nanos, kind, of.process, of.peer, of.id, of.text, outcome));
   }
 
   private String text(MemoryOperation operation) {

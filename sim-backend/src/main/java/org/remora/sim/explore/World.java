@@ -101,17 +101,6 @@ final class World {
     void broken(String property, int[] events);
   }
 
-  /** The bounds of the world. */
-  @SuppressWarnings("ArrayRecordComponent") // not compared
-  record Bounds(
-      int[] expiriesMax,
-      int processCrashesMax,
-      int memoryCrashesMax,
-      int switchesMax,
-      int decisionsMax,
-      int depthMax,
-      boolean readsMajorities) {}
-
   private static final int NONE = -1;
   private static final int[] NOTHING = {};
 
@@ -123,8 +112,8 @@ final class World {
 
   final int processes;
   final int memories;
-  final Bounds bounds;
-  final Interner<InFlight> inFlight;
+  final Settings settings;
+  final Interner<InFlight> inFlight = new Interner<>();
   final Traits traits;
   final ProcessAutomaton[] automata;
   final MemoryAutomaton memory;
@@ -152,26 +141,17 @@ final class World {
   /** The index in a state at which the numbers in flight begin. */
   final int head;
 
-  World(
-      int memories,
-      Bounds bounds,
-      Interner<InFlight> inFlight,
-      Traits traits,
-      ProcessAutomaton[] automata,
-      MemoryAutomaton memory,
-      Properties properties,
-      Adversary adversary,
-      Runs runs) {
-    this.runs = runs;
-    processes = automata.length;
-    this.memories = memories;
-    this.bounds = bounds;
-    this.inFlight = inFlight;
-    this.traits = traits;
-    this.automata = automata;
-    this.memory = memory;
-    this.properties = properties;
-    this.adversary = adversary;
+  World(Settings settings) {
+    this.settings = settings;
+    runs = settings.runs();
+    processes = Math.max(settings.processes, runs.newer());
+    memories = settings.memories;
+    adversary = settings.adversary;
+    traits = new Traits(inFlight, runs);
+    properties = new Properties(settings.properties);
+    automata = new ProcessAutomaton[processes];
+    Arrays.setAll(automata, i -> new ProcessAutomaton(i + 1, settings, inFlight));
+    memory = new MemoryAutomaton(settings, inFlight, traits, properties);
     head = processes + memories + 2;
     restarts = runs.newer() > 0 || Arrays.stream(automata).anyMatch(ProcessAutomaton::restarts);
     ignoredReads = new IgnoredReads(this);
@@ -185,11 +165,6 @@ final class World {
       bytes += (long) NODE_BYTES * automaton.size() + (long) STEP_BYTES * automaton.steps();
     }
     return bytes;
-  }
-
-  /** Checks the assumptions that the exploration made about the processes. */
-  void check() {
-    ignoredReads.check();
   }
 
   /** The request with which the adversary changes a permission at a memory. */
@@ -211,7 +186,7 @@ final class World {
    */
   int[] initial() {
     int[] initial = new int[head];
-    adversary.processes.forEach(p -> initial[p - 1] = automata[p - 1].crashed(null).id());
+    adversary.processes.forEach(p -> initial[p - 1] = automata[p - 1].crashed(null).id);
     return initial;
   }
 
@@ -230,7 +205,7 @@ final class World {
   SortedMap<Integer, Value> decisions(int[] state) {
     SortedMap<Integer, Value> decisions = new TreeMap<>();
     for (int p = 1; p <= processes; p++) {
-      Value decision = node(state, p).decision();
+      Value decision = node(state, p).decision;
       if (decision != null) {
         decisions.put(p, decision);
       }
@@ -263,7 +238,7 @@ final class World {
     if (isSettled(state)) {
       return;
     }
-    if (bounds.processCrashesMax == 0 && bounds.memoryCrashesMax == 0) {
+    if (settings.processCrashesMax == 0 && settings.memoryCrashesMax == 0) {
       orders.expand(state, sink);
       return;
     }
@@ -287,7 +262,7 @@ final class World {
   private boolean isSettled(int[] state) {
     for (int p = 1; p <= processes; p++) {
       ProcessAutomaton.Node node = node(state, p);
-      if (node.decisions() < bounds.decisionsMax && !node.crashed()) {
+      if (node.decisions < settings.decisionsMax && !node.crashed) {
         return false;
       }
     }
@@ -301,10 +276,10 @@ final class World {
 
   private void expire(int[] state, int process, Sink sink) {
     ProcessAutomaton.Node node = node(state, process);
-    if (node.crashed() || node.expiries() >= bounds.expiriesMax[process - 1]) {
+    if (node.crashed || node.expiries >= automata[process - 1].expiriesMax) {
       return;
     }
-    for (int timers = node.timers(); timers != 0; timers &= timers - 1) {
+    for (int timers = node.timers; timers != 0; timers &= timers - 1) {
       int slot = Integer.numberOfTrailingZeros(timers);
       int input = ProcessAutomaton.expiry(slot);
       // An idle expiry must not count against the bound: it would take the place of one that
@@ -330,7 +305,7 @@ final class World {
       return;
     }
     int[] after = takeEffect(state, index, effect);
-    if (!node(state, request.process()).crashed()) {
+    if (!node(state, request.process()).crashed) {
       int arrived = indexOf(after, effect.answer());
       step(
           after,
@@ -369,7 +344,7 @@ final class World {
     for (String signature : signatures) {
       boolean made = false;
       for (int p = 1; p <= processes && !made; p++) {
-        made = node(state, p).signed().contains(signature);
+        made = node(state, p).signed.contains(signature);
       }
       if (!made) {
         return false;
@@ -388,7 +363,7 @@ final class World {
     for (int m = 1; m <= memories; m++) {
       crashed += memoryCrashed(state, m) ? 1 : 0;
     }
-    for (int m = 1; m <= memories && crashed < bounds.memoryCrashesMax; m++) {
+    for (int m = 1; m <= memories && crashed < settings.memoryCrashesMax; m++) {
       if (!memoryCrashed(state, m)) {
         sink.next(crashMemory(state, m), new int[] {Events.of(Events.MEMORY_CRASH, m)});
       }
@@ -420,7 +395,7 @@ final class World {
   /** The state after an effect. Its answer is then in flight, unless the process has crashed. */
   int[] takeEffect(int[] state, int index, MemoryAutomaton.Effect effect) {
     InFlight.Request request = (InFlight.Request) inFlight.get(state[index]);
-    boolean heard = !node(state, request.process()).crashed();
+    boolean heard = !node(state, request.process()).crashed;
     int[] after;
     if (heard) {
       after = state.clone();
@@ -469,14 +444,14 @@ final class World {
             state,
             moving ->
                 moving instanceof InFlight.Answer answer
-                    ? answer.run() < node(state, answer.process()).run()
+                    ? answer.run() < node(state, answer.process()).run
                     : moving instanceof InFlight.Request request
                         && request.operation() instanceof MemoryOperation.Read
                         && isOfEarlierRun(state, request));
   }
 
   boolean isOfEarlierRun(int[] state, InFlight.Request request) {
-    return request.run() < node(state, request.process()).run();
+    return request.run() < node(state, request.process()).run;
   }
 
   private int[] without(int[] state, Predicate<InFlight> gone) {
@@ -503,9 +478,9 @@ final class World {
         state, stepped(state, process, step, consumed, step.emitted().length, false), events, sink);
     int crashed = 0;
     for (int p = 1; p <= processes; p++) {
-      crashed += node(state, p).crashed() ? 1 : 0;
+      crashed += node(state, p).crashed ? 1 : 0;
     }
-    if (crashed < bounds.processCrashesMax) {
+    if (crashed < settings.processCrashesMax) {
       // A crash before the first emission equals a crash after the previous step.
       int first = input == ProcessAutomaton.START ? 0 : 1;
       for (int emitted = first; emitted <= step.emitted().length; emitted++) {
@@ -538,10 +513,10 @@ final class World {
   /** The property that a new decision breaks between two states; null if there is none. */
   @Nullable String brokenBetween(int[] before, int[] after) {
     for (int p = 1; p <= processes; p++) {
-      Value decision = node(after, p).decision();
+      Value decision = node(after, p).decision;
       if (before[p - 1] != after[p - 1]
           && decision != null
-          && !Objects.equals(decision, node(before, p).decision())) {
+          && !Objects.equals(decision, node(before, p).decision)) {
         return properties.brokenBy(decisions(after));
       }
     }
@@ -563,11 +538,11 @@ final class World {
     ProcessAutomaton.Node next = step.next();
     if (crashes) {
       boolean decided = step.decidedAfter() >= 0 && step.decidedAfter() <= emitted;
-      next = automata[process - 1].crashed(decided ? next.decision() : before.decision());
+      next = automata[process - 1].crashed(decided ? next.decision : before.decision);
     }
     int[] after = new int[state.length + emitted];
     System.arraycopy(state, 0, after, 0, head);
-    after[process - 1] = next.id();
+    after[process - 1] = next.id;
     if (!mayStep(after, process)) {
       return null;
     }
@@ -619,9 +594,9 @@ final class World {
    * Records in a state which process steps. Returns false if that exceeds the bound on switches.
    */
   boolean mayStep(int[] state, int process) {
-    if (bounds.switchesMax < Integer.MAX_VALUE) {
+    if (settings.switchesMax < Integer.MAX_VALUE) {
       int last = state[head - 2];
-      if (last != process && last != 0 && ++state[head - 1] > bounds.switchesMax) {
+      if (last != process && last != 0 && ++state[head - 1] > settings.switchesMax) {
         return false;
       }
       state[head - 2] = process;
@@ -648,6 +623,6 @@ final class World {
       return !memoryCrashed(state, Traits.memory(its));
     }
     int to = Traits.process(its);
-    return to != crashing && !node(state, to).crashed();
+    return to != crashing && !node(state, to).crashed;
   }
 }

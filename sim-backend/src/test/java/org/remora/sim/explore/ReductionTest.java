@@ -326,11 +326,11 @@ class ReductionTest {
       int[] state = left.pop();
       for (int p = 1; p <= world.processes; p++) {
         ProcessAutomaton.Node node = world.node(state, p);
-        if (node.id() == 0) {
+        if (node.id == 0) {
           step(world, state, p, ProcessAutomaton.START, -1, seen, left);
         }
         for (int slot = 0; slot < 31; slot++) {
-          if ((node.timers() & 1 << slot) != 0 && node.expiries() < 1) {
+          if ((node.timers & 1 << slot) != 0 && node.expiries < 1) {
             step(world, state, p, ProcessAutomaton.expiry(slot), -1, seen, left);
           }
         }
@@ -341,7 +341,7 @@ class ReductionTest {
           MemoryAutomaton.Effect effect =
               world.memory.effects(world.content(state, request.memory()), number)[0];
           add(world.takeEffect(state, index, effect), seen, left);
-        } else if (world.node(state, world.receiver(number)).id() != 0) {
+        } else if (world.node(state, world.receiver(number)).id != 0) {
           step(world, state, world.receiver(number), number, index, seen, left);
         }
       }
