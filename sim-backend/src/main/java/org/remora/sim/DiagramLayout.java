@@ -61,10 +61,6 @@ final class DiagramLayout {
   private final LineState[] lines;
   private final Map<Long, Double> sources = new HashMap<>();
 
-  DiagramLayout(List<TraceEvent> events, int processes, int memories) {
-    this(events, processes, memories, false);
-  }
-
   /** A {@code compact} layout gives the time between events hardly any room. */
   DiagramLayout(List<TraceEvent> events, int processes, int memories, boolean compact) {
     this.events = events;

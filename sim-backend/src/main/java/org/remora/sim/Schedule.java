@@ -10,46 +10,34 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Holds the simulator's pending events, and selects the event that happens next. */
-interface Schedule {
+/**
+ * Holds the simulator's pending events, and selects the event that happens next. Events happen in
+ * the order of time, unless a subclass chooses the first ones.
+ */
+class Schedule {
   /** The order of time; among events of the same time, the order of scheduling. */
-  Comparator<Event> BY_TIME =
+  private static final Comparator<Event> BY_TIME =
       (a, b) -> a.time != b.time ? Long.compare(a.time, b.time) : Long.compare(a.order, b.order);
 
-  void add(Event event);
+  private final PriorityQueue<Event> timed = new PriorityQueue<>(BY_TIME);
+
+  void add(Event event) {
+    timed.add(event);
+  }
 
   /** Removes and returns the next event; null if there is none. */
-  @Nullable Event next();
+  @Nullable Event next() {
+    return timed.poll();
+  }
 
   /** Cancels an event; no effect if it is not scheduled. */
-  void remove(Event event);
+  void remove(Event event) {
+    timed.remove(event);
+  }
 
   /** The number of scheduled events. */
-  int size();
-
-  /** Events happen in the order of time. */
-  final class Timed implements Schedule {
-    private final PriorityQueue<Event> events = new PriorityQueue<>(BY_TIME);
-
-    @Override
-    public void add(Event event) {
-      events.add(event);
-    }
-
-    @Override
-    public @Nullable Event next() {
-      return events.poll();
-    }
-
-    @Override
-    public void remove(Event event) {
-      events.remove(event);
-    }
-
-    @Override
-    public int size() {
-      return events.size();
-    }
+  int size() {
+    return timed.size();
   }
 
   /**
@@ -62,7 +50,7 @@ interface Schedule {
    * ahead while others stand still for long stretches. In addition a few single events are held
    * back for long.
    */
-  final class Adversarial implements Schedule {
+  static final class Adversarial extends Schedule {
     private static final int EVEN_ONE_IN = 6;
     private static final int REDRAW_ONE_IN = 12;
     private static final int HOLD_ONE_IN = 12;
@@ -70,7 +58,6 @@ interface Schedule {
 
     private final SplittableRandom random;
     private final @Nullable Consumer<Choice> listener;
-    private final Schedule fair = new Timed();
     private final List<Event> events = new ArrayList<>();
     private final List<Event> held = new ArrayList<>();
     private int eventsLeft;
@@ -84,25 +71,25 @@ interface Schedule {
     }
 
     @Override
-    public void add(Event event) {
+    void add(Event event) {
       if (eventsLeft > 0) {
         (random.nextInt(HOLD_ONE_IN) == 0 ? held : events).add(event);
       } else {
-        fair.add(event);
+        super.add(event);
       }
     }
 
     @Override
-    public @Nullable Event next() {
+    @Nullable Event next() {
       if (eventsLeft == 0) {
-        return fair.next();
+        return super.next();
       }
       if (--eventsLeft == 0) {
-        events.forEach(fair::add);
-        held.forEach(fair::add);
+        events.forEach(super::add);
+        held.forEach(super::add);
         events.clear();
         held.clear();
-        return fair.next();
+        return super.next();
       }
       if (!held.isEmpty() && (events.isEmpty() || random.nextInt(RELEASE_ONE_IN) == 0)) {
         return take(held, random.nextInt(held.size()));
@@ -115,15 +102,15 @@ interface Schedule {
     }
 
     @Override
-    public void remove(Event event) {
+    void remove(Event event) {
       if (!events.remove(event) && !held.remove(event)) {
-        fair.remove(event);
+        super.remove(event);
       }
     }
 
     @Override
-    public int size() {
-      return events.size() + held.size() + fair.size();
+    int size() {
+      return events.size() + held.size() + super.size();
     }
 
     private Event take(List<Event> list, int index) {
@@ -181,8 +168,7 @@ interface Schedule {
    * matching event in flight is skipped. So a list of choices still works after some of them were
    * removed.
    */
-  final class Chosen implements Schedule {
-    private final Schedule fair = new Timed();
+  static final class Chosen extends Schedule {
     private final List<Event> events = new ArrayList<>();
     private final Iterator<Choice> choices;
     private boolean turnedFair;
@@ -192,16 +178,16 @@ interface Schedule {
     }
 
     @Override
-    public void add(Event event) {
+    void add(Event event) {
       if (turnedFair) {
-        fair.add(event);
+        super.add(event);
       } else {
         events.add(event);
       }
     }
 
     @Override
-    public @Nullable Event next() {
+    @Nullable Event next() {
       while (choices.hasNext()) {
         Choice choice = choices.next();
         Event event =
@@ -218,22 +204,22 @@ interface Schedule {
       }
       if (!turnedFair) {
         turnedFair = true;
-        events.forEach(fair::add);
+        events.forEach(super::add);
         events.clear();
       }
-      return fair.next();
+      return super.next();
     }
 
     @Override
-    public void remove(Event event) {
+    void remove(Event event) {
       if (!events.remove(event)) {
-        fair.remove(event);
+        super.remove(event);
       }
     }
 
     @Override
-    public int size() {
-      return events.size() + fair.size();
+    int size() {
+      return events.size() + super.size();
     }
   }
 }

@@ -83,7 +83,7 @@ public final class SimDisks {
     int self = process.self();
     SlowArchive left = archives.get(self);
     SlowArchive found = left == null ? new SlowArchive(below) : left.afterCrash(below);
-    for (Fault fault : world.settings().faults) {
+    for (Fault fault : world.settings.faults) {
       if (left != null && fault instanceof Fault.LyingDisk disk && disk.process() == self) {
         found = after(disk.lie(), found, self, below);
       }

@@ -28,7 +28,7 @@ final class SimLinks implements Links {
     this.process = process;
     world = process.world;
     this.channel = channel;
-    for (Fault fault : world.settings().delayingFaults) {
+    for (Fault fault : world.settings.delayingFaults) {
       if (fault instanceof UnreliableLinks links) {
         faults.add(links);
       }
@@ -42,8 +42,8 @@ final class SimLinks implements Links {
   @Override
   public void send(int to, Value message) {
     Objects.checkIndex(to - 1, world.processes());
-    if (!process.submits()) {
-      return;
+    if (process.crashed()) {
+      return; // It may have crashed within the current step.
     }
     Message sent = message(to, message);
     if (to != process.self()) {
@@ -66,10 +66,10 @@ final class SimLinks implements Links {
     world.schedule(new Arrival(message, to), arrival);
     UnreliableLinks repeats = strikes(UnreliableLinks.Kind.REPEAT, to);
     if (repeats != null) {
-      boolean late = arrival < repeats.until() && world.random().nextBoolean();
+      boolean late = arrival < repeats.until() && world.random.nextBoolean();
       world.schedule(
           new Arrival(message, to),
-          late ? world.random().nextLong(arrival, repeats.until()) : arrival);
+          late ? world.random.nextLong(arrival, repeats.until()) : arrival);
     }
   }
 
@@ -80,7 +80,7 @@ final class SimLinks implements Links {
           && (fault.process() == to) != (fault.process() == process.self())
           && fault.since() <= world.now()
           && world.now() < fault.until()
-          && world.random().nextInt(1000) < fault.perMille()) {
+          && world.random.nextInt(1000) < fault.perMille()) {
         return fault;
       }
     }
@@ -93,9 +93,9 @@ final class SimLinks implements Links {
       for (int to = 1; to <= world.processes(); to++) {
         send(to, message);
       }
-    } else if (!world.oneEventPerBroadcast()) {
+    } else if (!world.oneEventPerBroadcast) {
       new Copies(message).send();
-    } else if (process.submits()) {
+    } else if (!process.crashed()) {
       // All copies arrive at the same time, so one event can stand for all of them.
       process.costs.messages(world.processes() - 1, message.length());
       world.schedule(
@@ -127,7 +127,7 @@ final class SimLinks implements Links {
 
   /** The newest run of a receiver that the sender knows; {@code to} 0 for all receivers. */
   private int heardOf(int to) {
-    if (to == 0 || !world.hasRestarts()) {
+    if (to == 0 || !world.settings.hasRestarts) {
       return 0;
     }
     return to == process.self() ? process.run : process.heardOf(to);
@@ -138,7 +138,7 @@ final class SimLinks implements Links {
    * thousands of broadcasts to thousands of processes may be in flight.
    */
   private int[] newestRuns() {
-    int[] runs = new int[world.hasRestarts() ? world.processes() : 0];
+    int[] runs = new int[world.settings.hasRestarts ? world.processes() : 0];
     Arrays.setAll(runs, to -> heardOf(to + 1));
     return runs;
   }
@@ -238,7 +238,7 @@ final class SimLinks implements Links {
     void send() {
       int sent = 0;
       // The process may crash after any copy.
-      while (sent < times.length && process.submits()) {
+      while (sent < times.length && !process.crashed()) {
         Message copy = message(sent + 1, message);
         text = copy.text;
         firstId = copy.id - sent;
@@ -262,7 +262,7 @@ final class SimLinks implements Links {
               .mapToInt(Integer::intValue)
               .toArray();
       for (int i = sent - 1; i > 0 && world.shufflesCopies(); i--) {
-        int j = world.random().nextInt(i + 1);
+        int j = world.random.nextInt(i + 1);
         int swap = order[i];
         order[i] = order[j];
         order[j] = swap;

@@ -58,7 +58,7 @@ final class SimMemory {
     this.world = world;
     this.number = number;
     this.incarnation = incarnation;
-    table = new RegionTable(world.settings().enforcement);
+    table = new RegionTable(world.settings.enforcement);
   }
 
   void define(Region region) {
@@ -69,7 +69,7 @@ final class SimMemory {
 
   /** No event of a trace has the regions, or the contents after a restart. */
   private void onPage(Consumer<RegisterChanges> change) {
-    if (world.settings().trace instanceof RunPage page) {
+    if (world.settings.trace instanceof RunPage page) {
       change.accept(page.registers);
     }
   }
@@ -160,7 +160,7 @@ final class SimMemory {
 
   /** A table with this memory's regions, and with the contents that the source has for them. */
   private RegionTable copyOf(RegionTable source) {
-    RegionTable copy = new RegionTable(world.settings().enforcement);
+    RegionTable copy = new RegionTable(world.settings.enforcement);
     for (Region region : regions) {
       copy.define(region);
       int id = region.id();
@@ -201,8 +201,8 @@ final class SimMemory {
   /** The arrival time of a request or answer that is sent now to or from this memory. */
   long arrival() {
     long now = world.now();
-    long arrival = SimWorld.later(now, world.settings().latency.draw(world.random()));
-    for (Fault fault : world.settings().delayingFaults) {
+    long arrival = SimWorld.later(now, world.settings.latency.draw(world.random));
+    for (Fault fault : world.settings.delayingFaults) {
       if (fault instanceof Fault.SlowMemory slow
           && slow.memory() == number
           && slow.since() <= now

@@ -58,7 +58,7 @@ final class SimMemoryClient implements Memory {
 
   @Override
   public void retire(Region region) {
-    if (process.submits()) {
+    if (!process.crashed()) {
       world.after(
           memory.arrival() - world.now(),
           () -> {
@@ -91,7 +91,7 @@ final class SimMemoryClient implements Memory {
   public void write(Region region, int register, Value value, Completion completion) {
     if (process.gate.admitsWrite(region, register, value, completion)) {
       boolean tears =
-          world.settings().tearing != SimWorld.Tearing.NONE && value.length() > Long.BYTES;
+          world.settings.tearing != SimWorld.Tearing.NONE && value.length() > Long.BYTES;
       (tears
               ? new TearingWrite(region, register, value, completion)
               : new Write(region, register, value, completion))
@@ -195,9 +195,9 @@ final class SimMemoryClient implements Memory {
 
     /** Executes the request when it has arrived at the memory. */
     private void reach() {
-      int broken = world.settings().brokenPerMille;
-      if (broken > 0 && world.random().nextInt(1000) < broken) {
-        if (world.random().nextBoolean()) {
+      int broken = world.settings.brokenPerMille;
+      if (broken > 0 && world.random.nextInt(1000) < broken) {
+        if (world.random.nextBoolean()) {
           effect();
         }
         outcome = Outcome.UNKNOWN;
@@ -419,7 +419,7 @@ final class SimMemoryClient implements Memory {
 
     private Value half() {
       int words = (value.length() - 1) / Long.BYTES;
-      int cut = Long.BYTES * (1 + world.random().nextInt(words));
+      int cut = Long.BYTES * (1 + world.random.nextInt(words));
       // Read from the memory's table directly, without regard to permissions.
       Value old = memory.table.peek(region.id(), register);
       byte[] bytes = new byte[Math.max(value.length(), old.length())];

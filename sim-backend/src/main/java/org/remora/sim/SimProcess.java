@@ -64,7 +64,7 @@ public final class SimProcess implements ProcessContext {
       submissionsLeft = earlier.submissionsLeft;
     }
     coin = new SimCoin(random);
-    signer = new IdealSigner(self, world.settings().seed, costs, world.signatures());
+    signer = new IdealSigner(self, world.settings.seed, costs, world.signatures());
   }
 
   @Override
@@ -99,7 +99,7 @@ public final class SimProcess implements ProcessContext {
 
   private Memory clientOf(SimMemory memory) {
     Memory client = new SimMemoryClient(this, memory);
-    return world.settings().tearing == SimWorld.Tearing.FRAMED
+    return world.settings.tearing == SimWorld.Tearing.FRAMED
         ? new FramedMemory(client, FRAME_ATTEMPTS_MAX)
         : client;
   }
@@ -200,7 +200,7 @@ public final class SimProcess implements ProcessContext {
     try {
       code.run();
     } catch (RuntimeException | Error e) {
-      if (!world.settings().crashOnThrow.contains(self)) {
+      if (!world.settings.crashOnThrow.contains(self)) {
         throw e;
       }
       world.audience.threw(self, e);
@@ -220,14 +220,6 @@ public final class SimProcess implements ProcessContext {
     if (submissions == 0) {
       crash();
     }
-  }
-
-  /**
-   * Whether it can still submit operations and messages; it may have crashed within the current
-   * step.
-   */
-  boolean submits() {
-    return !crashed();
   }
 
   /**

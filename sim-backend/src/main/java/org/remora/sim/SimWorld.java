@@ -32,10 +32,10 @@ public final class SimWorld implements Machine {
 
   private final SimDisks disks = new SimDisks(this);
   private final Signatures signatures;
-  private final Settings settings;
-  private final SplittableRandom random;
+  final Settings settings;
+  final SplittableRandom random;
   private final Schedule schedule;
-  private final boolean oneEventPerBroadcast;
+  final boolean oneEventPerBroadcast;
   private final List<SimProcess> processes = new ArrayList<>();
 
   /** The first incarnation of each memory; {@link SimMemory#next} leads to the later ones. */
@@ -62,7 +62,7 @@ public final class SimWorld implements Machine {
     // choices makes the same random choices otherwise.
     schedule =
         !settings.reorders()
-            ? new Schedule.Timed()
+            ? new Schedule()
             : settings.adversarialEvents > 0
                 ? new Schedule.Adversarial(
                     random.split(), settings.adversarialEvents, settings.choiceListener)
@@ -299,14 +299,6 @@ public final class SimWorld implements Machine {
     BARE
   }
 
-  Settings settings() {
-    return settings;
-  }
-
-  SplittableRandom random() {
-    return random;
-  }
-
   /** The newest incarnation of a memory. */
   SimMemory memory(int number) {
     SimMemory newest = memories.get(number - 1);
@@ -339,10 +331,6 @@ public final class SimWorld implements Machine {
     return scheduled + lastId + marks;
   }
 
-  boolean oneEventPerBroadcast() {
-    return oneEventPerBroadcast;
-  }
-
   /**
    * Whether every copy of a broadcast is an event of its own from the start, so that an adversary
    * can choose among the copies. With more than {@value #ADVERSARY_SEES_MAX} processes these would
@@ -356,13 +344,6 @@ public final class SimWorld implements Machine {
   /** Whether the copies of a broadcast arrive in another order than that of their times. */
   boolean shufflesCopies() {
     return settings.reorders();
-  }
-
-  /**
-   * Whether processes restart, so that operations and messages of their runs must be told apart.
-   */
-  boolean hasRestarts() {
-    return settings.hasRestarts;
   }
 
   /** Whether memories and processes refuse what a replaced run of a process sends. */
@@ -531,7 +512,12 @@ public final class SimWorld implements Machine {
     List<Fault> delayingFaults = List.of();
     int brokenPerMille;
     long firstIncarnation;
+
+    /**
+     * Whether processes restart, so that operations and messages of their runs must be told apart.
+     */
     boolean hasRestarts;
+
     boolean fenced = true;
     Tearing tearing = Tearing.NONE;
     RegionTable.Enforcement enforcement = RegionTable.Enforcement.ENFORCED;

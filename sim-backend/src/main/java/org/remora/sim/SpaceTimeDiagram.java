@@ -1,5 +1,7 @@
 package org.remora.sim;
 
+import static org.remora.sim.SvgWriter.number;
+
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -99,7 +101,7 @@ public final class SpaceTimeDiagram {
         first.size() == events.size()
             ? ""
             : "showing the first " + first.size() + " of " + events.size() + " events";
-    DiagramLayout layout = new DiagramLayout(first, processes, memories);
+    DiagramLayout layout = new DiagramLayout(first, processes, memories, false);
     return draw(title, notice, ProcessSet.none(), layout, Double.POSITIVE_INFINITY);
   }
 
@@ -126,7 +128,7 @@ public final class SpaceTimeDiagram {
       }
     }
     Excerpt excerpt = new Excerpt(events, byzantine);
-    DiagramLayout best = new DiagramLayout(List.of(), processes, memories);
+    DiagramLayout best = new DiagramLayout(List.of(), processes, memories, false);
     for (int low = 1, high = Math.min(excerpt.steps(), rows * STEPS_OF_ROW_MAX); low <= high; ) {
       int count = (low + high) >>> 1;
       DiagramLayout layout = new DiagramLayout(excerpt.events(count), processes, memories, true);
@@ -560,10 +562,6 @@ public final class SpaceTimeDiagram {
 
   private static String colour(int process) {
     return "c" + Math.floorMod(process - 1, COLOURS);
-  }
-
-  private static String number(double value) {
-    return SvgWriter.number(value);
   }
 
   private static String point(double x, double y) {

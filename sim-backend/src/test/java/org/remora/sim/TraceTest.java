@@ -277,7 +277,7 @@ class TraceTest {
   void laterIsNeverLeftOfEarlierAndArrowsLeadRight() {
     for (String kind : KINDS) {
       List<TraceEvent> events = Scenes.contention(world(kind, 7));
-      DiagramLayout layout = new DiagramLayout(events, 2, 3);
+      DiagramLayout layout = new DiagramLayout(events, 2, 3, false);
       for (int i = 1; i < events.size(); i++) {
         for (int j = 0; j < i; j++) {
           TraceEvent before = events.get(j);
