@@ -2,6 +2,8 @@ package org.remora.testing.host;
 
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +30,9 @@ import org.remora.testing.Participant;
  */
 public final class Host {
   static final int CHANNEL = 1;
+
+  /** Not the epoch, because code often uses the timestamp 0 for "never". */
+  private static final Instant START = Instant.parse("2000-01-01T00:00:00Z");
 
   final Loop loop;
   private final Participant participant;
@@ -105,7 +110,8 @@ public final class Host {
 
   /** Simulated time in UTC, the same at all processes. A world starts on 1 January 2000. */
   public Clock clock() {
-    return new HostClock(process, ZoneOffset.UTC);
+    InstantSource simulated = () -> START.plusNanos(nanoTime());
+    return simulated.withZone(ZoneOffset.UTC);
   }
 
   /** The simulated nanoseconds since the world started, in place of {@link System#nanoTime}. */
