@@ -95,10 +95,10 @@ public final class Run {
     understudy = second == program ? null : second;
     inputs = trial.inputs(plan);
     world = settings.build();
-    eventsMax = trial.eventsMax();
-    nanosMax = trial.nanosMax();
+    eventsMax = trial.eventsMax;
+    nanosMax = trial.nanosMax;
     network = Network.of(plan, world, listener);
-    forgery = new Forgery(plan, world, trial.codecs(), eventsMax);
+    forgery = new Forgery(plan, world, trial.codecs, eventsMax);
     coalition =
         new Coalition(network, understudy, inputs.stream().map(Input::value).toList(), forgery);
   }
@@ -146,12 +146,12 @@ public final class Run {
   }
 
   private static SimWorld.Settings settings(Trial trial, Plan plan) {
-    SimWorld.Settings settings = plan.world().enforcement(trial.enforcement());
-    return trial.fenced() ? settings : settings.unfenced();
+    SimWorld.Settings settings = plan.world().enforcement(trial.enforcement);
+    return trial.fenced ? settings : settings.unfenced();
   }
 
   private Run execute() {
-    try (Watchdog watchdog = new Watchdog(plan, trial.stepTimeout())) {
+    try (Watchdog watchdog = new Watchdog(plan, trial.stepTimeout)) {
       execute(watchdog);
       thrown = watchdog.stuck() == null ? thrown : watchdog.stuck();
     }
@@ -222,8 +222,8 @@ public final class Run {
               watchdog.stepped();
               // The algorithm keeps three quarters of both limits to terminate.
               if (!network.hasEnded()
-                  && (events() > trial.eventsMax() / 4
-                      || world.now() > trial.nanosMax() / 4
+                  && (events() > trial.eventsMax / 4
+                      || world.now() > trial.nanosMax / 4
                       || coalition.turns() >= TURNS_FREE)) {
                 coalition.persist(
                     !isControl && coalition.turns() > 0 && endsSoonInSilence(watchdog));
@@ -274,7 +274,7 @@ public final class Run {
                     Math.min(
                         (double) world.now(), (double) coalition.turns() * coalition.pauseNanos())
                 / 2;
-    control.eventsMax = events() + trial.eventsMax() / 16;
+    control.eventsMax = events() + trial.eventsMax / 16;
     control.execute(watchdog);
     if (control.thrown != null || control.end != SimWorld.End.DONE) {
       return false;

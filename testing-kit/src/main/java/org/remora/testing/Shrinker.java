@@ -24,7 +24,6 @@ final class Shrinker {
 
   private final Trial trial;
   private final Counterexample found;
-  private final int runsMax;
   private Counterexample best;
   private int runs;
   private long events;
@@ -32,7 +31,6 @@ final class Shrinker {
   Shrinker(Counterexample found) {
     this.found = found;
     trial = found.trial();
-    runsMax = trial.shrinkRunsMax();
     best = found;
   }
 
@@ -182,7 +180,7 @@ final class Shrinker {
    * leaves some of both for the steps after it, without which the plan would not be minimal.
    */
   private boolean isWithin(double share) {
-    return runs < share * runsMax && events < share * trial.shrinkEventsMax();
+    return runs < share * trial.shrinkRunsMax && events < share * trial.shrinkEventsMax;
   }
 
   /** Runs a plan. If it breaks the same requirement, it becomes the best so far. */

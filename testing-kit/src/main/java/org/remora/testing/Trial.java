@@ -41,7 +41,7 @@ import org.remora.testing.search.Search;
  *         .require(Requirement.agreement(), Requirement.termination());
  * }</pre>
  */
-public final class Trial {
+public final class Trial implements Cloneable {
   /** Default limit on the events of a run: {@value}. */
   public static final long EVENTS_DEFAULT = 100_000;
 
@@ -49,39 +49,22 @@ public final class Trial {
   private Worlds worlds = Worlds.of(3, 3);
   private List<Requirement> requirements = List.of(Requirement.agreement());
   private BiFunction<Plan, Integer, Value> inputs = (plan, process) -> Value.of("v" + process);
-  private long eventsMax = EVENTS_DEFAULT;
-  private long nanosMax = Long.MAX_VALUE;
-  private int shrinkRunsMax = 5_000;
-  private long shrinkEventsMax = 50_000_000;
-  private RegionTable.Enforcement enforcement = RegionTable.Enforcement.ENFORCED;
-  private boolean fenced = true;
+  long eventsMax = EVENTS_DEFAULT;
+  long nanosMax = Long.MAX_VALUE;
+  int shrinkRunsMax = 5_000;
+  long shrinkEventsMax = 50_000_000;
+  RegionTable.Enforcement enforcement = RegionTable.Enforcement.ENFORCED;
+  boolean fenced = true;
   private Set<String> settings = new TreeSet<>();
   private Function<Plan, List<Plan>> simplerSettings = plan -> List.of();
-  private List<Codec<?>> codecs = List.of();
-  private Duration stepTimeout = Duration.ofSeconds(30);
+  List<Codec<?>> codecs = List.of();
+  Duration stepTimeout = Duration.ofSeconds(30);
 
   /** Measured when first needed. Each new trial measures again. */
   private @Nullable TimeScale scale;
 
   private Trial(Supplier<? extends Program> programs) {
     this.programs = Objects.requireNonNull(programs);
-  }
-
-  private Trial(Trial other) {
-    programs = other.programs;
-    worlds = other.worlds;
-    requirements = other.requirements;
-    inputs = other.inputs;
-    eventsMax = other.eventsMax;
-    nanosMax = other.nanosMax;
-    shrinkRunsMax = other.shrinkRunsMax;
-    shrinkEventsMax = other.shrinkEventsMax;
-    enforcement = other.enforcement;
-    fenced = other.fenced;
-    codecs = other.codecs;
-    stepTimeout = other.stepTimeout;
-    settings = other.settings;
-    simplerSettings = other.simplerSettings;
   }
 
   /**
@@ -209,9 +192,14 @@ public final class Trial {
   }
 
   private Trial changed(Consumer<Trial> change) {
-    Trial copy = new Trial(this);
-    change.accept(copy);
-    return copy;
+    try {
+      Trial copy = (Trial) clone();
+      copy.scale = null;
+      change.accept(copy);
+      return copy;
+    } catch (CloneNotSupportedException e) {
+      throw new AssertionError(e);
+    }
   }
 
   private static void requirePositive(String setter, long limit) {
@@ -233,44 +221,12 @@ public final class Trial {
         : plan.inputs();
   }
 
-  long eventsMax() {
-    return eventsMax;
-  }
-
-  long nanosMax() {
-    return nanosMax;
-  }
-
-  RegionTable.Enforcement enforcement() {
-    return enforcement;
-  }
-
-  boolean fenced() {
-    return fenced;
-  }
-
   /** The plans of the trial's worlds that are one step simpler. */
   List<Plan> simpler(Plan plan) {
     List<Plan> simpler = new ArrayList<>(simplerSettings.apply(plan));
     simpler.removeIf(each -> !worlds.contains(each) || each.equals(plan));
     simpler.addAll(Simpler.than(plan, worlds));
     return simpler;
-  }
-
-  int shrinkRunsMax() {
-    return shrinkRunsMax;
-  }
-
-  long shrinkEventsMax() {
-    return shrinkEventsMax;
-  }
-
-  List<Codec<?>> codecs() {
-    return codecs;
-  }
-
-  Duration stepTimeout() {
-    return stepTimeout;
   }
 
   /**
