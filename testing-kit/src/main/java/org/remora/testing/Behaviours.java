@@ -134,10 +134,7 @@ public final class Behaviours {
   public static List<Behaviour> all() {
     List<Behaviour> all = new ArrayList<>();
     all.add(wild(WildBehaviour.SILENT));
-    all.add(STOPS);
-    all.add(TWO_FACED);
-    all.add(STALE);
-    all.add(GARBLES);
+    all.addAll(List.of(STOPS, TWO_FACED, STALE, GARBLES));
     for (WildBehaviour each : WildBehaviour.values()) {
       if (each != WildBehaviour.SILENT) {
         all.add(wild(each));
@@ -147,27 +144,23 @@ public final class Behaviours {
     return all;
   }
 
-  private interface Change {
+  private interface Change extends LyingProcess.Lie {
     /** The value to send or write instead; null for none. */
     @Nullable Value of(Value value);
+
+    @Override
+    default @Nullable Value write(int memory, Region region, int register, Value value) {
+      return of(value);
+    }
+
+    @Override
+    default @Nullable Value send(int to, Value message) {
+      return of(message);
+    }
   }
 
   private static void runChanging(Assault assault, Change change) {
-    assault.run(new LyingProcess(assault.process(), changing(change)), assault.input());
-  }
-
-  private static LyingProcess.Lie changing(Change change) {
-    return new LyingProcess.Lie() {
-      @Override
-      public @Nullable Value write(int memory, Region region, int register, Value value) {
-        return change.of(value);
-      }
-
-      @Override
-      public @Nullable Value send(int to, Value message) {
-        return change.of(message);
-      }
-    };
+    assault.run(new LyingProcess(assault.process(), change), assault.input());
   }
 
   private static Value stale(Coin coin, List<Value> said, Value value) {

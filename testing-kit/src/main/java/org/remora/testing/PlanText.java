@@ -8,7 +8,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -136,7 +135,7 @@ final class PlanText {
       sides.add(new Plan.Split.Side(members(side, false), members(side, true)));
     }
     return new Plan.Split(
-        Plan.Split.Kind.valueOf(parts[0].toUpperCase(Locale.ROOT)),
+        Names.constant(Plan.Split.Kind.class, parts[0]),
         nanos,
         sides,
         members(parts.length > 3 ? parts[3] : "", false),
@@ -284,10 +283,9 @@ final class PlanText {
   }
 
   private static SimWorld.Tearing tearing(String name) {
-    return Arrays.stream(SimWorld.Tearing.values())
-        .filter(each -> Names.of(each).equals(name))
-        .findFirst()
-        .orElseThrow(() -> new IllegalArgumentException("unknown kind of torn writes: " + name));
+    Worlds.require(
+        Names.all(SimWorld.Tearing.class).contains(name), "unknown kind of torn writes: " + name);
+    return Names.constant(SimWorld.Tearing.class, name);
   }
 
   private static List<String> elements(@Nullable String list) {
@@ -295,15 +293,12 @@ final class PlanText {
   }
 
   private static Flights flights(String name) {
-    return Arrays.stream(Flights.values())
-        .filter(each -> each.toString().equals(name))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "invalid field 'flights' (message latencies): "
-                        + name
-                        + " is not the name of a latency distribution"));
+    Worlds.require(
+        Names.all(Flights.class).contains(name),
+        "invalid field 'flights' (message latencies): "
+            + name
+            + " is not the name of a latency distribution");
+    return Names.constant(Flights.class, name);
   }
 
   private static Behaviour behaviour(String name, List<Behaviour> behaviours) {
@@ -326,11 +321,7 @@ final class PlanText {
     if (text.startsWith("adversarial:")) {
       return new Order.Adversarial(Integer.parseInt(text.substring("adversarial:".length())));
     }
-    List<Choice> choices = new ArrayList<>();
-    for (String choice : text.split(",", -1)) {
-      choices.add(Choice.parse(choice));
-    }
-    return new Order.Chosen(choices);
+    return new Order.Chosen(Stream.of(text.split(",", -1)).map(Choice::parse).toList());
   }
 
   private static long[] numbers(String pattern, String text) {

@@ -50,8 +50,8 @@ public final class Plans {
             Arbitraries.of(worlds.flights),
             orders(worlds.adversarialMax),
             byzantine(n, byzantineMax, worlds.behaviours),
-            processCrashes(n, crashesMax, worlds.scale()),
-            memoryCrashes(m, memoryCrashesMax, worlds.scale()),
+            crashes(n, crashesMax, worlds.scale(), When::ofProcess),
+            crashes(m, memoryCrashesMax, worlds.scale(), When::ofMemory),
             Combinators.combine(
                     troubledWays(worlds.troubledWays ? m : 0, worlds.unstableNanos()),
                     troubledLinks(worlds.troubledLinks ? n : 0, worlds.unstableNanos()),
@@ -120,20 +120,12 @@ public final class Plans {
 
   /** Up to {@code most} of n processes crash, each at a time or after a number of submissions. */
   public static Arbitrary<List<Fault>> processCrashes(int n, int most) {
-    return processCrashes(n, most, TimeScale.SHORT);
-  }
-
-  private static Arbitrary<List<Fault>> processCrashes(int n, int most, TimeScale scale) {
-    return crashes(n, most, scale).map(victims -> faults(victims, When::ofProcess));
+    return crashes(n, most, TimeScale.SHORT, When::ofProcess);
   }
 
   /** Up to {@code most} of m memories crash, each at a time or after a number of effects. */
   public static Arbitrary<List<Fault>> memoryCrashes(int m, int most) {
-    return memoryCrashes(m, most, TimeScale.SHORT);
-  }
-
-  private static Arbitrary<List<Fault>> memoryCrashes(int m, int most, TimeScale scale) {
-    return crashes(m, most, scale).map(victims -> faults(victims, When::ofMemory));
+    return crashes(m, most, TimeScale.SHORT, When::ofMemory);
   }
 
   /** No fault, or one of m memories is slow for a while, or connections to memories break. */
@@ -251,9 +243,10 @@ public final class Plans {
     }
   }
 
-  private static Arbitrary<Map<Integer, When>> crashes(int count, int most, TimeScale scale) {
+  private static Arbitrary<List<Fault>> crashes(
+      int count, int most, TimeScale scale, BiFunction<When, Integer, Fault> crash) {
     if (most == 0) {
-      return Arbitraries.create(TreeMap::new);
+      return Arbitraries.create(List::of);
     }
     Arbitrary<When> when =
         Arbitraries.oneOf(
@@ -263,6 +256,6 @@ public final class Plans {
             Arbitraries.longs().between(0, scale.countedMax()).map(n -> new When(true, n)));
     return Arbitraries.maps(Arbitraries.integers().between(1, count), when)
         .ofMaxSize(most)
-        .map(TreeMap::new);
+        .map(victims -> faults(victims, crash));
   }
 }

@@ -3,7 +3,6 @@ package org.remora.testing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.IntUnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.remora.memory.ProcessSet;
@@ -32,13 +31,8 @@ final class Removal {
                   .toList();
           parts.splits = splits(plan.splits(), gone, 0);
           parts.byzantine.clear();
-          plan.byzantine()
-              .forEach(
-                  (process, behaviour) -> {
-                    if (process != gone) {
-                      parts.byzantine.put(below(gone).applyAsInt(process), behaviour);
-                    }
-                  });
+          plan.byzantine().forEach((p, liar) -> parts.byzantine.put(newNumber(gone, p), liar));
+          parts.byzantine.remove(0); // the removed process
           parts.inputs = without(plan.inputs(), gone);
           parts.leaders =
               without(plan.leaders(), gone).stream()
@@ -63,10 +57,9 @@ final class Removal {
       List<Plan.Split.Side> sides = new ArrayList<>();
       for (Plan.Split.Side side : split.sides()) {
         sides.add(
-            new Plan.Split.Side(
-                left(side.processes(), below(process)), left(side.memories(), below(memory))));
+            new Plan.Split.Side(left(side.processes(), process), left(side.memories(), memory)));
       }
-      left.add(split.with(sides, left(split.deaf(), below(process))));
+      left.add(split.with(sides, left(split.deaf(), process)));
     }
     return left;
   }
@@ -88,16 +81,14 @@ final class Removal {
     for (int i = 0; i < changes.size(); i++) {
       int leader = changes.get(i).leader();
       boolean replaced = leader == gone && i == changes.size() - 1;
-      left.add(
-          new LeaderChange(
-              changes.get(i).nanos(), below(gone).applyAsInt(replaced ? next : leader)));
+      left.add(new LeaderChange(changes.get(i).nanos(), newNumber(gone, replaced ? next : leader)));
     }
     return left;
   }
 
   /** The renumbering after {@code gone} is removed; maps {@code gone} itself to 0. */
-  private static IntUnaryOperator below(int gone) {
-    return number -> gone == 0 || number < gone ? number : number == gone ? 0 : number - 1;
+  private static int newNumber(int gone, int number) {
+    return gone == 0 || number < gone ? number : number == gone ? 0 : number - 1;
   }
 
   private static List<Fault> faults(List<Fault> faults, Pattern kind, int gone) {
@@ -112,16 +103,17 @@ final class Removal {
   private static Fault withSetRenumbered(Fault fault, int gone) {
     if (fault instanceof Fault.MemoryRebirth rebirth) {
       return new Fault.MemoryRebirth(
-          rebirth.memory(), rebirth.nanos(), left(rebirth.unaware(), below(gone)));
+          rebirth.memory(), rebirth.nanos(), left(rebirth.unaware(), gone));
     }
     if (fault instanceof Fault.Partition cut) {
-      return new Fault.Partition(left(cut.side(), below(gone)), cut.since(), cut.until());
+      return new Fault.Partition(left(cut.side(), gone), cut.since(), cut.until());
     }
     return fault;
   }
 
-  private static ProcessSet left(ProcessSet processes, IntUnaryOperator process) {
-    return ProcessSet.of(processes.stream().map(process).filter(p -> p > 0).toArray());
+  private static ProcessSet left(ProcessSet processes, int gone) {
+    return ProcessSet.of(
+        processes.stream().map(p -> newNumber(gone, p)).filter(p -> p > 0).toArray());
   }
 
   private static Order order(Order order, Pattern kind, int gone) {
@@ -143,7 +135,7 @@ final class Removal {
     Matcher name = kind.matcher(text);
     StringBuilder result = new StringBuilder();
     while (name.find()) {
-      int number = below(gone).applyAsInt(Integer.parseInt(name.group(1)));
+      int number = newNumber(gone, Integer.parseInt(name.group(1)));
       if (number == 0) {
         return Optional.empty();
       }

@@ -2,6 +2,8 @@ package org.remora.testing;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import org.remora.memory.ProcessSet;
 import org.remora.sim.Choice;
 import org.remora.sim.Fault;
@@ -22,7 +24,7 @@ final class Simpler {
   }
 
   /** Plans that are simpler in anything but the order of events. */
-  static List<Plan> inShape(Plan plan, Worlds worlds) {
+  private static List<Plan> inShape(Plan plan, Worlds worlds) {
     List<Plan> simpler = new ArrayList<>();
     int n = plan.processes();
     int m = plan.memories();
@@ -70,7 +72,6 @@ final class Simpler {
     simpler.addAll(withSimplerSplits(plan));
     simpler.addAll(withFewerChanges(plan));
     simpler.addAll(withFewerInputs(plan));
-    simpler.removeIf(each -> !worlds.contains(each));
     return simpler;
   }
 
@@ -210,34 +211,24 @@ final class Simpler {
 
   /** The same fault at time or count 0, or at half of the present one. */
   private static List<Fault> milder(Fault fault) {
-    List<Fault> milder = new ArrayList<>();
     if (fault instanceof Fault.ProcessCrash crash) {
-      for (long nanos : smaller(crash.nanos())) {
-        milder.add(new Fault.ProcessCrash(crash.process(), nanos));
-      }
+      return smaller(crash.nanos(), nanos -> new Fault.ProcessCrash(crash.process(), nanos));
     } else if (fault instanceof Fault.ProcessCrashAfter crash) {
-      for (long count : smaller(crash.submissions())) {
-        milder.add(new Fault.ProcessCrashAfter(crash.process(), count));
-      }
+      return smaller(crash.submissions(), n -> new Fault.ProcessCrashAfter(crash.process(), n));
     } else if (fault instanceof Fault.ProcessRestart restart) {
-      for (long nanos : smaller(restart.awakeNanos())) {
-        milder.add(new Fault.ProcessRestart(restart.process(), restart.nanos(), nanos));
-      }
-      for (long nanos : smaller(restart.nanos())) {
-        milder.add(new Fault.ProcessRestart(restart.process(), nanos, restart.awakeNanos()));
-      }
+      int p = restart.process();
+      long at = restart.nanos();
+      long awake = restart.awakeNanos();
+      List<Fault> milder = new ArrayList<>();
+      milder.addAll(smaller(awake, nanos -> new Fault.ProcessRestart(p, at, nanos)));
+      milder.addAll(smaller(at, nanos -> new Fault.ProcessRestart(p, nanos, awake)));
+      return milder;
     } else if (fault instanceof Fault.MemoryCrash crash) {
-      for (long nanos : smaller(crash.nanos())) {
-        milder.add(new Fault.MemoryCrash(crash.memory(), nanos));
-      }
+      return smaller(crash.nanos(), nanos -> new Fault.MemoryCrash(crash.memory(), nanos));
     } else if (fault instanceof Fault.MemoryCrashAfter crash) {
-      for (long count : smaller(crash.effects())) {
-        milder.add(new Fault.MemoryCrashAfter(crash.memory(), count));
-      }
-    } else if (fault instanceof Fault.UnreliableLinks links) {
-      milder.addAll(plainer(links));
+      return smaller(crash.effects(), n -> new Fault.MemoryCrashAfter(crash.memory(), n));
     }
-    return milder;
+    return fault instanceof Fault.UnreliableLinks links ? plainer(links) : List.of();
   }
 
   /** The same fault for every message, which needs no chance, or in one half of its period. */
@@ -256,7 +247,7 @@ final class Simpler {
     return plainer;
   }
 
-  private static long[] smaller(long number) {
-    return number == 0 ? new long[0] : number == 1 ? new long[] {0} : new long[] {0, number / 2};
+  private static List<Fault> smaller(long number, LongFunction<Fault> fault) {
+    return LongStream.of(0, number / 2).distinct().filter(n -> n < number).mapToObj(fault).toList();
   }
 }

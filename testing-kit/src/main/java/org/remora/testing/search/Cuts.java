@@ -180,11 +180,7 @@ final class Cuts {
    */
   private Plan pause() {
     ProcessSet paused = correct.contains(1) && chance(70) ? ProcessSet.of(1) : one(correct);
-    add(
-        Plan.Split.Kind.OPEN,
-        chance(60) ? 0 : experience.step(0, false),
-        apart(ProcessSet.none()),
-        ProcessSet.none());
+    open(chance(60) ? 0 : experience.step(0, false));
     long steps = chance(25) ? Long.MAX_VALUE : experience.lateStep() + random.nextInt(-3, 1);
     add(Plan.Split.Kind.HOLD, steps, apart(ProcessSet.none()), paused);
     return finish();
@@ -193,11 +189,7 @@ final class Cuts {
   /** The first round fails, so that the liars hear how a leader is changed. */
   private Plan failedRound() {
     changesCopies = false;
-    add(
-        Plan.Split.Kind.OPEN,
-        chance(40) ? 0 : experience.step(0, true),
-        apart(ProcessSet.none()),
-        ProcessSet.none());
+    open(chance(40) ? 0 : experience.step(0, true));
     // The liars' copies must not decide either, or they may stop.
     add(
         Plan.Split.Kind.LATE,
@@ -248,6 +240,11 @@ final class Cuts {
       whole(ProcessSet.none());
     }
     return plan.withSplits(splits);
+  }
+
+  /** All processes are connected for some steps. */
+  private void open(long steps) {
+    add(Plan.Split.Kind.OPEN, steps, apart(ProcessSet.none()), ProcessSet.none());
   }
 
   /** Sometimes lets the other copies speak for the liars. These have not heard the cut step. */
