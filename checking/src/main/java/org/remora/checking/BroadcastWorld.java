@@ -3,6 +3,7 @@ package org.remora.checking;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ import org.remora.memory.Value;
 import org.remora.sim.explore.Adversary;
 import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.IdealSignature;
+import org.remora.sim.explore.Program;
 import org.remora.sim.explore.Property;
 
 /**
@@ -116,34 +118,32 @@ public final class BroadcastWorld {
 
   /** Creates the explorer of this world. */
   public Explorer explorer() {
+    return explorer(this::start, ProcessSet.all(instance.faults()), messages())
+        .properties(properties(instance.processes() - instance.faults()));
+  }
+
+  /**
+   * An explorer of any program on this broadcast, in which the sender has signed these messages.
+   */
+  Explorer explorer(Program program, ProcessSet liars, List<Value> messages) {
     List<Region> regions = new ArrayList<>();
     for (int p = 1; p <= instance.processes(); p++) {
       regions.add(BroadcastRegisters.region(instance, p));
     }
-    int correct = instance.processes() - instance.faults();
-    Explorer explorer =
-        Explorer.of(
-                instance.processes(),
-                memories,
-                (process, decide) -> {
-                  boolean sends = others && process.self() == instance.faults() + 1;
-                  Supplier<List<Finding>> findings =
-                      BareParts.broadcast(
-                          process,
-                          instance,
-                          mutation,
-                          briefLooks,
-                          sends ? B : Value.BOTTOM,
-                          decide);
-                  if (signsTwice) {
-                    acquit(process, findings);
-                  }
-                })
-            .regions(regions)
-            .adversary(adversary())
-            .expiriesUnbounded()
-            .properties(properties(correct));
-    return memories > 1 ? explorer.memoriesAlike() : explorer;
+    return Explorer.of(instance.processes(), memories, program)
+        .regions(regions)
+        .adversary(adversary(liars, messages))
+        .expiriesUnbounded()
+        .memoriesAlike(memories > 1);
+  }
+
+  private void start(ProcessContext process, Consumer<Value> decide) {
+    Value own = others && process.self() == instance.faults() + 1 ? B : Value.BOTTOM;
+    Supplier<List<Finding>> findings =
+        BareParts.broadcast(process, instance, mutation, briefLooks, own, decide);
+    if (signsTwice) {
+      acquit(process, findings);
+    }
   }
 
   private List<Property> properties(int correct) {
@@ -179,17 +179,13 @@ public final class BroadcastWorld {
             });
   }
 
-  private ProcessSet liars() {
-    return ProcessSet.all(instance.faults());
-  }
-
-  private Adversary adversary() {
-    Integer[] byzantine = liars().stream().boxed().toArray(Integer[]::new);
+  private Adversary adversary(ProcessSet liars, List<Value> messages) {
+    Integer[] byzantine = liars.stream().boxed().toArray(Integer[]::new);
     Adversary adversary = Adversary.of(byzantine);
     int at = BroadcastRegisters.register(instance, 1, 1);
     for (int b : byzantine) {
       Region own = BroadcastRegisters.region(instance, b);
-      for (Value message : messages()) {
+      for (Value message : messages) {
         Value statement = statement(instance, Statement.Kind.VALUE, message);
         Value value = new Signed(message, IdealSignature.of(1, statement)).encode();
         adversary = adversary.mayWrite(b, own, at + BroadcastRegisters.VALUE, value, List.of());
@@ -202,11 +198,11 @@ public final class BroadcastWorld {
                 b, own, at + BroadcastRegisters.L1, signature(instance, b, message), List.of());
         int l2 = at + BroadcastRegisters.L2;
         if (earlier != null) {
-          for (Proof proof : proofs(earlier, message)) {
+          for (Proof proof : proofs(earlier, liars, message)) {
             adversary = adversary.mayWrite(b, own, l2, proof.certificate(), List.of());
           }
         }
-        for (Proof proof : proofs(instance, message)) {
+        for (Proof proof : proofs(instance, liars, message)) {
           adversary = adversary.mayWrite(b, own, l2, proof.certificate(), proof.needs());
         }
       }
@@ -223,9 +219,8 @@ public final class BroadcastWorld {
   }
 
   /** The L1 signatures of every set of n − f processes. */
-  private List<Proof> proofs(ByzantineInstance in, Value message) {
+  private List<Proof> proofs(ByzantineInstance in, ProcessSet liars, Value message) {
     int quorum = BareParts.quorum(instance);
-    return Proof.all(
-        message, quorum, instance.processes(), liars(), p -> signature(in, p, message));
+    return Proof.all(message, quorum, instance.processes(), liars, p -> signature(in, p, message));
   }
 }

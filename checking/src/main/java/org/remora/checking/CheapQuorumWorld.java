@@ -148,15 +148,14 @@ public final class CheapQuorumWorld {
                 o -> aborted(o, ":1").size() == 2));
       }
     }
-    Explorer explorer =
-        Explorer.of(processes, memories, this::start)
-            .regions(regions)
-            .adversary(byzantine == 0 ? Adversary.of() : adversary())
-            .expiriesUnbounded()
-            .readsMajorities()
-            .decisionsMax(2)
-            .properties(properties);
-    return memories > 1 ? explorer.memoriesAlike() : explorer;
+    return Explorer.of(processes, memories, this::start)
+        .regions(regions)
+        .adversary(byzantine == 0 ? Adversary.of() : adversary())
+        .expiriesUnbounded()
+        .readsMajorities()
+        .decisionsMax(2)
+        .properties(properties)
+        .memoriesAlike(memories > 1);
   }
 
   private void start(ProcessContext process, Consumer<Value> decide) {

@@ -1,21 +1,13 @@
 package org.remora.checking;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.BareParts;
-import org.remora.byzantine.BroadcastRegisters;
 import org.remora.byzantine.ByzantineInstance;
 import org.remora.byzantine.Mutation;
-import org.remora.byzantine.Signed;
-import org.remora.byzantine.Statement;
 import org.remora.memory.ProcessSet;
-import org.remora.memory.Region;
 import org.remora.memory.Value;
-import org.remora.sim.explore.Adversary;
 import org.remora.sim.explore.Explorer;
-import org.remora.sim.explore.IdealSignature;
 import org.remora.sim.explore.Program;
 import org.remora.sim.explore.Property;
 
@@ -62,7 +54,7 @@ public final class LinksWorld {
     Value lie = BareParts.linksMessage(A, List.of(A, A, B));
     return explorer(
         (process, decide) -> BareParts.links(process, instance, mutation, decide),
-        instance,
+        instance.faults(),
         List.of(honest, lie),
         List.of(Property.agreement(), Property.sometimesDecided(A)));
   }
@@ -77,7 +69,7 @@ public final class LinksWorld {
     ByzantineInstance first = BroadcastWorld.instance(PROCESSES, 2);
     return explorer(
         (process, decide) -> BareParts.preference(process, first, mutation, decide),
-        first,
+        first.faults(),
         List.of(BareParts.preferenceMessage(A, 0), BareParts.preferenceMessage(B, 1)),
         List.of(
             Property.always(
@@ -86,45 +78,9 @@ public final class LinksWorld {
   }
 
   private Explorer explorer(
-      Program program,
-      ByzantineInstance instance,
-      List<Value> messages,
-      List<Property> properties) {
-    List<Region> regions = new ArrayList<>();
-    for (int p = 1; p <= PROCESSES; p++) {
-      regions.add(BroadcastRegisters.region(instance, p));
-    }
-    Explorer world =
-        Explorer.of(PROCESSES, memories, program)
-            .regions(regions)
-            .adversary(adversary(instance, messages))
-            .expiriesUnbounded()
-            .properties(properties);
-    return memories > 1 ? world.memoriesAlike() : world;
-  }
-
-  private Adversary adversary(ByzantineInstance instance, List<Value> messages) {
-    Region own = BroadcastRegisters.region(instance, 1);
-    int at = BroadcastRegisters.register(instance, 1, 1);
-    Adversary adversary = Adversary.of(1);
-    for (Value message : messages) {
-      Value signed = new Signed(message, signature(1, Statement.Kind.VALUE, message)).encode();
-      IntFunction<Value> l1 = p -> signature(p, Statement.Kind.L1, message);
-      adversary =
-          adversary
-              .mayWrite(1, own, at + BroadcastRegisters.VALUE, signed, List.of())
-              .mayWrite(1, own, at + BroadcastRegisters.L1, l1.apply(1), List.of());
-      int quorum = BareParts.quorum(instance);
-      for (Proof proof : Proof.all(message, quorum, PROCESSES, ProcessSet.of(1), l1)) {
-        adversary =
-            adversary.mayWrite(
-                1, own, at + BroadcastRegisters.L2, proof.certificate(), proof.needs());
-      }
-    }
-    return adversary;
-  }
-
-  private Value signature(int process, Statement.Kind kind, Value message) {
-    return IdealSignature.of(process, BareParts.statement(instance, mutation, kind, 1, 1, message));
+      Program program, int faults, List<Value> messages, List<Property> properties) {
+    return new BroadcastWorld(PROCESSES, faults, memories, mutation)
+        .explorer(program, ProcessSet.of(1), messages)
+        .properties(properties);
   }
 }

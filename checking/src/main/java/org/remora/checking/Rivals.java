@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Consensus;
@@ -68,36 +67,30 @@ public final class Rivals {
     properties.add(Property.agreement());
     properties.add(Property.validity(values));
     values.forEach(value -> properties.add(Property.sometimesDecided(value)));
-    boolean exclusive =
-        regions.stream()
-            .anyMatch(region -> region.legalChange() instanceof LegalChange.SoleWriterForOneself);
-    if (exclusive) {
-      regions.forEach(region -> properties.add(Property.soleWriter(region, processes)));
-      if (memories > 0 && proposers.contains(2)) {
-        regions.forEach(
-            region ->
-                properties.add(
-                    Property.sometimesAtMemory(
-                        "process 2 acquired the write permission",
-                        table -> table.permission(region.id()).mayWrite(2))));
+    for (Region region : regions) {
+      if (region.legalChange() instanceof LegalChange.SoleWriterForOneself) {
+        properties.add(Property.soleWriter(region, processes));
+        if (memories > 0 && proposers.contains(2)) {
+          properties.add(
+              Property.sometimesAtMemory(
+                  "process 2 acquired the write permission",
+                  table -> table.permission(region.id()).mayWrite(2)));
+        }
       }
     }
-    Explorer explorer =
-        Explorer.of(
-                processes,
-                memories,
-                (process, decide) -> {
-                  Consensus part = join(algorithm, process, proposers, mutation);
-                  CompletableFuture<Value> decision =
-                      proposers.contains(process.self())
-                          ? part.propose(proposal(process, proposers))
-                          : new CompletableFuture<>();
-                  decision.thenAccept(decide);
-                })
-            .regions(regions)
-            .adversary(Adversary.of(crashed.toArray(Integer[]::new)))
-            .properties(properties);
-    return memories > 1 ? explorer.memoriesAlike() : explorer;
+    return Explorer.of(
+            processes,
+            memories,
+            (process, decide) -> {
+              Consensus part = join(algorithm, process, proposers, mutation);
+              if (proposers.contains(process.self())) {
+                part.propose(proposal(process, proposers)).thenAccept(decide);
+              }
+            })
+        .regions(regions)
+        .adversary(Adversary.of(crashed.toArray(Integer[]::new)))
+        .properties(properties)
+        .memoriesAlike(memories > 1);
   }
 
   /** A restarted process proposes the value of its rival. */
