@@ -9,6 +9,7 @@ import org.remora.byzantine.log.ByzantineClient;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ClientLinks;
 import org.remora.byzantine.pbft.Pbft;
+import org.remora.checking.program.ByzantineLogProgram.Protocol;
 import org.remora.checking.program.CountingMachine;
 import org.remora.memory.Clock;
 import org.remora.memory.Costs;
@@ -50,60 +51,37 @@ public record LogCost(
 
   /** Measures all logs in the simulator. */
   public static List<LogCost> all() {
-    return List.of(ofByzantineLog(), ofHybster(), ofPbft());
+    return List.of(
+        measured("Byzantine log", Protocol.BYZANTINE_LOG, 3, 3),
+        measured("Hybster", Protocol.HYBSTER, 3, 0),
+        measured("PBFT", Protocol.PBFT, 4, 0));
   }
 
-  private static LogCost ofByzantineLog() {
-    ByzantineLog log = ByzantineLog.of(0, 3).withPatienceNanos(PATIENCE_NANOS).withClients(1);
-    SimWorld world = SimWorld.of(log.processes() + 1, 3).build();
-    world.defineEverywhere(log.region());
-    serve(world, log, process -> log.join(process, new CountingMachine())::answer);
-    ProcessContext client = world.process(log.processes() + 1);
-    return measured(
-        "Byzantine log",
-        world,
-        new ByzantineClient(log, 1, client.signer(), 1, client.clock(), new ClientLinks(client)));
+  /** Starts a replica, and returns the function that answers its clients. */
+  private static Function<Value, CompletableFuture<Value>> join(
+      Protocol protocol, ByzantineLog log, ProcessContext process) {
+    ProcessContext member = ClientLinks.member(process, log.processes());
+    CountingMachine machine = new CountingMachine();
+    return switch (protocol) {
+      case BYZANTINE_LOG -> log.join(member, machine)::answer;
+      case PBFT -> new Pbft(log).join(member, machine)::answer;
+      case HYBSTER -> {
+        KeyedCounter counter = new KeyedCounter(member.self(), Value.of("key"));
+        yield new Hybster(log).join(member, machine, counter)::answer;
+      }
+    };
   }
 
-  private static LogCost ofHybster() {
-    Hybster hybster = new Hybster(Hybster.of(0, 3, 1).log().withPatienceNanos(PATIENCE_NANOS));
-    SimWorld world = SimWorld.of(hybster.log().processes() + 1, 0).build();
-    serve(
-        world,
-        hybster.log(),
-        process ->
-            hybster.join(
-                    process,
-                    new CountingMachine(),
-                    new KeyedCounter(process.self(), Value.of("key")))
-                ::answer);
-    ProcessContext client = world.process(hybster.log().processes() + 1);
-    return measured(
-        "Hybster",
-        world,
-        hybster.client(1, client.signer(), 1, client.clock(), new ClientLinks(client)));
-  }
-
-  private static LogCost ofPbft() {
-    Pbft pbft = new Pbft(Pbft.of(0, 4, 1).log().withPatienceNanos(PATIENCE_NANOS));
-    SimWorld world = SimWorld.of(pbft.log().processes() + 1, 0).build();
-    serve(world, pbft.log(), process -> pbft.join(process, new CountingMachine())::answer);
-    ProcessContext client = world.process(pbft.log().processes() + 1);
-    return measured(
-        "PBFT", world, pbft.client(1, client.signer(), 1, client.clock(), new ClientLinks(client)));
-  }
-
-  private static void serve(
-      SimWorld world,
-      ByzantineLog log,
-      Function<ProcessContext, Function<Value, CompletableFuture<Value>>> join) {
-    for (int p = 1; p <= log.processes(); p++) {
-      ProcessContext process = world.process(p);
-      ClientLinks.serve(process, join.apply(ClientLinks.member(process, log.processes())));
+  private static LogCost measured(String name, Protocol protocol, int replicas, int memories) {
+    ByzantineLog log = protocol.defaults(replicas, 1).withPatienceNanos(PATIENCE_NANOS);
+    SimWorld world = SimWorld.of(replicas + 1, memories).build();
+    if (memories > 0) {
+      world.defineEverywhere(log.region());
     }
-  }
-
-  private static LogCost measured(String name, SimWorld world, ByzantineClient client) {
+    for (int p = 1; p <= replicas; p++) {
+      ClientLinks.serve(world.process(p), join(protocol, log, world.process(p)));
+    }
+    ByzantineClient client = protocol.client(log, world.process(replicas + 1));
     append(world, client); // The first command may also wait for the log to begin.
     append(world, client); // The second one shows the client which replicas answer first.
     Costs before = world.costs();
@@ -111,8 +89,8 @@ public record LogCost(
     Costs after = world.costs();
     return new LogCost(
         name,
-        world.processes() - 1,
-        world.memories(),
+        replicas,
+        memories,
         delays,
         after.messages() - before.messages(),
         after.memoryWrites() - before.memoryWrites(),

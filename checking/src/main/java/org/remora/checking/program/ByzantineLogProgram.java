@@ -49,7 +49,29 @@ public final class ByzantineLogProgram implements Program {
     /** PBFT. */
     PBFT,
     /** Hybster, with trusted counters that liars cannot read. */
-    HYBSTER
+    HYBSTER;
+
+    /** The default settings of this log. */
+    public ByzantineLog defaults(int replicas, int clients) {
+      return switch (this) {
+        case BYZANTINE_LOG -> ByzantineLog.of(0, replicas).withClients(clients);
+        case PBFT -> Pbft.of(0, replicas, clients).log();
+        case HYBSTER -> Hybster.of(0, replicas, clients).log();
+      };
+    }
+
+    /** The client on a process that comes after the replicas. */
+    public ByzantineClient client(ByzantineLog log, ProcessContext process) {
+      int number = process.self() - log.processes();
+      ClientLinks links = new ClientLinks(process);
+      return switch (this) {
+        case BYZANTINE_LOG ->
+            new ByzantineClient(log, number, process.signer(), 1, process.clock(), links);
+        case PBFT -> new Pbft(log).client(number, process.signer(), 1, process.clock(), links);
+        case HYBSTER ->
+            new Hybster(log).client(number, process.signer(), 1, process.clock(), links);
+      };
+    }
   }
 
   private static final int CLIENTS = 2;
@@ -115,12 +137,7 @@ public final class ByzantineLogProgram implements Program {
       throw new IllegalArgumentException(
           "the last two processes are correct clients, and byzantine-log needs a memory");
     }
-    ByzantineLog defaults =
-        switch (protocol) {
-          case BYZANTINE_LOG -> ByzantineLog.of(0, replicas).withClients(CLIENTS);
-          case PBFT -> Pbft.of(0, replicas, CLIENTS).log();
-          case HYBSTER -> Hybster.of(0, replicas, CLIENTS).log();
-        };
+    ByzantineLog defaults = protocol.defaults(replicas, CLIENTS);
     int every = plan.number("checkpoint-every");
     return defaults
         .withRing(4)
@@ -148,7 +165,7 @@ public final class ByzantineLogProgram implements Program {
   public void start(Participant participant) {
     ProcessContext process = participant.process();
     if (process.self() > log().processes()) {
-      append(client(process), participant, 1);
+      append(protocol.client(log(), process), participant, 1);
     } else {
       failures.put(process.self(), serve(process, journal(process.self()), Value.BOTTOM));
     }
@@ -161,7 +178,7 @@ public final class ByzantineLogProgram implements Program {
   public void start(ProcessContext process, Value input, Consumer<Value> decide) {
     int self = process.self();
     if (self > log().processes()) {
-      var unused = client(process).append(input);
+      var unused = protocol.client(log(), process).append(input);
     } else {
       var unused = serve(process, new CountingMachine(), input);
     }
@@ -187,18 +204,6 @@ public final class ByzantineLogProgram implements Program {
             : new Hybster(log()).join(member, journal, new KitCounter(process));
     ClientLinks.serve(server, replica::answer);
     return replica::failure;
-  }
-
-  private ByzantineClient client(ProcessContext process) {
-    int number = process.self() - log().processes();
-    ClientLinks links = new ClientLinks(process);
-    return switch (protocol) {
-      case BYZANTINE_LOG ->
-          new ByzantineClient(log(), number, process.signer(), 1, process.clock(), links);
-      case PBFT -> new Pbft(log()).client(number, process.signer(), 1, process.clock(), links);
-      case HYBSTER ->
-          new Hybster(log()).client(number, process.signer(), 1, process.clock(), links);
-    };
   }
 
   private void append(ByzantineClient client, Participant participant, int count) {
