@@ -42,10 +42,17 @@ public sealed interface AgreeAlgorithm
   String commandName();
 
   /** Whether it needs memories, or can use them. */
-  boolean usesMemories();
+  default boolean usesMemories() {
+    return bounds().memoryFactor() > 0;
+  }
 
-  /** Whether processes count towards the majority that decides. */
-  boolean countsProcesses();
+  /**
+   * Whether processes count towards the majority that decides. They do not over a graph, where one
+   * live process may vote on behalf of a majority.
+   */
+  default boolean countsProcesses() {
+    return bounds().processFactor() > 1;
+  }
 
   /** The faults that it tolerates, and the delays until it decides. */
   Bounds bounds();
@@ -90,7 +97,7 @@ public sealed interface AgreeAlgorithm
 
   /**
    * Explains which bound on memories or on the graph these crashes exceed; empty if they exceed
-   * none.
+   * none. A decision is still possible, since the crashes may come after it.
    */
   default String brokenBound(
       int processes,
@@ -208,15 +215,15 @@ public sealed interface AgreeAlgorithm
     if (name.equals(Hybrid.NAME)) {
       return Hybrid.of(plan);
     }
-    if (smallest(name) instanceof Byzantine) {
-      return Byzantine.of(name, plan);
-    }
-    AgreeAlgorithm algorithm = led(name, plan.processes());
-    if (plan.memories() == 0 && algorithm.usesMemories() && !algorithm.countsProcesses()) {
+    AgreeAlgorithm algorithm = smallest(name);
+    boolean needsMemory =
+        algorithm instanceof Byzantine
+            || (algorithm.usesMemories() && !algorithm.countsProcesses());
+    if (needsMemory && plan.memories() == 0) {
       throw new BadScenarioException(
           "this algorithm needs at least one memory, but the number of memories is 0 (m=0)");
     }
-    return algorithm;
+    return algorithm instanceof Byzantine ? Byzantine.of(name, plan) : algorithm;
   }
 
   private static void check(boolean holds, String word) {
@@ -232,16 +239,6 @@ public sealed interface AgreeAlgorithm
     @Override
     public String commandName() {
       return algorithm.commandName();
-    }
-
-    @Override
-    public boolean usesMemories() {
-      return algorithm.usesMemories();
-    }
-
-    @Override
-    public boolean countsProcesses() {
-      return algorithm.countsProcesses();
     }
 
     @Override
@@ -363,17 +360,6 @@ public sealed interface AgreeAlgorithm
     }
 
     @Override
-    public boolean usesMemories() {
-      return true;
-    }
-
-    /** One live process may vote on behalf of a majority. */
-    @Override
-    public boolean countsProcesses() {
-      return false;
-    }
-
-    @Override
     public Bounds bounds() {
       return HybridInstance.bounds();
     }
@@ -468,10 +454,6 @@ public sealed interface AgreeAlgorithm
     /** The algorithm with the settings of a plan. */
     static Byzantine of(String name, Plan plan) {
       int n = plan.processes();
-      if (plan.memories() == 0) {
-        throw new BadScenarioException(
-            "this algorithm needs at least one memory, but the number of memories is 0 (m=0)");
-      }
       int valueBytes = VALUE_BYTES_MIN;
       for (Input input : plan.inputs()) {
         valueBytes = Math.max(valueBytes, input.value().length());
@@ -521,11 +503,6 @@ public sealed interface AgreeAlgorithm
     @Override
     public String commandName() {
       return algorithm.commandName();
-    }
-
-    @Override
-    public boolean usesMemories() {
-      return true;
     }
 
     @Override

@@ -3,7 +3,6 @@ package org.remora.checking;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.remora.byzantine.ByzantineConsensus;
@@ -105,14 +104,5 @@ public record AgreePlan(
         processes,
         byzantine.isEmpty() ? "crash" : "are faulty",
         consequence);
-  }
-
-  /**
-   * Explains which other bound these crashes exceed; empty if they exceed none. A decision is still
-   * possible, since the crashes may come after it.
-   */
-  String brokenBound(
-      NavigableSet<Integer> processesCrashed, NavigableSet<Integer> memoriesCrashed) {
-    return algorithm.brokenBound(processes, memories, processesCrashed, memoriesCrashed);
   }
 }

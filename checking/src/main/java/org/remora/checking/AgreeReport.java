@@ -84,7 +84,9 @@ public record AgreeReport(
         && paths.values().stream().allMatch(p -> p.backupDecision().isBottom())) {
       return plan.algorithm().commandName() + " aborted: " + panics();
     }
-    String broken = plan.brokenBound(crashedProcesses, crashedMemories);
+    String broken =
+        plan.algorithm()
+            .brokenBound(plan.processes(), plan.memories(), crashedProcesses, crashedMemories);
     if (!broken.isEmpty()) {
       return broken;
     }

@@ -178,11 +178,8 @@ public record Column(
         }
       }
       Laboratory.Agreed stuck = lab.agree("agree --algorithm hybrid-ben-or" + world + crashes);
-      List<Evidence> evidence = new ArrayList<>();
-      if (survived != null) {
-        evidence.add(survived);
-      }
-      evidence.add(stuck.evidence());
+      List<Evidence> evidence =
+          survived == null ? List.of(stuck.evidence()) : List.of(survived, stuck.evidence());
       points.add(
           new Bound.Point(
               n,

@@ -42,7 +42,8 @@ public final class Execution {
   private final Costs costs;
   private String failure = "";
 
-  private Execution(Run run, long tellingEventsMax) {
+  /** Like {@link #of(Run)}, with another limit for the wait. */
+  Execution(Run run, long tellingEventsMax) {
     plan = run.plan();
     inputs = run.inputs();
     program = (AgreementProgram) run.program();
@@ -83,11 +84,6 @@ public final class Execution {
   /** The result of a run. Lets it go on until all live processes have reported. */
   static Execution of(Run run) {
     return new Execution(run, TELLING_EVENTS_MAX);
-  }
-
-  /** Like {@link #of(Run)}, with another limit for the wait. */
-  static Execution of(Run run, long tellingEventsMax) {
-    return new Execution(run, tellingEventsMax);
   }
 
   private void fail(Throwable thrown) {

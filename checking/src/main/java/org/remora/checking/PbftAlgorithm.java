@@ -37,16 +37,6 @@ public record PbftAlgorithm(long timeoutNanos) implements AgreeAlgorithm {
   }
 
   @Override
-  public boolean usesMemories() {
-    return false;
-  }
-
-  @Override
-  public boolean countsProcesses() {
-    return true;
-  }
-
-  @Override
   public Bounds bounds() {
     return Bounds.of(3, 0, 3);
   }

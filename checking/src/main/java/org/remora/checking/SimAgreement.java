@@ -61,7 +61,7 @@ public final class SimAgreement {
             .eventsMax(EVENTS_MAX);
     Plan plan = plan(agree, flights);
     Run run = trace == null ? trial.run(plan) : trial.run(plan, trace);
-    Execution execution = Execution.of(run, EVENTS_MAX);
+    Execution execution = new Execution(run, EVENTS_MAX);
     if (!execution.failure().isEmpty()) {
       throw new IllegalStateException(execution.failure(), run.thrown());
     }

@@ -140,9 +140,7 @@ public record LogPlan(
       if (given == null) {
         return byDefault;
       }
-      if (!given.matches("\\d{1,9}")) {
-        throw bad(Names.of(this), given);
-      }
+      require(given.matches("\\d{1,9}"), Names.of(this), given);
       return Integer.parseInt(given);
     }
   }
@@ -173,9 +171,7 @@ public record LogPlan(
   public record Call(int process, long nanos, boolean reads) {
     private static Call parse(String text) {
       Matcher parts = CALL.matcher(text);
-      if (!parts.matches()) {
-        throw bad(CALLS, text);
-      }
+      require(parts.matches(), CALLS, text);
       return new Call(
           Integer.parseInt(parts.group(1)),
           Long.parseLong(parts.group(3)),
@@ -198,9 +194,7 @@ public record LogPlan(
   public record Change(int process, long nanos, List<Configuration.Change> member) {
     private static Change parse(String text) {
       Matcher parts = CHANGE.matcher(text);
-      if (!parts.matches()) {
-        throw bad(CHANGES, text);
-      }
+      require(parts.matches(), CHANGES, text);
       @Nullable String kind = parts.group(3);
       List<Configuration.Change> member =
           kind == null
@@ -341,12 +335,8 @@ public record LogPlan(
 
   private static void require(boolean valid, String name, String given) {
     if (!valid) {
-      throw bad(name, given);
+      throw new BadScenarioException("invalid field of the plan: " + name + "=" + given);
     }
-  }
-
-  private static BadScenarioException bad(String name, String given) {
-    return new BadScenarioException("invalid field of the plan: " + name + "=" + given);
   }
 
   /** The plan with these changes. */
