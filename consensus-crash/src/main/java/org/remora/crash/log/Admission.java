@@ -25,30 +25,25 @@ import org.remora.memory.Run;
  * memories, has accepted its settings.
  */
 final class Admission {
-  /** The replica, as far as this part needs it. */
-  interface Owner {
-    /** Loads the stored state, and begins to follow the log. Called at most once. */
-    void start();
-
-    /** {@link #mayLead} may have changed. Called only after {@link #start}. */
-    void admitted();
-
-    /** The replica has not started, because these memories have not answered for long. */
-    void waitsFor(ProcessSet silent);
-
-    /** A memory that was passed to {@link #waitsFor} has answered. */
-    void answers(int memory);
-
-    /** Too many memories have refused the settings. */
-    void refused(String why);
-  }
 
   /** Longer than a process may need before it sends its first operation. */
   static final long WAIT_NANOS = Run.SETTLING_NANOS + 1_000_000_000;
 
-  private final Owner core;
+  private final LogContext core;
+  private final Leadership leadership;
+  private final Messenger messenger;
+
+  /** Loads the stored state, and begins to follow the log. Run at most once. */
+  private final Runnable start;
+
+  /** Stops the replica, with the reason and the cure. */
+  private final BiConsumer<String, String> refusal;
+
   private int memories;
+
+  /** The memories that the log began with; only their silence is reported. */
   private final ProcessSet firstMembers;
+
   private ProcessSet accepted = ProcessSet.none();
   private ProcessSet refused = ProcessSet.none();
   private ProcessSet silent = ProcessSet.none();
@@ -56,15 +51,19 @@ final class Admission {
   private boolean overdue;
   private boolean started;
 
-  /**
-   * For a machine with this many memories.
-   *
-   * @param firstMembers the memories that the log began with; only their silence is reported
-   */
-  Admission(Owner core, int memories, ProcessSet firstMembers) {
+  Admission(
+      LogContext core,
+      Leadership leadership,
+      Messenger messenger,
+      Runnable start,
+      BiConsumer<String, String> refusal) {
     this.core = core;
-    this.memories = memories;
-    this.firstMembers = firstMembers;
+    this.leadership = leadership;
+    this.messenger = messenger;
+    this.start = start;
+    this.refusal = refusal;
+    memories = core.process().memories();
+    firstMembers = core.configuration().memories();
   }
 
   void growTo(int count) {
@@ -90,26 +89,31 @@ final class Admission {
     judge();
     if (!started) {
       silent = firstMembers.without(accepted).without(refused);
-      core.waitsFor(silent);
+      // From now on messages count as lost. They would pile up while the memories are away.
+      messenger.onReceive((from, message) -> {});
+      silent.stream().forEach(core.listener()::memorySilent);
     }
   }
 
   private void answered(int memory) {
     if (silent.contains(memory)) {
       silent = silent.without(ProcessSet.of(memory));
-      core.answers(memory);
+      core.listener().memoryAnswers(memory);
     }
     judge();
   }
 
   private void judge() {
     if (memories - refused.size() < Quorum.majority(memories)) {
-      core.refused(firstRefusal);
+      refusal.accept(firstRefusal, "Correct the settings, and start this replica again");
     } else if (started) {
-      core.admitted();
+      if (!core.isClosed()) {
+        leadership.updateCandidacy();
+        leadership.advance();
+      }
     } else if (hasMajority() || (overdue && !accepted.isEmpty() && refused.isEmpty())) {
       started = true;
-      core.start();
+      start.run();
     }
   }
 
@@ -126,44 +130,5 @@ final class Admission {
   /** The memories whose silence keeps the replica from starting; none once it has started. */
   ProcessSet awaited() {
     return started ? ProcessSet.none() : silent;
-  }
-
-  /** The replica while it waits for its admission. */
-  record Starting(
-      LogContext core,
-      Leadership leadership,
-      Messenger messenger,
-      Runnable begin,
-      BiConsumer<String, String> refusal)
-      implements Owner {
-    @Override
-    public void start() {
-      begin.run();
-    }
-
-    @Override
-    public void admitted() {
-      if (!core.isClosed()) {
-        leadership.updateCandidacy();
-        leadership.advance();
-      }
-    }
-
-    @Override
-    public void waitsFor(ProcessSet silent) {
-      // From now on messages count as lost. They would pile up while the memories are away.
-      messenger.onReceive((from, message) -> {});
-      silent.stream().forEach(core.listener()::memorySilent);
-    }
-
-    @Override
-    public void answers(int memory) {
-      core.listener().memoryAnswers(memory);
-    }
-
-    @Override
-    public void refused(String why) {
-      refusal.accept(why, "Correct the settings, and start this replica again");
-    }
   }
 }

@@ -195,11 +195,7 @@ final class LogCore
 
   /** Leaves the call of {@link #start} to an {@link Admission}. May be called on any thread. */
   void hold() {
-    Admission waiting =
-        new Admission(
-            new Admission.Starting(this, leadership, messenger, this::start, this::refuse),
-            process.memories(),
-            configuration().memories());
+    Admission waiting = new Admission(this, leadership, messenger, this::start, this::refuse);
     admission = waiting;
     process.execute(
         () -> {

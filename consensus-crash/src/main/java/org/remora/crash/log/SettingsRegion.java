@@ -34,22 +34,12 @@ import org.remora.memory.RegionConflictException;
  * limits. A replica with non-default limits is therefore refused, unless the application calls
  * {@link ReplicaStarter#addSessionLimits}. The replica then creates the extra region, to record the
  * limits. It does not do so by default, because another log may need the borrowed id.
+ *
+ * @param addsLimits as {@link ReplicaStarter#addSessionLimits}
  */
-final class SettingsRegion {
+record SettingsRegion(Machine machine, LogSettings settings, boolean addsLimits) {
   /** A size of a register that every host refuses. */
   private static final int TOO_LARGE_BYTES = Integer.MAX_VALUE - 1024;
-
-  private final Machine machine;
-  private final LogSettings settings;
-
-  /** As {@link ReplicaStarter#addSessionLimits}. */
-  private final boolean addsLimits;
-
-  SettingsRegion(Machine machine, LogSettings settings, boolean addsLimits) {
-    this.addsLimits = addsLimits;
-    this.machine = machine;
-    this.settings = settings;
-  }
 
   /** Completes when the memory has answered; exceptionally if it has other settings. */
   CompletableFuture<Void> compareAt(int memory) {

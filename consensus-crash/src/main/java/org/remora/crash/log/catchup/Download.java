@@ -128,10 +128,9 @@ final class Download {
 
     boolean installed = owner.install(from, snapshot.index, snapshot.frame(), snapshot.state());
     owner.afterInstall(snapshot::close);
-    over =
-        installed
-            ? snapshot.transfer
-            : over; // A refusal may end, and the sender repeats a small one.
+    if (installed) { // A refusal may end, and the sender repeats a small one.
+      over = snapshot.transfer;
+    }
 
     return installed ? Step.PROGRESS : Step.REJECTED;
   }

@@ -97,11 +97,11 @@ final class Follower {
   /** How long a memory may take to answer, or to get an entry that is decided. */
   private final AdaptiveTimeout timeout;
 
-  private long[] askedAt;
-  private boolean[] asked;
+  private long[] askedAt = {};
+  private boolean[] asked = {};
 
   /** The incarnation that was asked. One that replaces it does not owe the answer. */
-  private long[] askedOf;
+  private long[] askedOf = {};
 
   /** How many entries the next read asks for; more than {@link #FEW} while they come fast. */
   private int count = FEW;
@@ -131,12 +131,9 @@ final class Follower {
     this.commits = commits;
     timing = core.settings().timing();
     timeout = new AdaptiveTimeout(core, 1, SILENCES_MAX);
-    int known = core.process().memories();
-    askedAt = new long[known + 1];
-    asked = new boolean[known + 1];
-    askedOf = new long[known + 1];
+    grow();
     interval = timing.pollNanos();
-    home = 1 + (core.process().self() - 1) % known;
+    home = 1 + (core.process().self() - 1) % core.process().memories();
   }
 
   /** Begins to read, or goes on. */

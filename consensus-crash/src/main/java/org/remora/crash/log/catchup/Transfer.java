@@ -128,9 +128,9 @@ final class Transfer {
   private ProcessSet failed = ProcessSet.none();
 
   /** By process: the first entry of its unanswered request, or 0, and the number of the request. */
-  private long[] askedFor;
+  private long[] askedFor = {};
 
-  private long[] requests;
+  private long[] requests = {};
 
   /**
    * For how many {@code silenceNanos} the source has sent nothing new, now and at most. Timers are
@@ -166,8 +166,7 @@ final class Transfer {
     this.owner = owner;
     this.commits = commits;
     peer = core.process().self();
-    askedFor = new long[core.process().processes() + 1];
-    requests = new long[askedFor.length];
+    grow();
     download = new Download(core, owner, this::noSnapshot);
     silenceNanos = core.settings().timing().silenceNanos();
   }

@@ -216,7 +216,7 @@ final class TransferSource {
       }
       return begun;
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
-      refuse(to, "the state machine's snapshot code threw " + Thrown.text(thrown), thrown);
+      refuse(to, thrown);
       return null;
     }
   }
@@ -255,14 +255,7 @@ final class TransferSource {
                       send(to, snapshot);
                     });
               } catch (Throwable thrown) { // the user's code: affects only the replica that asked
-                resume(
-                    to,
-                    snapshot,
-                    () ->
-                        refuse(
-                            to,
-                            "the state machine's snapshot code threw " + Thrown.text(thrown),
-                            thrown));
+                resume(to, snapshot, () -> refuse(to, thrown));
               }
             });
   }
@@ -316,6 +309,10 @@ final class TransferSource {
   private void keep(long bytes) {
     kept = bytes;
     cache.keepMore(bytes);
+  }
+
+  private void refuse(int to, Throwable thrown) {
+    refuse(to, "the state machine's snapshot code threw " + Thrown.text(thrown), thrown);
   }
 
   /** Ends a transfer, or does not begin it. */

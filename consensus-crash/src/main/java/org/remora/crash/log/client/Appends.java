@@ -412,9 +412,7 @@ public final class Appends {
       if (waiting != null) {
         waiting.complete(local.id);
       }
-      if (local.count() > 0) {
-        local.waiting().forEach(each -> push(local, each));
-      }
+      local.waiting().forEach(each -> push(local, each));
     }
   }
 

@@ -30,7 +30,6 @@ final class LegacySnapshot {
   private int[] offsets = {};
 
   private long stateBytes;
-  private long length;
 
   /**
    * Begins to encode.
@@ -70,7 +69,6 @@ final class LegacySnapshot {
     for (int i = 1; i < offsets.length; i++) {
       offsets[i] = offsets[i - 1] + parts.get(i - 1).length();
     }
-    length = bytes();
   }
 
   /** The size of the snapshot as far as it is encoded. */
@@ -79,17 +77,12 @@ final class LegacySnapshot {
   }
 
   boolean isComplete() {
-    return length > 0;
-  }
-
-  /** The size of the complete snapshot. */
-  long length() {
-    return length;
+    return offsets.length > 0;
   }
 
   /** The bytes of the complete snapshot from {@code offset} on, up to so many. */
   Value from(int offset, int bytesMax) {
-    int bytes = Math.min(bytesMax, (int) length - offset);
+    int bytes = Math.min(bytesMax, (int) bytes() - offset);
     int found = Arrays.binarySearch(offsets, offset);
     int at = found < 0 ? -found - 2 : found;
     int skipped = offset - offsets[at];

@@ -77,7 +77,7 @@ public final class LegacySource {
         && current.isComplete()
         && fetch.snapshot() == current.index
         && fetch.offset() > 0
-        && fetch.offset() <= current.length();
+        && fetch.offset() <= current.bytes();
   }
 
   /** Answers a request that {@linkplain #isContinuedBy continues} the snapshot. */
@@ -135,7 +135,7 @@ public final class LegacySource {
     if (snapshot.bytes() > SnapshotCodec.wholeBytesMax(core.settings())) {
       refuse("the state" + SnapshotCodec.tooLarge(core.settings(), snapshot.bytes()), null);
     } else if (snapshot.isComplete()) {
-      owner.encoded(snapshot.length());
+      owner.encoded(snapshot.bytes());
       answerWaiting(snapshot);
     } else {
       delayLater();
@@ -190,8 +190,8 @@ public final class LegacySource {
     core.send(
         to,
         new LogMessage.Chunk(
-            leadership.highestSeen(), snapshot.index, snapshot.length(), offset, bytes));
-    if (offset + bytes.length() == snapshot.length()) {
+            leadership.highestSeen(), snapshot.index, snapshot.bytes(), offset, bytes));
+    if (offset + bytes.length() == snapshot.bytes()) {
       // As far as is known, no replica needs it any more, and it may be large.
       current = null;
       owner.sent(snapshot.begunAt);

@@ -62,7 +62,8 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
      */
     FEATURE(7);
 
-    private static final int NEWEST = values()[values().length - 1].code;
+    /** The kinds are declared in the order of their codes, from 1. */
+    private static final Kind[] ALL = values();
 
     final int code;
 
@@ -71,20 +72,14 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
     }
 
     static Kind of(int code) {
-      return switch (code) {
-        case 1 -> APPLY;
-        case 2 -> OPEN;
-        case 3 -> CONFIGURE;
-        case 4 -> MEMORIES;
-        case 5 -> RESIZE;
-        case 6 -> ADDRESSES;
-        case 7 -> FEATURE;
-        default -> throw Format.unknownKind("a command", code);
-      };
+      if (!isKnown(code)) {
+        throw Format.unknownKind("a command", code);
+      }
+      return ALL[code - 1];
     }
 
     static boolean isKnown(int code) {
-      return code >= 1 && code <= NEWEST;
+      return code >= 1 && code <= ALL.length;
     }
   }
 

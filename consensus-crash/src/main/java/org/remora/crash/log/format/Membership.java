@@ -18,6 +18,14 @@ public final class Membership {
   /** The highest number that a process or a memory can have. */
   private static final int NUMBER_MAX = 1 << 20;
 
+  /** In the order of their codes, from 1. */
+  private static final List<Change.Kind> KINDS =
+      List.of(
+          Change.Kind.ADD_REPLICA,
+          Change.Kind.REMOVE_REPLICA,
+          Change.Kind.ADD_MEMORY,
+          Change.Kind.REMOVE_MEMORY);
+
   private Membership() {}
 
   /** Whether the members' incarnations are known. */
@@ -59,7 +67,8 @@ public final class Membership {
 
     /** The payload; it omits {@link #ANY} at its end. */
     public Value encode() {
-      ValueWriter writer = new ValueWriter().putByte(code(change.kind())).putInt(change.number());
+      ValueWriter writer =
+          new ValueWriter().putByte(1 + KINDS.indexOf(change.kind())).putInt(change.number());
       if (addresses != ANY) {
         return writer.putLong(expected).putLong(addresses).toValue();
       }
@@ -82,23 +91,11 @@ public final class Membership {
     }
   }
 
-  private static int code(Change.Kind kind) {
-    return switch (kind) {
-      case ADD_REPLICA -> 1;
-      case REMOVE_REPLICA -> 2;
-      case ADD_MEMORY -> 3;
-      case REMOVE_MEMORY -> 4;
-    };
-  }
-
   private static Change.Kind kind(int code) {
-    return switch (code) {
-      case 1 -> Change.Kind.ADD_REPLICA;
-      case 2 -> Change.Kind.REMOVE_REPLICA;
-      case 3 -> Change.Kind.ADD_MEMORY;
-      case 4 -> Change.Kind.REMOVE_MEMORY;
-      default -> throw new MalformedValueException("unknown kind of membership change: " + code);
-    };
+    if (code < 1 || code > KINDS.size()) {
+      throw new MalformedValueException("unknown kind of membership change: " + code);
+    }
+    return KINDS.get(code - 1);
   }
 
   /**

@@ -107,11 +107,6 @@ public final class CommandQueue {
     return queuedBytes;
   }
 
-  /** Whether the first command must be alone in its entry. */
-  boolean isFirstAlone() {
-    return queue.getFirst().isAlone();
-  }
-
   Command first() {
     return queue.getFirst();
   }

@@ -502,10 +502,6 @@ public final class LeaderTerm {
     notifier.echo(to, marker, proposal);
   }
 
-  int queued() {
-    return queue.size();
-  }
-
   /** Makes entries at the end of this turn of the event loop, so that its commands share one. */
   public void fillSoon() {
     if (!turnSet && leading && !over) {
@@ -535,7 +531,7 @@ public final class LeaderTerm {
         propose(List.of()); // never before a founding entry, which mayBegin seeks at base + 1
       } else if (queue.isEmpty() || change != 0 || isTooFew() || !ring.mayWrite(next)) {
         break;
-      } else if (queue.isFirstAlone()) {
+      } else if (queue.first().isAlone()) {
         // A change cannot wait in a backlog, so it would block the event loop during a pause.
         if (core.decided() < next - 1 || core.hasBacklog() || !ring.mayChange(queue.first())) {
           break;

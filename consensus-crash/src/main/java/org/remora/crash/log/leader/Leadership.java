@@ -448,7 +448,7 @@ public final class Leadership
     LeaderTerm current = term;
     return current != null
         && current.isLeading()
-        && (current.queued() > 0 || current.next() - 1 > core.decided());
+        && (!current.queue.isEmpty() || current.next() - 1 > core.decided());
   }
 
   /**

@@ -198,6 +198,7 @@ final class Takeover {
     for (int i = 0; i < reads.size(); i++) {
       int number = i;
       read(
+          layout,
           reads.get(i).register,
           reads.get(i).count,
           registers -> {
@@ -359,10 +360,6 @@ final class Takeover {
             }
           }
         });
-  }
-
-  private void read(int register, int count, Consumer<List<Value>> then) {
-    read(layout, register, count, then);
   }
 
   private void read(Layout in, int register, int count, Consumer<List<Value>> then) {

@@ -297,13 +297,8 @@ public final class QuorumLossRecovery {
     if (timer != null) {
       timer.cancel();
     }
-    others().stream()
-        .filter(p -> answered[p] != core.decided())
-        .forEach(
-            p ->
-                core.send(
-                    p,
-                    new LogMessage.Gather(attempt, core.decided(), core.configuration().index())));
+    var gather = new LogMessage.Gather(attempt, core.decided(), core.configuration().index());
+    others().stream().filter(p -> answered[p] != core.decided()).forEach(p -> core.send(p, gather));
     timer = core.after(timeout.nanos(), this::askAgain);
     judge();
   }
@@ -334,20 +329,12 @@ public final class QuorumLossRecovery {
       return;
     }
     told = true;
-    List<Integer> silent = new ArrayList<>();
+    List<Integer> silent = others().stream().filter(p -> answered[p] < 0).boxed().toList();
     List<Integer> restarted = new ArrayList<>();
     if (!whole) {
       restarted.add(core.process().self());
     }
-    others().stream()
-        .forEach(
-            p -> {
-              if (answered[p] < 0) {
-                silent.add(p);
-              } else if (!answeredWhole[p]) {
-                restarted.add(p);
-              }
-            });
+    others().stream().filter(p -> !answeredWhole[p]).forEach(restarted::add);
     if (!silent.isEmpty()) {
       LOG.warn(
           "replica {}: the log cannot continue until replicas {} answer, because they may hold the"

@@ -196,8 +196,8 @@ public final class LocalSession {
   public List<Pending> waiting() {
     List<Pending> all = new ArrayList<>();
     for (long sequence = answeredBelow; sequence < next; sequence++) {
-      Pending waiting = pending[at(sequence)];
-      if (waiting != null && waiting.sequence == sequence) {
+      Pending waiting = underWay(sequence);
+      if (waiting != null) {
         all.add(waiting);
       }
     }

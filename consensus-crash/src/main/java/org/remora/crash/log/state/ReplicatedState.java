@@ -528,12 +528,10 @@ public final class ReplicatedState implements StatePersister.Owner {
     return parts;
   }
 
-  /** The frame, and then the state machine's parts. Throws what the user's code throws. */
-  public Iterator<Value> parts() {
-    return Parts.prepend(List.of(frame()), capture());
-  }
-
-  /** As {@link #parts}, for a replica that has the entries up to {@code index}. */
+  /**
+   * The frame, and then the state machine's parts, for a replica that has the entries up to {@code
+   * index}. Throws what the user's code throws.
+   */
   public Iterator<Value> partsFor(long index) {
     return Parts.prepend(List.of(frame(history.encodeFor(index))), capture());
   }

@@ -176,9 +176,9 @@ class LeaderPartsTest {
       List.of(small, small, small, change).forEach(command -> queue.add(command, 1));
 
       assertThat(queue.removeBatch()).containsExactly(small, small);
-      assertThat(queue.isFirstAlone()).isFalse();
+      assertThat(queue.first().isAlone()).isFalse();
       assertThat(queue.removeFirst()).isEqualTo(small);
-      assertThat(queue.isFirstAlone()).isTrue();
+      assertThat(queue.first().isAlone()).isTrue();
       assertThat(queue.bytes()).isEqualTo(change.bytes());
     }
   }
