@@ -34,13 +34,13 @@ final class Election {
   private final Links links;
 
   /** By process: its newest heartbeat. */
-  private long[] words;
+  private long[] words = {};
 
   /** By process: whether its counter moves, even if it yields. */
-  private boolean[] runs;
+  private boolean[] runs = {};
 
   /** By process: when it was last connected, or not running. */
-  private long[] excusedAt;
+  private long[] excusedAt = {};
 
   /**
    * The time for which the first leader of a group holds back its claim. Processes that start
@@ -60,9 +60,7 @@ final class Election {
     this.links = links;
     this.extended = extended;
     this.startNanos = self == 1 ? 0 : startNanos;
-    words = new long[process.processes() + 1];
-    runs = new boolean[words.length];
-    excusedAt = new long[words.length];
+    grow(process.processes() + 1);
     runs[self] = true;
     words[self] = extended ? Heartbeat.extended(0, 0) : 0;
   }

@@ -121,36 +121,36 @@ public final class HeartbeatOmega implements Omega {
   private final Links links;
   private final List<Runnable> listeners = new ArrayList<>();
 
-  private boolean[] moved;
+  private boolean[] moved = {};
 
-  private int[] scores;
-  private boolean[] alive;
+  private int[] scores = {};
+  private boolean[] alive = {};
 
   /**
    * By process: for how many periods its counter has been still. For this process: how many periods
    * have passed since its last beat.
    */
-  private int[] still;
+  private int[] still = {};
 
   /** By process: whether its counter has started anew since the last period. */
-  private boolean[] restarted;
+  private boolean[] restarted = {};
 
   /**
    * By process: in how many more periods its counter must move until the break of its connection is
    * forgotten.
    */
-  private int[] broken;
+  private int[] broken = {};
 
   private final HeartbeatTimeouts timeouts;
 
   /** By process: {@link HeartbeatExchange#readAt} when its counter last moved. */
-  private long[] movedAt;
+  private long[] movedAt = {};
 
   /** By process: when its last wake-up message arrived. */
   private long[] wokeAt = {};
 
   /** By process: whether it has lost the lead by its silence, and has not moved since. */
-  private boolean[] silenced;
+  private boolean[] silenced = {};
 
   /** By memory, from 0: the time up to which {@link #leader} reflects its heartbeats. */
   private long[] judgedTo;
@@ -186,15 +186,7 @@ public final class HeartbeatOmega implements Omega {
     long longest = settings.periodNanos * settings.fall() * HeartbeatTimeouts.PATIENCE_MAX;
     election = new Election(process, links, isCalm(), longest);
     pace = new HeartbeatPace(process, links, election, settings.periodNanos, this::beat);
-    silenced = new boolean[processes + 1];
-    moved = new boolean[processes + 1];
-    scores = new int[processes + 1];
-    alive = new boolean[processes + 1];
-    still = new int[processes + 1];
-    movedAt = new long[processes + 1];
-    growWakeTimes(processes + 1);
-    restarted = new boolean[processes + 1];
-    broken = new int[processes + 1];
+    growArrays(processes + 1);
     timeouts = new HeartbeatTimeouts(processes, settings.fall(), isCalm(), settings.calmPeriods());
     unrest =
         new LeaderChurnWarning(process.self(), settings.periodNanos, settings.fall(), timeouts);
@@ -428,15 +420,7 @@ public final class HeartbeatOmega implements Omega {
   @Override
   public void grow() {
     int size = process.processes() + 1;
-    moved = Arrays.copyOf(moved, size);
-    scores = Arrays.copyOf(scores, size);
-    alive = Arrays.copyOf(alive, size);
-    still = Arrays.copyOf(still, size);
-    restarted = Arrays.copyOf(restarted, size);
-    broken = Arrays.copyOf(broken, size);
-    movedAt = Arrays.copyOf(movedAt, size);
-    growWakeTimes(size);
-    silenced = Arrays.copyOf(silenced, size);
+    growArrays(size);
     exchange.grow();
     election.grow(size);
     timeouts.grow(size);
@@ -445,7 +429,16 @@ public final class HeartbeatOmega implements Omega {
     Arrays.fill(judgedTo, known, judgedTo.length, Long.MIN_VALUE);
   }
 
-  private void growWakeTimes(int size) {
+  private void growArrays(int size) {
+    moved = Arrays.copyOf(moved, size);
+    scores = Arrays.copyOf(scores, size);
+    alive = Arrays.copyOf(alive, size);
+    still = Arrays.copyOf(still, size);
+    restarted = Arrays.copyOf(restarted, size);
+    broken = Arrays.copyOf(broken, size);
+    movedAt = Arrays.copyOf(movedAt, size);
+    silenced = Arrays.copyOf(silenced, size);
+
     int known = wokeAt.length;
     wokeAt = Arrays.copyOf(wokeAt, size);
     Arrays.fill(wokeAt, known, size, Long.MIN_VALUE);

@@ -20,16 +20,16 @@ final class HeartbeatTimeouts {
   private final long calmPeriods;
 
   /** By process: its longest silence while alive, in periods, since {@link #given} was set. */
-  private int[] longest;
+  private int[] longest = {};
 
   /** By process: its timeout, in periods without a heartbeat. */
-  private int[] given;
+  private int[] given = {};
 
   /** By process: the period in which its timeout halves. */
-  private long[] easesAt;
+  private long[] easesAt = {};
 
   /** By process: the number of false suspicions, up to {@link #MISTAKES_MAX}. */
-  private int[] mistakes;
+  private int[] mistakes = {};
 
   /** The longest silence behind a false suspicion in this minute, in periods. */
   private int longestMistake;
@@ -40,17 +40,11 @@ final class HeartbeatTimeouts {
     this.least = least;
     this.adapts = adapts;
     this.calmPeriods = calmPeriods;
-    longest = new int[processes + 1];
-    given = new int[processes + 1];
-    easesAt = new long[processes + 1];
-    mistakes = new int[processes + 1];
-    for (int p = 1; p <= processes; p++) {
-      restarted(p);
-    }
+    grow(processes + 1);
   }
 
   void grow(int size) {
-    int known = given.length;
+    int known = Math.max(1, given.length); // There is no process 0.
     longest = Arrays.copyOf(longest, size);
     given = Arrays.copyOf(given, size);
     easesAt = Arrays.copyOf(easesAt, size);

@@ -11,16 +11,11 @@ import org.remora.memory.Value;
  * used only to test checkers. A process writes its proposal to an ordinary register, reads the
  * register back, and treats the value read as agreed. A later proposal overwrites the register, so
  * two processes can get different values.
+ *
+ * @param memory holds the objects
+ * @param region has one word for each object
  */
-public final class PlainWords implements AgreedWords {
-  private final Memory memory;
-  private final Region region;
-
-  /** Uses one word of the region for each object. */
-  public PlainWords(Memory memory, Region region) {
-    this.memory = memory;
-    this.region = region;
-  }
+public record PlainWords(Memory memory, Region region) implements AgreedWords {
 
   @Override
   public void propose(int object, long word, LongConsumer agreed) {

@@ -50,43 +50,28 @@ import org.remora.memory.Value;
  * doubles with each try, so a turn takes O(log m) operations, and a few turns are expected. The
  * number of turns is bounded because the number of registers is. Beyond the bound the object
  * reports a failure.
+ *
+ * @param memory holds the objects
+ * @param region has {@link #registers} words for each object
+ * @param members the size of the neighbourhood
+ * @param self the index of this process in it, from 0
+ * @param coin of this process
+ * @param refused called if this process lacks the permission
+ * @param exhausted called if an object has run out of turns
  */
-public final class RegisterWords implements AgreedWords {
+public record RegisterWords(
+    Memory memory,
+    Region region,
+    int members,
+    int self,
+    Coin coin,
+    Runnable refused,
+    Runnable exhausted)
+    implements AgreedWords {
   /** The most turns of one object: by the proven bound, one object in a thousand needs more. */
   static final int TURNS_MAX = 128;
 
   private static final long SURE = 1L << 62;
-
-  private final Memory memory;
-  private final Region region;
-  private final int members;
-  private final int self;
-  private final Coin coin;
-  private final Runnable refused;
-  private final Runnable exhausted;
-
-  /**
-   * The objects of a memory.
-   *
-   * @param members the size of the neighbourhood
-   * @param self the index of this process in it, from 0
-   */
-  public RegisterWords(
-      Memory memory,
-      Region region,
-      int members,
-      int self,
-      Coin coin,
-      Runnable refused,
-      Runnable exhausted) {
-    this.memory = memory;
-    this.region = region;
-    this.members = members;
-    this.self = self;
-    this.coin = coin;
-    this.refused = refused;
-    this.exhausted = exhausted;
-  }
 
   /** The number of registers per object. Each turn has C, then A, then B. */
   public static long registers(int members) {

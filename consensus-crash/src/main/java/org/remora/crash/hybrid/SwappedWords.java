@@ -8,25 +8,14 @@ import org.remora.memory.Region;
  * Implements an array of one-shot consensus objects ({@link AgreedWords}) with compare-and-swap.
  * Each object is one 64-bit word in a memory, and is 0 at first. A process proposes by
  * compare-and-swap from 0 to its value, so the first proposal wins for good.
+ *
+ * @param memory holds the objects
+ * @param region has one word for each object
+ * @param refused called if this process lacks the permission
+ * @param unsupported called if the memory has no compare-and-swap
  */
-public final class SwappedWords implements AgreedWords {
-  private final Memory memory;
-  private final Region region;
-  private final Runnable refused;
-  private final Runnable unsupported;
-
-  /**
-   * Creates the objects of one memory.
-   *
-   * @param refused called if this process lacks the permission
-   * @param unsupported called if the memory has no compare-and-swap
-   */
-  public SwappedWords(Memory memory, Region region, Runnable refused, Runnable unsupported) {
-    this.memory = memory;
-    this.region = region;
-    this.refused = refused;
-    this.unsupported = unsupported;
-  }
+public record SwappedWords(Memory memory, Region region, Runnable refused, Runnable unsupported)
+    implements AgreedWords {
 
   @Override
   public void propose(int object, long word, LongConsumer agreed) {

@@ -117,11 +117,6 @@ public final class AlignedPaxos extends SingleDecree {
     }
 
     @Override
-    public long proposal() {
-      return proposal;
-    }
-
-    @Override
     void begin(boolean omitsPhase1) {
       if (omitsPhase1) {
         current = input();
@@ -254,7 +249,7 @@ public final class AlignedPaxos extends SingleDecree {
 
     @Override
     public void rejected(long minProposal) {
-      numbers.seen(minProposal);
+      seen(minProposal);
       giveUp();
     }
   }

@@ -78,11 +78,6 @@ public final class Paxos extends SingleDecree {
     }
 
     @Override
-    public long proposal() {
-      return proposal;
-    }
-
-    @Override
     void begin(boolean omitsPhase1) {
       if (omitsPhase1) {
         phase2(input());
@@ -137,7 +132,7 @@ public final class Paxos extends SingleDecree {
 
     @Override
     public void rejected(long minProposal) {
-      numbers.seen(minProposal);
+      seen(minProposal);
       giveUp();
     }
   }

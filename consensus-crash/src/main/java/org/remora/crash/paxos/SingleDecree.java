@@ -60,7 +60,6 @@ public abstract class SingleDecree implements Consensus {
   final ProcessContext process;
   final Instance instance;
   final PaxosRules rules;
-  final ProposalNumbers numbers;
   private final Omega omega;
   private final Links links;
   private final Links closings;
@@ -74,6 +73,10 @@ public abstract class SingleDecree implements Consensus {
 
   private boolean wanted;
   private long attempts;
+
+  /** The highest proposal number that this process has seen or used. */
+  private long highestSeen;
+
   private @Nullable Attempt attempt;
   private Clock.@Nullable Timer pause;
   private Clock.@Nullable Timer nudge;
@@ -96,10 +99,9 @@ public abstract class SingleDecree implements Consensus {
     this.omega = omega;
     this.instance = instance;
     this.rules = rules;
-    numbers = new ProposalNumbers(process.self(), process.processes());
     firstRun = rules.isFirstRun(process.earlierRuns());
     if (!firstRun && rules.skipsFirstRound()) {
-      numbers.skipFirstRound();
+      highestSeen = process.processes();
     }
     for (int memory = 1; memory <= process.memories(); memory++) {
       // Create the clients now: each is bound to the incarnation of the memory that it reaches
@@ -273,7 +275,8 @@ public abstract class SingleDecree implements Consensus {
         && pause == null
         && (nudged || !input.isBottom())) {
       attempts++;
-      Attempt next = newAttempt(numbers.next());
+      highestSeen = Proposals.after(highestSeen, process.self(), process.processes());
+      Attempt next = newAttempt(highestSeen);
       attempt = next;
       next.begin(!input.isBottom() && rules.mayOmitPhase1(process.self(), attempts, firstRun));
     }
@@ -392,6 +395,16 @@ public abstract class SingleDecree implements Consensus {
      */
     abstract void forget();
 
+    /** The number of this attempt. */
+    public final long proposal() {
+      return proposal;
+    }
+
+    /** Records a number in use, so that the next attempt has a higher one. */
+    final void seen(long number) {
+      highestSeen = Math.max(highestSeen, number);
+    }
+
     /** Wraps a step, so that it is skipped once this attempt has ended. */
     final Runnable unlessOver(Runnable step) {
       return () -> {
@@ -407,7 +420,7 @@ public abstract class SingleDecree implements Consensus {
      */
     final LongConsumer unlessUsed(Runnable then) {
       return used -> {
-        numbers.seen(used);
+        seen(used);
         if (!over) {
           if (rules.isUsed(used, proposal)) {
             giveUp();
@@ -420,7 +433,7 @@ public abstract class SingleDecree implements Consensus {
 
     /** Records a number from a slot or promise; gives up if it is higher than the attempt's. */
     final boolean isOutrunBy(long minProposal) {
-      numbers.seen(minProposal);
+      seen(minProposal);
       if (rules.isOutrun(minProposal, proposal)) {
         giveUp();
         return true;
