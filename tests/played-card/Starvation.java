@@ -39,6 +39,7 @@ public final class Starvation {
   private static final long TRIP_NANOS = 10_000_000;
   private static final long TIMEOUT_MILLIS = 1_000;
   private static final int CALLS_PER_TIMEOUT = 8;
+  private static final int TIMEOUTS_TO_START = 3;
   private static final int TIMEOUTS_TO_ADAPT = 20;
   private static final int TIMEOUTS_MEASURED = 4;
   private static final double SLOWDOWN_MAX = 4;
@@ -109,6 +110,7 @@ public final class Starvation {
       member.awaitReady(Duration.ofMinutes(1));
     }
     // The first epochs end while the members start. Without this, the liar may have no role.
+    Thread.sleep(TIMEOUTS_TO_START * TIMEOUT_MILLIS);
     Core any = core(correct.get(0));
     long now = ask(correct.get(0), any.status::epoch);
     long epoch = now + Math.floorMod(1 - now, any.context.sets().cycle());

@@ -38,7 +38,9 @@ public final class RangeRead {
   /**
    * A short range has longer heads, so many bytes together. Small values then take one round trip.
    */
-  private static final int HEADS_BYTES = 1_024;
+  private static final int HEADS_BYTES = 4_096;
+
+  private static final int HEAD_BYTES_MAX = 1_024;
 
   /** Registers up to this size cost less to fetch whole than by a request each. */
   private static final int SMALL_BYTES = 256;
@@ -140,7 +142,7 @@ public final class RangeRead {
       lengths = lengths.length < groupSize ? new int[groupSize] : lengths;
       // A read with a lowest number is a poll, which mostly finds nothing.
       int head = least != 0 ? HEAD_BYTES_MIN : Math.max(HEAD_BYTES_MIN, HEADS_BYTES / count);
-      Arrays.fill(lengths, Math.min(head, registerBytes));
+      Arrays.fill(lengths, Math.min(Math.min(head, HEAD_BYTES_MAX), registerBytes));
     }
     step = 0;
     stepBytes = 0;

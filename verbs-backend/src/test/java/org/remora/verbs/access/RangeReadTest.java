@@ -42,12 +42,20 @@ class RangeReadTest {
       assertThat(read(count, least, () -> {})).isEqualTo(expected);
       long content = expected.stream().mapToLong(Value::length).sum();
       assertThat(moved)
-          .isLessThanOrEqualTo(content + 2_048 + count * (registerBytes > 256 ? 48L : 256));
+          .isLessThanOrEqualTo(content + 8_192 + count * (registerBytes > 256 ? 48L : 256));
 
       read.begin(true, count, least);
       read.takeDirectly(region, 0, registerBytes);
       assertThat(read.takeValues()).isEqualTo(expected);
     }
+  }
+
+  @Test
+  void fourShortEntriesTakeOneRoundTrip() {
+    allocate(4, 65_536);
+    read.begin(true, 4, 0);
+    assertThat(read.plan(registerBytes, false, 4)).isEqualTo(0b1111);
+    assertThat(read.length(3)).isEqualTo(1_024);
   }
 
   @Test
