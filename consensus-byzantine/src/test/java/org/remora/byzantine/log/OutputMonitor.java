@@ -103,7 +103,7 @@ final class OutputMonitor {
           }
         }
         case HISTORY, CHUNK -> {
-          if (Note.in(message) == Note.OUTCOMES) {
+          if (Note.in(message) == Note.OUTCOMES || Note.in(message) == Note.RESIGNS) {
             break; // It answers no request.
           }
           long period = clock().now() / config.pauseNanos();
