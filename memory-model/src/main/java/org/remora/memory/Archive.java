@@ -229,6 +229,22 @@ public interface Archive extends AutoCloseable {
   }
 
   /**
+   * Records for later runs that the state was fetched from another process. A {@linkplain #offload
+   * job} may call it. By default the call is ignored.
+   *
+   * @param note the result of {@link #source} from now on; empty if the state is confirmed
+   * @return why that could not be recorded; else empty
+   */
+  default String noteSource(String note) {
+    return "";
+  }
+
+  /** The last {@link #noteSource} of any run, or why it is unreadable; empty if there is none. */
+  default String source() {
+    return "";
+  }
+
+  /**
    * Saves the state of a process that differs from others beside the contents, so that an operator
    * can choose it. Another thread takes the parts, and {@link #close} waits for it. By default
    * nothing is saved.

@@ -469,12 +469,22 @@ public final class FileArchive implements Archive {
 
   @Override
   public String noteTie(String note) {
-    return TieFile.write(directory, note);
+    return NoteFile.TIE.write(directory, note);
   }
 
   @Override
   public String tie() {
-    return TieFile.read(directory);
+    return NoteFile.TIE.read(directory);
+  }
+
+  @Override
+  public String noteSource(String note) {
+    return NoteFile.SOURCE.write(directory, note);
+  }
+
+  @Override
+  public String source() {
+    return NoteFile.SOURCE.read(directory);
   }
 
   @Override
