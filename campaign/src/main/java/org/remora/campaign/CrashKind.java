@@ -70,6 +70,16 @@ record CrashKind(Layout layout) implements LogKind {
           public void configurationChanged(Configuration next) {
             machine.members = next;
           }
+
+          @Override
+          public void disputed(String why) {
+            machine.dispute = why;
+          }
+
+          @Override
+          public void restored(long index) {
+            machine.fetchedStates++;
+          }
         });
   }
 

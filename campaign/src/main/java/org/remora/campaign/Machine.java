@@ -52,6 +52,12 @@ final class Machine {
   /** The members of a crash log, as the replica has last applied them. */
   @Nullable Configuration members;
 
+  /** How many states of other replicas it has installed, on a crash log. */
+  int fetchedStates;
+
+  /** Why the replica of a crash log holds back its answers; empty if it does not. */
+  String dispute = "";
+
   private final Deployment group;
   private CompletableFuture<Host> memory = new CompletableFuture<>();
 
@@ -71,6 +77,7 @@ final class Machine {
   /** Starts the process in the background, since a member may have to wait for the others. */
   void start() {
     host.kill();
+    dispute = "";
     runningVersion = version;
     if (ownsMemory) {
       memory = Deployment.spawn(host, () -> read().startMemory(number));

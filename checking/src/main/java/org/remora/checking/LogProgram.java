@@ -261,6 +261,9 @@ public final class LogProgram implements Program {
     private boolean dismissed;
     private boolean disputed;
 
+    /** As in {@link Disputes.Side}. A simulated disk does not keep it for the next run. */
+    private boolean copy;
+
     /** The last membership that it learned of; null if none. */
     private @Nullable Configuration members;
 
@@ -400,6 +403,7 @@ public final class LogProgram implements Program {
     @Override
     public void restored(long index) {
       events.restored++;
+      part.copy = log().sick() != 0 && part.machine.size() > log().sickAt();
     }
 
     @Override
@@ -507,7 +511,10 @@ public final class LogProgram implements Program {
     return new Disputes(
         parts.values().stream()
             .filter(part -> isAlive(run, part.process.self()) && part.replica != null)
-            .map(p -> new Disputes.Side(p.machine.isSick(), p.gone, p.disputed, isBehind(run, p)))
+            .map(
+                p ->
+                    new Disputes.Side(
+                        p.machine.isSick(), p.gone, p.disputed, isBehind(run, p), p.copy))
             .toList(),
         run.world().processes());
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Optional;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.checking.plan.LogPlans;
@@ -76,6 +77,14 @@ class LogMutationTest {
   })
   void isCaught(LogMutation mutation, Kind kind) {
     assertCaught(mutation, kind, SCHEDULES_MAX);
+  }
+
+  /**
+   * In this plan a replica wins a vote, fetches a state, and then gets a late message of the loser.
+   */
+  @Test
+  void aSnapshotDoesNotUndoAVoteThatWasWon() {
+    assertThat(LOG.violation(new LogPlans().random(Kind.SICK, 190, Given.nothing()))).isEmpty();
   }
 
   /** This rule is rarer. About one in so many plans of this kind finds it. */

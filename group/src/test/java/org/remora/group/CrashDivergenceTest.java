@@ -35,11 +35,12 @@ import org.remora.tests.support.Seeds;
 @OneThread
 class CrashDivergenceTest {
   private final Site site = new Site(Seeds.SEED);
-  private final Member[] members = new Member[4];
-  private final Bank[] banks = new Bank[4];
+  private final Member[] members = new Member[6];
+  private final Bank[] banks = new Bank[6];
   private int size = 3;
   private Set<GroupFile.TestOption> options = Set.of();
   private boolean checked = true;
+  private boolean comparable = true;
   private long overdraft;
 
   /** Three commands depend on {@link #quirk}, which is not part of the state. */
@@ -100,7 +101,12 @@ class CrashDivergenceTest {
     }
   }
 
-  private static final class CheckedBank extends Bank implements CheckedMachine {
+  private final class CheckedBank extends Bank implements CheckedMachine {
+    @Override
+    public boolean hasComparableState() {
+      return comparable;
+    }
+
     @Override
     public void check(Value command) {
       if (command.length() == 0) {
@@ -530,6 +536,145 @@ class CrashDivergenceTest {
       start(n, 0);
     }
     assertAllHave(100);
+  }
+
+  private void assertAllWaitFor(String copies) throws Exception {
+    run(4_000);
+    for (int n = 1; n <= size; n++) {
+      assertThat(status(n).health()).isEqualTo(LogStatus.Health.CUT_OFF);
+      assertThat(status(n).detail())
+          .contains(copies + " cannot vote, because they have fetched", "stop all members");
+    }
+  }
+
+  private void fetchState(int n) throws Exception {
+    members[n].close();
+    Divergence.follow(store(n));
+    start(n, 0);
+    run(3_000);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, Throw, false", "false, Throw, true", "true, Keep, false", "true, Keep, true"})
+  void aCopyDoesNotHelpItsSourceToAMajority(boolean isChecked, String command, boolean restarts)
+      throws Exception {
+    checked = isChecked;
+    found(7, 0, 0);
+    members[2].close();
+    banks[3].quirk = 7;
+    send(command);
+    fetchState(3);
+    send("1");
+    assertThat(balance(3)).as("no difference is known yet").isGreaterThan(101);
+    if (restarts) {
+      members[3].abort();
+      start(3, 0);
+    }
+    start(2, 0);
+    assertAllWaitFor("[3]");
+    closeAll();
+    takeEverywhere(2);
+    assertAllHave(101);
+    assertThat(Files.exists(store(3).resolve(".source"))).isFalse();
+  }
+
+  @Search
+  @Test
+  void twoCopiesAndTheirSourceAreNoMajorityOfFive() throws Exception {
+    found(0, 0, 0, 0, 0);
+    for (int n = 2; n <= size; n++) {
+      members[n].close();
+    }
+    banks[1].balance = 107;
+    fetchState(2);
+    fetchState(3);
+    start(4, 0);
+    start(5, 0);
+    assertAllWaitFor("[2, 3]");
+  }
+
+  @Search
+  @Test
+  void copiesCountBesideTwoWitnesses() throws Exception {
+    comparable = false;
+    found(0, 0, 7, 0, 0);
+    fetchState(1);
+    fetchState(2);
+    send("Tell");
+    assertThat(failure(3)).contains("agree, and this one does not");
+    assertThat(balance(1)).isEqualTo(100);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void aCopyThatDiffersFromItsSourceVotes(int wrong) throws Exception {
+    comparable = false;
+    found(0, 0, 0);
+    members[2].close();
+    fetchState(3);
+    banks[wrong].quirk = 7;
+    send("Tell");
+    start(2, 0);
+    assertThat(failure(wrong)).contains("agree, and this one does not");
+    assertThat(balance(2)).isEqualTo(100);
+  }
+
+  @Search
+  @ParameterizedTest
+  @ValueSource(ints = {10, 1_200})
+  void enoughResultsConfirmACopyWithoutComparableStates(int results) throws Exception {
+    comparable = false;
+    found(0, 0, 0);
+    members[2].close();
+    fetchState(3);
+    start(2, 7);
+    run(1_000);
+    for (int i = 0; i < results; i++) {
+      Site.get(members[1].log().append(Value.of("0")));
+    }
+    run(300);
+    send("Tell");
+    if (results < 1_000) {
+      assertAllWaitFor("[3]");
+    } else {
+      assertThat(failure(2)).contains("replicas [1, 3] agree");
+    }
+  }
+
+  @Test
+  void aCopyShowsADifferenceWithoutItsSourceAndWithADamagedNote() throws Exception {
+    found(7, 0, 0);
+    members[2].close();
+    banks[3].quirk = 7;
+    send("Keep");
+    fetchState(3);
+    closeAll();
+    Files.write(store(3).resolve(".source"), new byte[20]);
+    start(2, 0);
+    start(3, 0);
+    run(3_000);
+    members[2].log().append(Value.of("0"));
+    site.await("a dispute", () -> status(2).detail().contains("[1] have not voted"));
+    start(1, 0);
+    assertAllWaitFor("[3]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aConfirmedCopyHasItsOwnVoteAlsoAfterARestart(boolean allAreCopies) throws Exception {
+    found(0, 0, 0);
+    members[2].close();
+    fetchState(3);
+    if (allAreCopies) {
+      Divergence.follow(store(2));
+    }
+    start(2, 7);
+    run(3_000);
+    members[3].abort();
+    send("Tell");
+    start(3, 0);
+    assertThat(failure(2)).contains("replicas [1, 3] agree");
+    assertThat(balance(3)).isEqualTo(100);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package org.remora.campaign;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -14,11 +15,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Client;
 import org.remora.group.Command;
 import org.remora.group.DatabaseMember;
+import org.remora.group.Divergence;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
@@ -42,6 +45,9 @@ final class LedgerApplication extends Application {
 
   private static final List<Integer> BURSTS = List.of(600, 1_900, 1_900, OVERFLOW);
 
+  /** In the message of a replica that waits because a copy has left no majority. */
+  private static final String COPY = "have fetched another replica's state";
+
   /** The manual's bound. */
   private static final long TIME_LAG_MILLIS = 3_000;
 
@@ -59,6 +65,9 @@ final class LedgerApplication extends Application {
   final Map<Caller, Long> heard = new HashMap<>();
 
   private long lastId;
+
+  /** The last command that a state with a {@link Ledger.Bug} may answer. */
+  private long lastNoisyId;
 
   private LedgerApplication(
       CampaignRun run, Map<SimMachine, Deque<StoredLedger.Commit>> databases) {
@@ -205,6 +214,10 @@ final class LedgerApplication extends Application {
           .thenAccept(
               receipt -> {
                 receipts.put(id, receipt);
+                run.require(
+                    receipt.noise() == 0 || id <= lastNoisyId,
+                    Oracle.ONE_HISTORY,
+                    () -> "the wrong state has won at " + caller);
                 saw(caller, receipt.position(), before + 1);
                 checkTime(calledAt, receipt.millis());
               })
@@ -346,17 +359,23 @@ final class LedgerApplication extends Application {
     run.work(plan.upTo(20_000, own));
   }
 
-  /** The replica's results differ from now on. It must stop, and no other one. */
+  /**
+   * The replica's results differ from now on. It must stop, and no other one. All may wait for the
+   * operator instead, but only if a fetched state leaves no majority.
+   */
   @SuppressWarnings("unchecked") // Each kind of member of this service has that type.
   private void diverge(Random own) throws IOException {
     run.losses.allowAll();
     Machine wrong = Plan.any(run.group.replicas(), own);
     Machine other = Plan.any(run.group.replicas(), own);
-    // With a small ring, the absent one would fetch either state, and could make the wrong one win.
+    // With a small ring, the absent one would need a snapshot, and so could not vote.
     if (!other.equals(wrong) && !plan.has(Feature.SMALL_RING) && !plan.layout().byzantine) {
       run.faults.inject(Feature.KILL, other, plan.upTo(60_000, own), own);
     }
+    Map<Machine, Integer> fetched = new HashMap<>();
+    run.group.replicas().forEach(each -> fetched.put(each, each.fetchedStates));
     run.note("a bug changes the state at " + wrong);
+    lastNoisyId = Long.MAX_VALUE;
     Ledger.Bug bug = new Ledger.Bug();
     Member member = wrong.member().orElseThrow();
     run.await(
@@ -370,21 +389,67 @@ final class LedgerApplication extends Application {
     wrong.isFaulty = true;
     run.faults.badDisks.add(wrong.host);
     run.liars.numbers.add(wrong.number);
+    List<Machine> all = run.group.replicas();
     run.faults.expectStop(wrong, "", () -> run.faults.held.add(wrong));
-    Duration end = run.deadline();
-    while (!run.faults.held.contains(wrong)) {
-      if (run.now().compareTo(end) > 0) {
-        run.fail(Oracle.STOPS, wrong + " differs, and goes on");
-      }
-      run.work(Duration.ofMillis(100));
-    }
+    boolean stops = awaitVerdict(wrong);
     run.faults.expectNoStop(wrong);
-    if (plan.layout().byzantine) { // The others call it a liar until its next checkpoint.
+    lastNoisyId = lastId;
+    if (!stops) {
+      run.require(
+          all.stream().filter(each -> !each.equals(wrong) && each.fetchedStates == 0).count() < 2,
+          Oracle.STOPS,
+          () -> "all replicas wait, although two right ones have never fetched a state");
+      all.forEach(each -> run.faults.hold(Feature.STOP, each));
+      await(() -> all.stream().noneMatch(each -> each.host.isRunning()), "a member does not stop");
+      takeEverywhere(
+          all.stream()
+              .filter(each -> !each.equals(wrong) && each.fetchedStates == fetched.get(each))
+              .findFirst()
+              .orElseThrow());
+    } else if (plan.layout().byzantine) { // The others call it a liar until its next checkpoint.
       run.operator.replace(wrong, false);
     } else {
       wrong.wipe(".*");
       wrong.isFaulty = false;
       run.faults.held.remove(wrong);
+    }
+  }
+
+  /** True if the wrong replica has stopped; false if all have named a copy for some time. */
+  private boolean awaitVerdict(Machine wrong) throws IOException {
+    BooleanSupplier isSettled =
+        () ->
+            run.faults.held.contains(wrong)
+                || run.group.replicas().stream().allMatch(each -> each.dispute.contains(COPY));
+    await(isSettled, wrong + " differs, and goes on");
+    if (!run.faults.held.contains(wrong)) {
+      run.work(Duration.ofSeconds(3)); // A comparison of states may still decide.
+      await(isSettled, wrong + " differs, and goes on");
+    }
+    return run.faults.held.contains(wrong);
+  }
+
+  private void await(BooleanSupplier condition, String otherwise) throws IOException {
+    Duration end = run.deadline();
+    while (!condition.getAsBoolean()) {
+      if (run.now().compareTo(end) > 0) {
+        run.fail(Oracle.STOPS, otherwise);
+      }
+      run.work(Duration.ofMillis(100));
+    }
+  }
+
+  /** The manual's steps if no majority agreed. */
+  private void takeEverywhere(Machine chosen) throws IOException {
+    run.note("resolve --take with the state of " + chosen);
+    Path saved = Divergence.savedState(chosen.data().resolve("replica"));
+    for (Machine each : run.group.replicas()) {
+      Path file = each.host.disk().path("/chosen");
+      run.group.byHand(each.host, () -> Deployment.copy(saved, file));
+      run.group.byHand(each.host, () -> Divergence.take(each.data().resolve("replica"), file));
+      each.isFaulty = false;
+      run.faults.badDisks.add(each.host);
+      run.faults.held.remove(each);
     }
   }
 

@@ -52,7 +52,7 @@ import org.remora.memory.ProcessContext;
  *       {@code IGNORE_OTHER_HISTORY}, {@code INSTALL_UNCOMPARED} ({@code HistoryTest}).
  *   <li>A command fails at one replica alone: {@code STAY_IF_ALONE} ({@code LogMutationTest}).
  *   <li>Results differ between replicas, or in a replay: {@code SERVE_IN_DISPUTE}, {@code
- *       TRUST_REPLAY}, {@code FOLLOW_BY_ENTRIES} ({@code DisputeTest}).
+ *       COUNT_COPIES}, {@code TRUST_REPLAY}, {@code FOLLOW_BY_ENTRIES} ({@code DisputeTest}).
  *   <li>A replica returns, and the {@code snapshot()} that it needs throws: {@code
  *       END_WITHOUT_SNAPSHOT} ({@code UserCodeTest}).
  *   <li>A replicated map gets texts that look like its printed form: a snapshot that keeps each
@@ -483,6 +483,14 @@ public enum LogMutation {
       new LogRules() {
         @Override
         public boolean waitsInDispute() {
+          return false;
+        }
+      }),
+  /** A fetched state has a vote of its own at once. */
+  COUNT_COPIES(
+      new LogRules() {
+        @Override
+        public boolean countsCopiesOnce() {
           return false;
         }
       }),

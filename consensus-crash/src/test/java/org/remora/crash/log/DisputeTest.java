@@ -140,6 +140,24 @@ class DisputeTest {
   }
 
   @ParameterizedTest
+  @CsvSource({", false", "COUNT_COPIES, true"})
+  void aCopyIsNoWitnessForItsSource(@Nullable LogMutation broken, boolean wins) {
+    mutation = broken;
+    Counter wrong = join(1, 1, Archive.NONE);
+    append();
+    wrong.total = 7;
+    join(3, 1, disk(new Archive.Resolution.Follow()));
+    run();
+    append();
+    join(2, 1, Archive.NONE);
+    run();
+    var read = replicas[1].read(Value.EMPTY);
+    run();
+    assertThat(read.isDone()).isEqualTo(wins);
+    assertThat(List.copyOf(ended.keySet())).isEqualTo(wins ? List.of(2) : List.of());
+  }
+
+  @ParameterizedTest
   @CsvSource({", 1", "FOLLOW_BY_ENTRIES, 7"})
   void aReplicaThatIsToFollowFetchesTheState(@Nullable LogMutation broken, long total) {
     mutation = broken;

@@ -205,7 +205,7 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
       transfer.noSnapshot("its history differs from that of another replica, and is not replaced");
       return false;
     }
-    boolean installed = state.install(index, decoded, parts);
+    boolean installed = state.install(from, index, decoded, parts);
     if (installed) {
       owner.installed(index);
     }

@@ -458,6 +458,14 @@ public class LogRules {
     return true;
   }
 
+  /**
+   * Whether a fetched state and its source have one vote together, until a comparison confirms the
+   * copy. Otherwise one wrong replica and its copy could outvote the right one.
+   */
+  public boolean countsCopiesOnce() {
+    return true;
+  }
+
   /** Whether a replay must give the stored outcomes. Clients have acted on those. */
   public boolean checksReplay() {
     return true;

@@ -172,7 +172,8 @@ public sealed interface LogMessage {
    * it.
    *
    * @param voters the replicas that are known to have this hash; none if the sender has passed the
-   *     position and has no hash. A list without the sender relays the votes of others
+   *     position and has no hash. A list without the sender relays the votes of others. A request
+   *     or an answer names only those whose votes count
    * @param fields the hashes of a state's fields; otherwise empty
    */
   record Vote(Subject subject, long position, Role role, long hash, List<Long> voters, Value fields)

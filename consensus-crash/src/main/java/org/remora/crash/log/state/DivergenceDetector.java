@@ -34,6 +34,7 @@ public final class DivergenceDetector implements HashVotes.Owner {
   private final ReplicatedState.Owner owner;
   private final HashVotes ballots;
   final FailureDigest failures;
+  final Lineage lineage;
   private final EarlierReleases earlier;
   private final @Nullable Checks checks;
 
@@ -63,6 +64,7 @@ public final class DivergenceDetector implements HashVotes.Owner {
     this.owner = owner;
     ballots = new HashVotes(core, this);
     failures = new FailureDigest(core, ballots);
+    lineage = new Lineage(core, state.keeper(), checked != null);
     earlier = new EarlierReleases(core, failures);
     checks =
         checked != null
@@ -238,7 +240,13 @@ public final class DivergenceDetector implements HashVotes.Owner {
     } else if (message instanceof Vote vote) {
       ballots.received(from, vote);
     } else if (message instanceof LogMessage.Results results && checks != null) {
-      checks.outcomes.received(from, results);
+      long equal = checks.outcomes.received(from, results);
+      // Equal results prove less than equal states, and nothing once one has differed.
+      if (lineage.sourceAt(core.applied()) != 0
+          && ballots.dispute().isEmpty()
+          && !checks.machine.hasComparableState()) {
+        lineage.agrees(from, equal);
+      }
     } else {
       return false;
     }
@@ -254,6 +262,21 @@ public final class DivergenceDetector implements HashVotes.Owner {
       case OUTCOME -> checks == null ? null : checks.outcomes.hashAt(topic.position());
       case STATE -> null; // Only the ballots keep these.
     };
+  }
+
+  @Override
+  public int sourceAt(HashVotes.Topic topic) {
+    return votesByReport(topic) ? 0 : lineage.sourceAt(topic.index());
+  }
+
+  @Override
+  public void sharesState(int replica) {
+    lineage.agrees(replica, Lineage.RESULTS_PER_STATE);
+  }
+
+  @Override
+  public boolean votesByReport(HashVotes.Topic topic) {
+    return EarlierReleases.votesByReport(topic, state.features());
   }
 
   @Override

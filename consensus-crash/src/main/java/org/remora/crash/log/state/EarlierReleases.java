@@ -6,6 +6,7 @@ import java.util.List;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.LogMessage.Failed.Change;
+import org.remora.log.internal.FeatureTable;
 
 /** Includes the replicas of releases without {@link HashVotes} in a vote on failed commands. */
 final class EarlierReleases {
@@ -18,6 +19,12 @@ final class EarlierReleases {
   EarlierReleases(LogContext core, FailureDigest failures) {
     this.core = core;
     this.failures = failures;
+  }
+
+  /** Whether a report is a vote. Such a release has no other, and may run until a feature is on. */
+  static boolean votesByReport(HashVotes.Topic topic, FeatureTable features) {
+    return topic.subject() == LogMessage.Vote.Subject.FAILURES
+        && features.equals(FeatureTable.EMPTY);
   }
 
   /** Makes a replica of an earlier release report its total at a position. */

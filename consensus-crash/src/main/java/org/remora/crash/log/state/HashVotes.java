@@ -33,6 +33,11 @@ import org.slf4j.LoggerFactory;
  * else: answer no client, hand the state to nobody, and repeat the request
  * </pre>
  *
+ * <p>A replica's report of its own hash shows a difference, but is no vote. Only requests, answers
+ * and relays name witnesses. A copy ({@link Lineage}) reports as all do, but is no witness unless
+ * it differs from its source. A side with two witnesses counts in full, since it cannot consist of
+ * one replica and its copies.
+ *
  * <p>A replica in dispute still applies entries, and may lead. The order of the entries does not
  * depend on the state machine, and a missing member needs them in order to vote.
  *
@@ -45,6 +50,15 @@ final class HashVotes {
   interface Owner {
     /** This replica's hash at a position that it has passed; null if it has none. */
     @Nullable Long hashAt(Topic topic);
+
+    /** As {@link Lineage#sourceAt}. */
+    int sourceAt(Topic topic);
+
+    /** A replica has had the same state as this one. */
+    void sharesState(int replica);
+
+    /** As {@link EarlierReleases#votesByReport}. */
+    boolean votesByReport(Topic topic);
 
     /** Names the command at a position. */
     String describe(long position);
@@ -122,6 +136,9 @@ final class HashVotes {
     final Map<Integer, Value> fields = new TreeMap<>();
     final Set<Integer> abstainers = new TreeSet<>();
 
+    /** The hashes that count by themselves. A witness may report another one after a transfer. */
+    final Map<Integer, Long> witnessed = new TreeMap<>();
+
     /** The abstainers whose state is that of all sides. */
     final Set<Integer> neutral = new TreeSet<>();
 
@@ -172,8 +189,29 @@ final class HashVotes {
           .toList();
     }
 
+    /** Those of a side whose votes count. */
+    List<Integer> counted(List<Integer> side) {
+      List<Integer> witnesses =
+          side.stream().filter(p -> Objects.equals(witnessed.get(p), votes.get(p))).toList();
+      boolean isUnanimous = members().stream().allMatch(side::contains);
+      return isUnanimous || witnesses.stream().filter(members()::contains).count() >= 2
+          ? side
+          : witnesses;
+    }
+
+    boolean wins(List<Integer> side) {
+      return isMajority(counted(side).stream().filter(members()::contains).count());
+    }
+
     boolean isWon() {
-      return isMajority(voters(true).stream().filter(members()::contains).count());
+      return wins(voters(true));
+    }
+
+    void reported(int from, long hash) {
+      votes.put(from, hash);
+      if (owner.votesByReport(topic)) {
+        witnessed.put(from, hash);
+      }
     }
 
     boolean isDisputed() {
@@ -195,8 +233,15 @@ final class HashVotes {
           topic.index(), FieldHashes.difference(fields.getOrDefault(self, Value.EMPTY), theirs));
     }
 
-    Vote vote(Vote.Role role) {
-      return vote(role, self, voters(true));
+    Vote report() {
+      return vote(Vote.Role.REPORT, self, voters(true));
+    }
+
+    /** A request or an answer. A report comes first if that leaves out a replica of this side. */
+    List<Vote> messages(Vote.Role role) {
+      List<Integer> side = counted(voters(true));
+      Vote vote = vote(role, self, side);
+      return side.equals(voters(true)) ? List.of(vote) : List.of(report(), vote);
     }
 
     Vote vote(Vote.Role role, int voter, List<Integer> side) {
@@ -247,14 +292,14 @@ final class HashVotes {
     Ballot ballot = ballot(topic);
     ballot.votes.put(self, hash);
     ballot.fields.put(self, fields);
-    core.broadcast(ballot.vote(Vote.Role.REPORT));
+    core.broadcast(ballot.report());
     update(ballot);
   }
 
   /** Another replica has reported a hash that is not this one's. */
   void differs(int from, Topic topic, long hash) {
     Ballot ballot = ballot(topic);
-    ballot.votes.put(from, hash);
+    ballot.reported(from, hash);
     ballot.challenged.remove(from); // It may have restarted, and forgotten the ballot.
     ballot.dismissed.remove(from);
     update(ballot);
@@ -269,7 +314,7 @@ final class HashVotes {
       if (ballot.topic.subject == Vote.Subject.FAILURES
           && ballot.topic.position <= position
           && ballot.isDisputed()) {
-        ballot.votes.put(from, ballot.votes.get(self));
+        ballot.reported(from, Objects.requireNonNull(ballot.votes.get(self)));
         update(ballot);
       }
     }
@@ -289,6 +334,10 @@ final class HashVotes {
       members().stream()
           .filter(p -> p != self && vote.voters().contains((long) p))
           .forEach(p -> ballot.votes.putIfAbsent(p, vote.hash()));
+      if (vote.role() != Vote.Role.REPORT || !vote.voters().contains((long) from)) {
+        // This replica may be among them, for a vote that a snapshot has made it forget.
+        vote.voters().forEach(p -> ballot.witnessed.put(p.intValue(), vote.hash()));
+      }
     }
     if (vote.role() == Vote.Role.REQUEST) {
       ballot.requesters.add(from);
@@ -331,10 +380,13 @@ final class HashVotes {
         owner.abstained();
       }
     }
+    witness(ballot);
     if (ballot.challenged.addAll(ballot.voters(false))) {
       request(ballot);
     }
-    ballot.requesters.forEach(to -> core.send(to, ballot.vote(Vote.Role.ANSWER)));
+    for (int to : ballot.requesters) {
+      ballot.messages(Vote.Role.ANSWER).forEach(each -> core.send(to, each));
+    }
     ballot.requesters.clear();
     if (ballot.isWon()) {
       dismissLosers(ballot);
@@ -350,6 +402,18 @@ final class HashVotes {
     }
     if (!dispute.isEmpty() || ballot.isDisputed()) {
       judge();
+    }
+  }
+
+  /** Makes this replica a witness, unless its hash may only repeat that of its source. */
+  private void witness(Ballot ballot) {
+    if (ballot.topic.subject == Vote.Subject.STATE) {
+      ballot.voters(true).forEach(owner::sharesState);
+    }
+    Long own = ballot.votes.get(self);
+    int source = owner.sourceAt(ballot.topic);
+    if (own != null && (source == 0 || ballot.voters(false).contains(source))) {
+      ballot.witnessed.put(self, own);
     }
   }
 
@@ -379,15 +443,17 @@ final class HashVotes {
     // An opponent may be gone when a late member votes. The relay precedes the request, so a member
     // has it before its answer lets this replica stop.
     for (List<Integer> side : ballot.sides()) {
-      if (ballot.voters(false).containsAll(side)) {
-        core.broadcast(ballot.vote(Vote.Role.REPORT, side.get(0), side));
+      List<Integer> counted = ballot.counted(side);
+      if (!counted.isEmpty() && ballot.voters(false).containsAll(side)) {
+        core.broadcast(ballot.vote(Vote.Role.REPORT, counted.get(0), counted));
       }
     }
-    Vote vote = ballot.vote(Vote.Role.REQUEST);
-    core.broadcast(vote);
-    ballot.voters(false).stream()
-        .filter(p -> !members().contains(p))
-        .forEach(spare -> core.send(spare, vote));
+    for (Vote vote : ballot.messages(Vote.Role.REQUEST)) {
+      core.broadcast(vote);
+      ballot.voters(false).stream()
+          .filter(p -> !members().contains(p))
+          .forEach(spare -> core.send(spare, vote));
+    }
     if (ballot.topic.subject == Vote.Subject.FAILURES) {
       ballot.missing().forEach(replica -> owner.probe(replica, ballot.topic.position));
     }
@@ -404,7 +470,11 @@ final class HashVotes {
         List<Integer> alike =
             later.voters(true).stream().filter(ballot.abstainers::contains).toList();
         if (later.voters(false).containsAll(opponents)) {
-          alike.forEach(p -> ballot.votes.putIfAbsent(p, ballot.votes.get(self)));
+          long own = Objects.requireNonNull(ballot.votes.get(self));
+          alike.forEach(p -> ballot.votes.putIfAbsent(p, own));
+          later.counted(later.voters(true)).stream()
+              .filter(alike::contains)
+              .forEach(p -> ballot.witnessed.putIfAbsent(p, own));
         } else if (later.voters(true).containsAll(opponents)) {
           ballot.neutral.addAll(alike);
         }
@@ -442,7 +512,7 @@ final class HashVotes {
     List<Ballot> open = disputed();
     for (Ballot ballot : open) {
       List<Integer> most = ballot.sides().get(0);
-      if (isMajority(most.size())) {
+      if (ballot.wins(most)) {
         lost = ballot;
         return DivergenceText.outvoted(ballot.difference(), most);
       } else if (!isMajority((long) most.size() + ballot.missing().size())) {
@@ -453,16 +523,31 @@ final class HashVotes {
     if (open.isEmpty()) {
       return "";
     }
-    List<Integer> missing = open.get(0).missing();
     return DivergenceText.noMajority(open.get(0).difference(), open.get(0).sides())
         + ". Replicas "
-        + missing
-        + (lagging.containsAll(missing)
-            ? " cannot vote, because they need a snapshot"
-            : " have not voted: start them")
+        + lackingVotes(open.get(0))
         + (owner.hasStore()
             ? ". To choose a state instead, stop all members"
             : ". This replica has no store, so a stop loses its state");
+  }
+
+  /** The members for which a ballot waits, and why. */
+  private String lackingVotes(Ballot ballot) {
+    Set<Integer> lacking = new TreeSet<>(ballot.missing());
+    for (List<Integer> side : ballot.sides()) {
+      side.stream().filter(p -> !ballot.counted(side).contains(p)).forEach(lacking::add);
+    }
+    List<Integer> silent =
+        lacking.stream().filter(p -> p != self && !ballot.informed.contains(p)).toList();
+    if (silent.isEmpty()) {
+      return lacking
+          + " cannot vote, because they have fetched another replica's state"
+          + (lacking.stream().anyMatch(ballot.abstainers::contains) ? " or have restarted" : "");
+    }
+    return silent
+        + (lagging.containsAll(silent)
+            ? " cannot vote, because they need a snapshot"
+            : " have not voted: start them");
   }
 
   private void tick() {

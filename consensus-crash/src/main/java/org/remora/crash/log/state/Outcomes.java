@@ -143,17 +143,20 @@ final class Outcomes {
     core.broadcast(new LogMessage.Results(position, writer.toValue()));
   }
 
-  void received(int from, LogMessage.Results results) {
+  /** Compares a report, and returns the number of compared results; 0 if one differs. */
+  long received(int from, LogMessage.Results results) {
     long number = find(results.position());
     long end = Math.min(next, number + results.hashes().length() / Integer.BYTES);
+    long compared = end - number;
     for (ValueReader reader = new ValueReader(results.hashes()); number < end; number++) {
       int theirs = reader.takeInt();
       if (theirs != hashes[at(number)]) {
         ballots.differs(
             from, new HashVotes.Topic(Vote.Subject.OUTCOME, positions[at(number)]), theirs);
-        return;
+        return 0;
       }
     }
+    return compared;
   }
 
   /** The hash of the command at a position; null if it is not kept. */

@@ -560,7 +560,9 @@ public final class ReplicatedState implements StatePersister.Owner {
    * @return false if that failed, and this replica has stopped
    */
   public boolean install(
-      long index, SnapshotCodec.Decoded snapshot, @Nullable Iterator<Value> parts) {
+      int from, long index, SnapshotCodec.Decoded snapshot, @Nullable Iterator<Value> parts) {
+    divergence.lineage.fetched(
+        from, index); // first, so that the note does not wait for the restore
     backlog.clear();
     if (!(parts == null
         ? machine.restore(index, snapshot.state())
@@ -624,6 +626,7 @@ public final class ReplicatedState implements StatePersister.Owner {
     } else if (machine.restore(index, state)) {
       machine.awaitPause(); // The archive closes the parts after this call.
       if (!core.isClosed()) {
+        divergence.lineage.recovered(index);
         replace(index, decoded, decoded.state());
       }
     }

@@ -468,6 +468,23 @@ public final class StatePersister {
     }
   }
 
+  /** As {@link Archive#source}. */
+  String source() {
+    return archive.source();
+  }
+
+  /** Writes on another thread, because a hanging disk must not block the event loop. */
+  void noteSource(String note) {
+    int self = core.process().self();
+    archive.offload(
+        () -> {
+          String failure = archive.noteSource(note);
+          if (!failure.isEmpty()) {
+            LOG.warn("replica {} cannot record the source of its state: {}", self, failure);
+          }
+        });
+  }
+
   void liftBar() {
     String failure = archive.liftBar();
     if (!failure.isEmpty()) {

@@ -99,7 +99,7 @@ class StatePartsTest {
       state.decide(2, word);
 
       StatefulReplica other = new StatefulReplica();
-      assertThat(other.state.install(2, other.state.decode(state.frame()), state.capture()))
+      assertThat(other.state.install(1, 2, other.state.decode(state.frame()), state.capture()))
           .isTrue();
       other.state.decide(3, word);
       assertThat(other.changes).containsExactly("replaced", "applied 3");
