@@ -652,8 +652,6 @@ class CrashDivergenceTest {
     Files.write(store(3).resolve(".source"), new byte[20]);
     start(2, 0);
     start(3, 0);
-    run(3_000);
-    members[2].log().append(Value.of("0"));
     site.await("a dispute", () -> status(2).detail().contains("[1] have not voted"));
     start(1, 0);
     assertAllWaitFor("[3]");

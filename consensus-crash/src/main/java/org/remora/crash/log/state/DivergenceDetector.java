@@ -238,6 +238,9 @@ public final class DivergenceDetector implements HashVotes.Owner {
     if (message instanceof LogMessage.Failed failed) {
       failures.received(from, failed);
     } else if (message instanceof Vote vote) {
+      if (checks != null && vote.subject() == Vote.Subject.STATE) {
+        checks.states.reported(index(vote.position()));
+      }
       ballots.received(from, vote);
     } else if (message instanceof LogMessage.Results results && checks != null) {
       long equal = checks.outcomes.received(from, results);

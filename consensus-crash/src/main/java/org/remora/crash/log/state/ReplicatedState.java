@@ -561,8 +561,8 @@ public final class ReplicatedState implements StatePersister.Owner {
    */
   public boolean install(
       int from, long index, SnapshotCodec.Decoded snapshot, @Nullable Iterator<Value> parts) {
-    divergence.lineage.fetched(
-        from, index); // first, so that the note does not wait for the restore
+    // First, so that the note does not wait for the restore.
+    divergence.lineage.fetched(from, index);
     backlog.clear();
     if (!(parts == null
         ? machine.restore(index, snapshot.state())

@@ -66,6 +66,11 @@ final class StateChecks {
   private long hashedAt = Long.MIN_VALUE / 2;
   private int hashing;
 
+  /** The entry of this replica's last hash, and the latest one that another replica has hashed. */
+  private long hashedIndex;
+
+  private long reportedIndex;
+
   /** The last hashed entry, while its snapshot is still to come; else 0. */
   private long uncovered;
 
@@ -95,6 +100,12 @@ final class StateChecks {
     work++;
   }
 
+  /** Another replica has hashed its state after this entry. */
+  void reported(long index) {
+    reportedIndex = Math.max(reportedIndex, index);
+    plan();
+  }
+
   /** Has the states compared now, or after a pause if a hash is under way. */
   void hurry() {
     if (!urgent && machine.hasComparableState()) {
@@ -121,8 +132,10 @@ final class StateChecks {
 
   /** Sets the timer for the next comparison, if one is needed. */
   void plan() {
+    // If this replica has skipped another's comparison, an idle log would bring no common one.
+    boolean hasSkipped = hashedIndex < reportedIndex && reportedIndex <= core.applied();
     if (timer == null
-        && (work > 0 || urgent)
+        && (work > 0 || urgent || hasSkipped)
         && machine.hasComparableState()
         && !(machine.hasStableReplay() && isAlone())) {
       // The replicas wait for different times, so that usually one of them appends the command.
@@ -158,6 +171,7 @@ final class StateChecks {
       return;
     }
     hashedAt = now;
+    hashedIndex = index;
     work = 0;
     pauses = 0;
     urgent = false;
