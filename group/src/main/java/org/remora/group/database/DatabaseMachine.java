@@ -63,6 +63,7 @@ public final class DatabaseMachine implements CoreMachine {
   private final Database database;
   private final ServiceCore core;
   private final Notes notes;
+  private final HistoryCheck history;
   private final Captures captures = new Captures(Platform.current()::nanoTime);
   private final MessageDigest digest = Sha256.create();
   private Place place = new Place("", () -> "", false, Archive.NONE, null, () -> {});
@@ -78,7 +79,6 @@ public final class DatabaseMachine implements CoreMachine {
   /** Whether an operator has rejected the database's state, and no other has been loaded yet. */
   private boolean isResolving;
 
-  private boolean hasCheckedLog;
   private boolean isClosed;
 
   /** The state at {@link #at}; null while the database is level. */
@@ -143,6 +143,7 @@ public final class DatabaseMachine implements CoreMachine {
   public DatabaseMachine(Database database, Program program) {
     this.database = database;
     notes = new Notes(database);
+    history = new HistoryCheck(notes, () -> place.log.get());
     Value initial = program.schema().initial();
     core = new ServiceCore(program, owner -> new DatabaseState(database, this, owner, initial));
   }
@@ -310,7 +311,7 @@ public final class DatabaseMachine implements CoreMachine {
   }
 
   private boolean isLevelBefore(Position next) throws RefusedException {
-    checkLog(next);
+    history.checkLog(next);
     if (!isValid) {
       throw new RewindNeeded(INVALID);
     }
@@ -318,7 +319,7 @@ public final class DatabaseMachine implements CoreMachine {
   }
 
   private Receipt repeat(Position next, @Nullable Frame frame) throws Exception {
-    Receipt receipt = checkedReceipt(next);
+    Receipt receipt = history.checkedReceipt(next);
     if (receipt == null) {
       throw new RewindNeeded("it no longer has the result of command " + next.count());
     }
@@ -419,7 +420,7 @@ public final class DatabaseMachine implements CoreMachine {
   }
 
   private void prepareQuery() throws Exception {
-    checkLog(at);
+    history.checkLog(at);
     repair();
     if (!isAhead()) {
       notes.checkUnchanged();
@@ -546,49 +547,13 @@ public final class DatabaseMachine implements CoreMachine {
     return new LinkageError(failure, thrown);
   }
 
-  // ---- Whose database it is.
-
-  /** Refuses the database of another log, whichever of the two is ahead. */
-  private void checkLog(Position ofLog) throws RefusedException {
-    String log = hasCheckedLog ? "" : place.log.get();
-    if (!log.isEmpty()) {
-      if (!notes.log.isEmpty() && !notes.log.equals(log)) {
-        throw foreign("it belongs to log " + notes.log + ", but this member to log " + log);
-      }
-      notes.log = log;
-      hasCheckedLog = true;
-    }
-    Position own = notes.position;
-    if (own.count() > 0 && ofLog.count() > 0 && own.first() != ofLog.first()) {
-      throw foreign("it began with another command than the log");
-    }
-  }
-
-  /** Compares the histories up to a position that the database has; null without its receipt. */
-  private @Nullable Receipt checkedReceipt(Position ofLog) throws Exception {
-    Receipt receipt = notes.receipt(ofLog.count());
-    Position own = notes.position;
-    if ((receipt != null && receipt.hash() != ofLog.hash())
-        || (own.count() == ofLog.count() && own.hash() != ofLog.hash())) {
-      throw foreign("its first " + ofLog.count() + " commands are not those of the log");
-    }
-    return receipt;
-  }
-
-  private static RefusedException foreign(String why) {
-    return new RefusedException(
-        "the database is refused, and kept: "
-            + why
-            + ". Name the right database, or move this one to a safe place: the member then fills a new one");
-  }
-
   // ---- Snapshots.
 
   @Override
   public Iterator<Value> capture() {
     runOrStop(
         () -> {
-          checkLog(at);
+          history.checkLog(at);
           repair();
           if (isAhead()) {
             reads.prepareBacklog();
@@ -648,12 +613,12 @@ public final class DatabaseMachine implements CoreMachine {
     core.restoreFrame(Part.frame(head)); // first: a program that is too old must change nothing
     runOrStop(
         () -> {
-          checkLog(base);
+          history.checkLog(base);
           boolean loads = !isValid || position() < base.count();
           if (loads) {
             LOG.info("the database is loaded from the snapshot after command {}", base.count());
           } else {
-            checkedReceipt(base);
+            history.checkedReceipt(base);
           }
           install(base, parts, loads);
           database.rollback();
