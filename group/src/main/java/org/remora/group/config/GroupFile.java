@@ -4,13 +4,10 @@ import java.net.InetSocketAddress;
 import java.nio.file.FileSystem;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +42,7 @@ public final class GroupFile implements Group {
   private final List<Endpoint> memories = new ArrayList<>();
   private final List<Endpoint> replicas = new ArrayList<>();
   final List<YamlMap> replicaEntries = new ArrayList<>();
-  private final Map<Integer, InetSocketAddress> clients = new HashMap<>();
-  private final Map<Integer, InetSocketAddress> admins = new HashMap<>();
+  private final ReplicaPorts ports;
   private final @Nullable String service;
   private final int id;
   private final Configuration members;
@@ -85,15 +81,11 @@ public final class GroupFile implements Group {
     }
     ProcessSet firstReplicas = ProcessSet.none();
     int begun = 0;
+    ports = new ReplicaPorts(service);
     for (YamlMap replica : top.list("replicas", FileSection.REPLICAS)) {
       replicas.add(replica.endpoint("listen"));
       replicaEntries.add(replica);
-      if (replica.has("clients")) {
-        clients.put(replicas.size(), replica.value("clients", ListenAddress::forClients));
-      }
-      if (replica.has("admin")) {
-        admins.put(replicas.size(), replica.value("admin", ListenAddress::forClients));
-      }
+      ports.add(replica);
       if (!replica.is("added")) {
         if (begun < replicas.size() - 1) {
           throw replicaEntries
@@ -416,56 +408,36 @@ public final class GroupFile implements Group {
 
   @Override
   public List<InetSocketAddress> clients() {
-    return ofEachReplica(this::clients, "clients is missing");
+    return ports.clients();
   }
 
   @Override
   public List<InetSocketAddress> admins() {
-    String missing =
-        service == null || service.equals(DEFAULT_SERVICE)
-            ? "clients is missing; a service other than the store needs 'admin: PORT' instead"
-            : "admin is missing: add 'admin: PORT' to each replica, and restart it; or correct"
-                + " 'service: "
-                + service
-                + "' if that is mistyped";
-    return ofEachReplica(this::admin, missing);
-  }
-
-  private List<InetSocketAddress> ofEachReplica(
-      IntFunction<Optional<InetSocketAddress>> address, String missing) {
-    List<InetSocketAddress> all = new ArrayList<>();
-    for (int replica = 1; replica <= replicas.size(); replica++) {
-      YamlMap entry = replicaEntries.get(replica - 1);
-      all.add(address.apply(replica).orElseThrow(() -> entry.mistake(missing)));
-    }
-    return all;
+    return ports.admins();
   }
 
   @Override
   public Optional<InetSocketAddress> clients(int replica) {
-    number("the number of the replica", replica, replicas.size());
-    return Optional.ofNullable(clients.get(replica));
+    return ports.clients(checkedReplica(replica));
   }
 
   @Override
   public Optional<InetSocketAddress> admin(int replica) {
-    Optional<InetSocketAddress> ofStore =
-        clients(replica).filter(address -> service == null || service.equals(DEFAULT_SERVICE));
-    return Optional.ofNullable(admins.get(replica)).or(() -> ofStore);
+    return ports.admin(checkedReplica(replica));
   }
 
   @Override
   public Optional<InetSocketAddress> boundClients(int replica) {
-    return clients(replica).map(at -> bindings.of(replicaEntries.get(replica - 1), "clients", at));
+    return ports.boundClients(checkedReplica(replica), bindings);
   }
 
   @Override
   public Optional<InetSocketAddress> boundAdmin(int replica) {
-    Optional<InetSocketAddress> admin = admin(replica);
-    YamlMap entry = replicaEntries.get(replica - 1);
-    return admin.equals(clients(replica)) && !entry.has("bind-admin")
-        ? boundClients(replica)
-        : admin.map(at -> bindings.of(entry, "admin", at));
+    return ports.boundAdmin(checkedReplica(replica), bindings);
+  }
+
+  private int checkedReplica(int replica) {
+    return number("the number of the replica", replica, replicas.size());
   }
 
   /** The socket to bind for the address {@code listen} or {@code learners} of a replica. */
