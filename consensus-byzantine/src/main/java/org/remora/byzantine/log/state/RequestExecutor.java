@@ -1,14 +1,9 @@
 package org.remora.byzantine.log.state;
 
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Signatures;
 import org.remora.byzantine.log.format.Batch;
@@ -39,7 +34,8 @@ import org.remora.memory.parts.Parts;
  * Applies decided entries to the state machine, each request exactly once. Whether a request was
  * already applied follows from the log alone, so all replicas skip the same duplicates. A leader
  * may order a request twice, and a client may sign two commands under one request number. In both
- * cases only the first request in the log counts.
+ * cases only the first request in the log counts. {@link SessionTable} records the applied
+ * requests.
  */
 public final class RequestExecutor {
   /**
@@ -53,9 +49,6 @@ public final class RequestExecutor {
 
   /** The {@link Answer#failure} of a result that was discarded. No class has this name. */
   public static final String DISCARDED = "-";
-
-  /** The distance between two values of {@link #base}. No session has so many requests. */
-  private static final long BASE_STEP = 1L << 48;
 
   /** Stands in a snapshot where the sender of another kept result would. The features follow. */
   private static final int FEATURES_FOLLOW = -1;
@@ -79,15 +72,7 @@ public final class RequestExecutor {
   private final Signatures signatures;
   private final ClientTable clients;
   private final ThrownClasses thrownClasses = new ThrownClasses();
-  private ResultBudget budget;
-
-  /**
-   * By sender, its sessions in ascending order. A replica has one. A client has at most {@value
-   * #SESSIONS_MAX}: the first request of another session ends the lowest one. An ended session is
-   * lower than all that remain, so it cannot begin again. Otherwise an old request would take
-   * effect a second time if somebody sent it again.
-   */
-  private final Map<Integer, NavigableMap<Long, Applied>> bySender = new LinkedHashMap<>();
+  private final SessionTable sessions;
 
   /** The log that continues with this state; null until this log ends. */
   private volatile @Nullable Successor successor;
@@ -150,20 +135,13 @@ public final class RequestExecutor {
     this.listener = listener;
     clients = new ClientTable(config, rules, founders);
     checks = new MachineChecks(config, machine);
-    budget = new ResultBudget(config);
-    for (int sender = 0; sender <= config.processes(); sender++) {
-      sessions(sender).put(0L, new Applied(AHEAD_MAX, 0));
-    }
+    sessions = new SessionTable(config, rules);
   }
 
   /** Tells the machine of the replicas and features, before anything is applied or restored. */
   public void begin() {
     checks.amongLiars();
     features.begin(machine);
-  }
-
-  private NavigableMap<Long, Applied> sessions(int sender) {
-    return bySender.computeIfAbsent(sender, any -> new TreeMap<>());
   }
 
   /**
@@ -179,26 +157,6 @@ public final class RequestExecutor {
   /** The settings and the final state of the log that this one succeeds. */
   public record Predecessor(Config config, Snapshot snapshot) {}
 
-  /** The applied requests of one session: all up to some number, and a few after it. */
-  private static final class Applied {
-    /** The most by which a request's number may exceed {@code all}. */
-    final int aheadMax;
-
-    long all;
-
-    Applied(int aheadMax, long all) {
-      this.aheadMax = aheadMax;
-      this.all = all;
-    }
-
-    /** Answers that the client may not have received yet, by number. */
-    final TreeMap<Long, Answer> answers = new TreeMap<>();
-
-    boolean contains(long number) {
-      return number <= all || answers.containsKey(number);
-    }
-  }
-
   /**
    * The whole state, in parts: first the table of requests, then the application's state. The first
    * part has the successor, the sessions of the founders, those of added clients, the table of
@@ -210,23 +168,9 @@ public final class RequestExecutor {
   public Iterator<Value> capture() {
     Value next = successor == null ? Value.BOTTOM : successor.encode();
     ValueWriter writer = new ValueWriter().putValue(next).putLong(end).putLong(before);
-    for (int sender = 0; sender <= config.founders(); sender++) {
-      putSessions(writer, sender);
-    }
-    int[] added =
-        bySender.keySet().stream()
-            .mapToInt(s -> s)
-            .filter(s -> s > config.founders())
-            .sorted()
-            .toArray();
-    writer.putInt(added.length);
-    for (int sender : added) {
-      putSessions(writer.putInt(sender), sender);
-    }
+    sessions.capture(writer);
     clients.capture(writer);
-    budget.forEach(
-        (id, size) ->
-            writer.putInt(id.sender()).putLong(id.session()).putLong(id.number()).putInt(size));
+    sessions.captureResultOrder(writer);
     if (!features.table().since().isEmpty()) {
       features.table().encodeTo(writer.putInt(FEATURES_FOLLOW));
     }
@@ -238,22 +182,6 @@ public final class RequestExecutor {
     return machine.canPause()
         ? new Snapshot.LastPartInPieces(own, state)
         : Parts.concat(List.of(own.iterator(), state));
-  }
-
-  private void putSessions(ValueWriter writer, int sender) {
-    NavigableMap<Long, Applied> sessions = bySender.getOrDefault(sender, new TreeMap<>());
-    writer.putInt(sessions.size());
-    sessions.forEach(
-        (session, applied) -> {
-          writer.putLong(session).putLong(applied.all).putInt(applied.answers.size());
-          applied.answers.forEach(
-              (number, answer) ->
-                  writer
-                      .putLong(number)
-                      .putLong(answer.run)
-                      .putValue(answer.result)
-                      .putValue(Value.of(answer.failure)));
-        });
   }
 
   /** Replaces the whole state. */
@@ -287,15 +215,9 @@ public final class RequestExecutor {
     successor = successor(first);
     end = reader.takeLong();
     before = reader.takeLong();
-    bySender.clear();
-    budget = new ResultBudget(config);
-    for (int sender = 0; sender <= config.founders(); sender++) {
-      takeSessions(reader, sender);
-    }
+    sessions.restoreFounders(reader);
     if (!reader.isAtEnd()) {
-      for (int left = reader.takeInt(); left > 0; left--) {
-        takeSessions(reader, reader.takeInt());
-      }
+      sessions.restoreAdded(reader);
       clients.restore(reader);
     }
     features.restore(null);
@@ -304,27 +226,9 @@ public final class RequestExecutor {
       if (sender == FEATURES_FOLLOW) {
         features.restore(reader);
       } else {
-        budget.add(new RequestId(sender, reader.takeLong(), reader.takeLong()), reader.takeInt());
+        sessions.restoreNextResult(sender, reader);
       }
     }
-  }
-
-  private void takeSessions(ValueReader reader, int sender) {
-    for (int count = reader.takeInt(); count > 0; count--) {
-      long session = reader.takeLong();
-      Applied applied = new Applied(aheadMax(sender), reader.takeLong());
-      sessions(sender).put(session, applied);
-      for (int left = reader.takeInt(); left > 0; left--) {
-        applied.answers.put(
-            reader.takeLong(),
-            new Answer(reader.takeLong(), copy(reader.takeValue()), reader.takeValue().asText()));
-      }
-    }
-  }
-
-  /** A copy, because a slice that is kept would keep all of the value that it is part of. */
-  private static Value copy(Value value) {
-    return value.isBottom() ? value : Value.copyOf(value.asBuffer(), 0, value.length());
   }
 
   /** The successor that a state names, by its first part; null if the log had not ended. */
@@ -349,20 +253,7 @@ public final class RequestExecutor {
       machine.checked.beginSuccessor();
     }
     if (rules.holds(Rule.KEEPS_SESSIONS)) {
-      int shift = config.processes() - old.config.processes();
-      IntPredicate stays = sender -> clients.contains(sender - old.config.processes());
-      old.bySender.forEach(
-          (sender, sessions) -> {
-            if (stays.test(sender)) {
-              bySender.put(sender + shift, sessions);
-            }
-          });
-      old.budget.forEach(
-          (id, size) -> {
-            if (stays.test(id.sender())) {
-              budget.add(new RequestId(id.sender() + shift, id.session(), id.number()), size);
-            }
-          });
+      sessions.succeed(old.sessions, clients);
     }
   }
 
@@ -396,39 +287,16 @@ public final class RequestExecutor {
     return end;
   }
 
-  private int aheadMax(int sender) {
-    return sender <= config.processes() ? AHEAD_MAX : AHEAD_MAX / SESSIONS_MAX;
-  }
-
   /** The numbers that the sessions of a client have used. */
   public UsedNumbers used(int sender) {
-    NavigableMap<Long, Applied> sessions = bySender.get(sender);
-    boolean hasNone = sessions == null || sessions.isEmpty();
-    return new UsedNumbers(hasNone ? 0 : Math.max(0, sessions(sender).lastKey()), base(sender));
-  }
-
-  /**
-   * The number after which a sender's requests begin. Each of its sessions has it in the high bits
-   * of {@code all}, so a snapshot needs no field for it.
-   */
-  private long base(int sender) {
-    NavigableMap<Long, Applied> sessions = bySender.get(sender);
-    return sessions == null || sessions.isEmpty()
-        ? 0
-        : sessions.firstEntry().getValue().all & -BASE_STEP;
-  }
-
-  private @Nullable Applied applied(RequestId id) {
-    NavigableMap<Long, Applied> sessions = bySender.get(id.sender());
-    return sessions == null ? null : sessions.get(id.session());
+    return sessions.used(sender);
   }
 
   /**
    * The result of a request; null if it was not applied, or if its client has confirmed the answer.
    */
   public @Nullable Answer answer(RequestId id) {
-    Applied applied = applied(id);
-    return applied == null ? null : applied.answers.get(id.number());
+    return sessions.answer(id);
   }
 
   /**
@@ -446,22 +314,17 @@ public final class RequestExecutor {
 
   /** The number up to which all requests of a replica were applied. */
   public long appliedUpTo(int replica) {
-    return Objects.requireNonNull(sessions(replica).get(0L)).all;
+    return sessions.appliedUpTo(replica);
   }
 
   /** Whether a request has taken effect in a session that has not ended. */
   public boolean isApplied(RequestId id) {
-    Applied applied = applied(id);
-    return applied != null && applied.contains(id.number());
+    return sessions.isApplied(id);
   }
 
   /** Whether the session of a request has ended, so that the request can no longer take effect. */
   public boolean hasEnded(RequestId id) {
-    NavigableMap<Long, Applied> sessions = bySender.get(id.sender());
-    return rules.holds(Rule.ENDS_SESSIONS_FOR_GOOD)
-        && sessions != null
-        && ((sessions.size() >= SESSIONS_MAX && id.session() < sessions.firstKey())
-            || id.number() <= base(id.sender()));
+    return sessions.hasEnded(id);
   }
 
   /**
@@ -469,16 +332,7 @@ public final class RequestExecutor {
    * #knows known}.
    */
   public boolean isOpen(RequestId id) {
-    if ((successor != null && rules.holds(Rule.ENDS_FOR_GOOD))
-        || id.sender() < 1
-        || id.number() < 1
-        || hasEnded(id)) {
-      return false;
-    }
-    Applied applied = applied(id);
-    return applied == null
-        ? id.number() <= base(id.sender()) + aheadMax(id.sender())
-        : !applied.contains(id.number()) && id.number() <= applied.all + applied.aheadMax;
+    return (successor == null || !rules.holds(Rule.ENDS_FOR_GOOD)) && sessions.isOpen(id);
   }
 
   /** The index of the last entry that the state includes; 0 if there is none. */
@@ -540,68 +394,13 @@ public final class RequestExecutor {
     if (thrown != null && !failure.equals(thrown.getClass().getName())) {
       thrownClasses.add(id, thrown.getClass().getName());
     }
-    NavigableMap<Long, Applied> sessions = sessions(id.sender());
-    boolean opens = !sessions.containsKey(id.session());
-    Applied applied =
-        sessions.computeIfAbsent(
-            id.session(), session -> new Applied(aheadMax(id.sender()), base(id.sender())));
-    keep(request, id, applied, new Answer(request.run(), result, failure), unsent);
-    if (sessions.size() > SESSIONS_MAX) {
-      endLowest(id.sender(), sessions);
-    }
-    // With this many sessions, all lower ones have ended.
-    boolean ends = closes || (sessions.size() == SESSIONS_MAX && opens);
+    Answer answer = new Answer(request.run(), result, failure);
+    boolean ends = sessions.add(request, id, answer, unsent) || closes;
     listener.applied(request, result, thrown);
     if (ends) {
       listener.closed();
     }
     return true;
-  }
-
-  /** Keeps an answer, and drops those that the sender no longer needs or that exceed the budget. */
-  private void keep(Request request, RequestId id, Applied applied, Answer answer, int unsent) {
-    applied.answers.put(id.number(), answer);
-    budget.add(id, answer.result.length());
-    while (applied.answers.containsKey(applied.all + 1)) {
-      applied.all++;
-    }
-    // The client cannot miss older answers: it sends no further requests before it has them.
-    long old = applied.all - applied.aheadMax;
-    long confirmed = Math.min(applied.all, request.answered());
-    var answers = applied.answers.headMap(Math.max(old, confirmed), true).entrySet().iterator();
-    while (answers.hasNext()) {
-      Map.Entry<Long, Answer> each = answers.next();
-      if (each.getKey() <= old || each.getValue().run == request.run()) {
-        if (each.getValue().result.length() > ResultBudget.SMALL_BYTES) {
-          budget.remove(new RequestId(id.sender(), id.session(), each.getKey()));
-        }
-        answers.remove();
-      }
-    }
-    if (rules.holds(Rule.LIMITS_RESULTS)) {
-      for (RequestId excess = budget.excess(id.sender(), unsent);
-          excess != null;
-          excess = budget.excess(id.sender(), unsent)) {
-        discard(excess);
-      }
-    }
-  }
-
-  /** Discards a result. Its request still counts as applied, or it could take effect again. */
-  private void discard(RequestId id) {
-    budget.remove(id);
-    Applied applied = applied(id);
-    if (applied != null) {
-      applied.answers.computeIfPresent(
-          id.number(), (number, was) -> new Answer(was.run, Value.BOTTOM, DISCARDED));
-    }
-  }
-
-  private void endLowest(int sender, NavigableMap<Long, Applied> sessions) {
-    Map.Entry<Long, Applied> lowest = sessions.pollFirstEntry();
-    for (long number : lowest.getValue().answers.keySet()) {
-      budget.remove(new RequestId(sender, lowest.getKey(), number));
-    }
   }
 
   private Value result(long index, Request request) {
@@ -637,7 +436,7 @@ public final class RequestExecutor {
    */
   private Value execute(Origin origin, long index, Value command) {
     checks.beginCommand();
-    Value result = machine.apply(origin, before + index, copy(command));
+    Value result = machine.apply(origin, before + index, SessionTable.copy(command));
     checks.endCommand(result);
     return result;
   }
@@ -651,30 +450,19 @@ public final class RequestExecutor {
     ClientChange.Outcome outcome = clients.apply(change);
     int sender = config.processes() + change.client();
     if (outcome.refusal().isEmpty() && change.kind() == ClientChange.Kind.REMOVE) {
-      endSessions(sender);
+      sessions.endAll(sender);
     } else if (outcome.refusal().isEmpty()
         && change.kind() == ClientChange.Kind.FREE
         && change.client() != client
         && used(sender).areScarce()) {
-      // All earlier requests have numbers below the new base, whichever key has signed them.
-      long base = Math.addExact(base(sender), rules.holds(Rule.RAISES_THE_BASE) ? BASE_STEP : 0);
-      endSessions(sender);
-      sessions(sender).put(0L, new Applied(aheadMax(sender), base));
+      sessions.freeNumbers(sender);
     } else if (outcome.refusal().isEmpty()
         && change.kind() == ClientChange.Kind.REKEY
         && !rules.holds(Rule.KEEPS_SESSIONS_WITH_A_NEW_KEY)) {
-      bySender.remove(sender);
+      sessions.forget(sender);
     }
     closes = change.kind() != ClientChange.Kind.ADD && change.kind() != ClientChange.Kind.LIST;
     return outcome.encode();
-  }
-
-  private void endSessions(int sender) {
-    NavigableMap<Long, Applied> sessions = sessions(sender);
-    while (!sessions.isEmpty()) {
-      endLowest(sender, sessions);
-    }
-    bySender.remove(sender);
   }
 
   private Value end(long index, int client, Value content) {
