@@ -26,7 +26,6 @@ import org.remora.crash.log.leader.DiskComparison;
 import org.remora.crash.log.leader.FeatureProposer;
 import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
-import org.remora.crash.log.leader.QuorumMonitor;
 import org.remora.crash.log.leader.StatusProbe;
 import org.remora.crash.log.recovery.Founding;
 import org.remora.crash.log.recovery.LossSurvey;
@@ -100,6 +99,7 @@ final class LogCore
   final HealthCheck health;
   final ReleaseExchange releases;
   private final DiskComparison disks;
+  private final StatusReporter reporter;
 
   /** Null if the settings are not compared with those of the memories. */
   private @Nullable Admission admission;
@@ -143,6 +143,8 @@ final class LogCore
     resizing = new Resizing(this, requests, region, messenger, memories, requests.appends());
     guard = new ChangeGuard(this, requests, memories);
     leadRequests = new LeadRequests(this, requests, leadership);
+    reporter =
+        new StatusReporter(this, state, comparison, memories, leadership, catchUp, gap, recovery);
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
     disks = new DiskComparison(this, leadership, state.keeper());
     health = new HealthCheck(this, requests, leadership, state, this::summary);
@@ -691,58 +693,12 @@ final class LogCore
     return status(null);
   }
 
-  private LogStatus summary() {
-    LogStatus known = status().summary();
-    if (!closed && !known.health().serves() && gap.follows(decided())) {
-      return HealthCheck.with(
-          known,
-          known.health(),
-          known.detail()
-              + "; the memories have overwritten the entries after "
-              + decided()
-              + ". Start the members that have them. If none has, run: remora client accept-loss");
-    }
-    String refusal = known.health() == LogStatus.Health.NO_LEADER ? recovery.refusal() : "";
-    return refusal.isEmpty() ? known : HealthCheck.with(known, known.health(), "it " + refusal);
+  private ReplicaStatus status(@Nullable StatusProbe asked) {
+    ProcessSet awaited = admission == null ? ProcessSet.none() : admission.awaited();
+    return reporter.status(asked, awaited, ended);
   }
 
-  private ReplicaStatus status(@Nullable StatusProbe asked) {
-    StatusProbe answered = asked != null && asked.isLeading() ? asked : null;
-    LeaderTerm current = leadership.term();
-    QuorumMonitor monitor = leadership.monitor();
-    List<Long> acknowledged = new ArrayList<>();
-    for (int m = 1; m <= process.memories(); m++) {
-      boolean silent = answered != null && !answered.answers(m);
-      acknowledged.add(current == null || silent ? -1 : current.acknowledgedAt(m));
-    }
-    List<Long> applied = new ArrayList<>();
-    for (int p = 1; p <= process.processes(); p++) {
-      long said = answered == null ? -1 : answered.applied(p);
-      applied.add(p == process.self() ? decided() : said >= 0 ? said : leadership.progress().of(p));
-    }
-    ProcessSet awaited = admission == null ? ProcessSet.none() : admission.awaited();
-    return new ReplicaStatus(
-        process.self(),
-        leadership.isLeading(),
-        leadership.leader(),
-        leadership.leaderProposal(),
-        decided(),
-        Math.max(decided(), catchUp.highestClaimed()),
-        catchUp.isFetching() || catchUp.needsState(),
-        isDisputed()
-            || monitor.isCutOff()
-            || catchUp.isCutOff()
-            || memories.isMajorityLost()
-            || !awaited.isEmpty(),
-        awaited.isEmpty() ? monitor.silent() : awaited.stream().boxed().toList(),
-        state.sessions().size(),
-        configuration(),
-        applied,
-        acknowledged,
-        ended,
-        answered != null && answered.isWhole(),
-        memories.emptiedBefore().stream().boxed().toList(),
-        state.identity().name(),
-        comparison.agreedUpTo());
+  private LogStatus summary() {
+    return reporter.summary(status());
   }
 }
