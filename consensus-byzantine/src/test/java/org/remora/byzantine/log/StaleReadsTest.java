@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.log.format.CertificateRecord;
+import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.liars.MessageInterceptor;
@@ -15,7 +16,7 @@ import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 
-/** A read begins after a command was answered, and must count it. No process lies. */
+/** A read begins after a command was answered, and must count it. */
 class StaleReadsTest {
   private static final ByzantineLog LOG =
       Scene.LOG.withRing(2).withPatienceNanos(1000 * Clock.DELAY_NANOS);
@@ -144,6 +145,10 @@ class StaleReadsTest {
                     .written(new RingEntry(1, 1, forged, forged, Value.EMPTY)));
     scene.run(scene.append(1, "first")::isDone, 10_000);
     scene.run(scene.append(1, "second")::isDone, 10_000);
+    if (rules.holds(Rule.SIGNS_FROM_THE_RING)) { // Nor must a wrong signature that comes first.
+      Message wrong = new Message(Kind.SIGNED, 1, 2, forged, Value.EMPTY, forged);
+      world.process(2).execute(() -> scene.replica(2).core.epoch().received(1, wrong));
+    }
     double began = world.delays();
     var read = scene.replica(2).read(Value.EMPTY);
     scene.run(read::isDone, 10_000);

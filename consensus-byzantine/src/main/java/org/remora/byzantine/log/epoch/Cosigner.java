@@ -180,6 +180,7 @@ final class Cosigner extends ReplicaPart {
         || last == null
         || index <= epoch.settled()
         || index > last.index + 1
+        || entry.entry().length() > config.entryBytes()
         || (index <= last.index
             && signatures.signature(epoch.leader, head(last.upTo(index))) != null)) {
       return;
@@ -190,7 +191,7 @@ final class Cosigner extends ReplicaPart {
     if (proofs.isSigned(epoch.leader, head, entry.signature())) {
       proposals.add(
           new Message(Kind.PROPOSE, epoch.number, index, before, entry.entry(), Value.EMPTY));
-      signatures.add(epoch.leader, head, entry.signature());
+      signatures.replace(epoch.leader, head, entry.signature());
       retry();
     }
   }

@@ -84,6 +84,15 @@ public final class SignatureCollector extends ReplicaPart {
     }
   }
 
+  /** Adds a checked signature in place of any other of that process and index. */
+  void replace(int process, LogHead head, Value signature) {
+    SortedMap<Integer, Share> shares = byIndex.get(head.index());
+    if (shares != null) {
+      shares.remove(process);
+    }
+    add(process, head, signature);
+  }
+
   /** The number of indexes for which signatures are kept. */
   public int size() {
     return byIndex.size();

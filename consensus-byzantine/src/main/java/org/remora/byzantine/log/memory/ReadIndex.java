@@ -134,7 +134,8 @@ public final class ReadIndex extends ReplicaPart {
           config.ringRegister(leader, first),
           count,
           registers -> {
-            long written = rules.holds(Rule.LOOKS_AT_THE_RING) ? highest(registers, after) : 0;
+            long written =
+                rules.holds(Rule.LOOKS_AT_THE_RING) ? highest(registers, first, after) : 0;
             if (written == NOTHING) {
               found.accept(NOTHING);
               return;
@@ -189,25 +190,30 @@ public final class ReadIndex extends ReplicaPart {
    * The highest index of this epoch's entries, at least {@code known}; {@link #NOTHING} among too
    * many forgeries.
    */
-  private long highest(List<List<Value>> registers, long known) {
+  private long highest(List<List<Value>> registers, int first, long known) {
     // A correct leader is at most one ring ahead of each active's signature, and only a correct
     // leader's decisions count without a certificate. The signature must be taken after the read.
     long signed = proofs.signedIn(epoch);
     long limit = signed < 0 ? Long.MAX_VALUE : signed + config.ring();
     List<RingEntry> later = new ArrayList<>();
-    for (List<Value> register : registers) {
-      for (Value value : register) {
+    List<RingEntry> inPlace = new ArrayList<>();
+    for (int i = 0; i < registers.size(); i++) {
+      for (Value value : registers.get(i)) {
         RingEntry entry = RingEntry.decode(value);
         if (entry != null
             && entry.epoch() == epoch
             && entry.index() > known
             && entry.index() <= limit) {
           later.add(entry);
+          // Otherwise a lying memory could cause a check of the next index with each register.
+          if (entry.index() % config.ring() == first + i) {
+            inPlace.add(entry);
+          }
         }
       }
     }
-    later.sort(Comparator.comparingLong(RingEntry::index));
-    later.forEach(listener);
+    inPlace.sort(Comparator.comparingLong(RingEntry::index));
+    inPlace.forEach(listener);
     later.sort(Comparator.comparingLong(RingEntry::index).reversed());
     for (RingEntry entry : later.subList(0, Math.min(later.size(), CHECKS_MAX))) {
       if (isOfTheLeader(entry)) {
