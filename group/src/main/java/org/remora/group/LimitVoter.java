@@ -66,7 +66,7 @@ final class LimitVoter {
     sender = new VoteSender(member.node, member.log, thrown -> {});
     duties = member.log instanceof Replica replica ? new CrashDuties(replica) : this::voteIfReplica;
     DatabaseMachine database = member.machine.feature(DatabaseMachine.class).orElse(null);
-    int shares = member.keeper == null ? SHARES : TYPED_SHARES;
+    int shares = member.driver == null ? SHARES : TYPED_SHARES;
     room =
         database != null
             ? StateLimit.NONE
@@ -93,13 +93,13 @@ final class LimitVoter {
       }
       return;
     }
-    LimitVoter keeper = new LimitVoter(member, member.stateLimit, setting, heap);
-    if (member.keeper == null) {
-      member.node.execute(keeper::check);
+    LimitVoter voter = new LimitVoter(member, member.stateLimit, setting, heap);
+    if (member.driver == null) {
+      member.node.execute(voter::check);
       return;
     }
-    keeper.duties.beginTypedService();
-    var unused = member.keeper.limited().thenRun(() -> member.node.execute(keeper::check));
+    voter.duties.beginTypedService();
+    var unused = member.driver.limited().thenRun(() -> member.node.execute(voter::check));
   }
 
   private static void warnOfSetting(MemberParts member, String why) {
@@ -147,7 +147,7 @@ final class LimitVoter {
             self,
             mib(limit.size()),
             mib(most),
-            member.keeper == null ? CURE_OF_STORE : "");
+            member.driver == null ? CURE_OF_STORE : "");
       } else {
         LOG.warn(
             "{}: the state may outgrow the heap. It has {}, and a heap of {} is safe for"
@@ -197,7 +197,7 @@ final class LimitVoter {
     /** The heap bounds the results that the crash log keeps, also without a limit. */
     @Override
     public Vote withoutLimit() {
-      return member.keeper == null ? Vote.ABSENT : new Vote(StateLimit.NONE, StateLimit.NONE, heap);
+      return member.driver == null ? Vote.ABSENT : new Vote(StateLimit.NONE, StateLimit.NONE, heap);
     }
 
     /** A typed service needs the rest of its heap for its state and for snapshots. */
@@ -208,7 +208,7 @@ final class LimitVoter {
 
     @Override
     public void update() {
-      if (member.keeper == null) {
+      if (member.driver == null) {
         limitRing();
       }
       if (!wanted.equals(Vote.ABSENT) || !limit.votes().isEmpty()) {

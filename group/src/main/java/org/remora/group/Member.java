@@ -189,12 +189,12 @@ public class Member implements AutoCloseable {
    */
   public final void restore(Path file) throws IOException, InterruptedException {
     LoopFuture.checkMayWait(node());
-    ServiceDriver keeper = parts().keeper;
-    if (keeper == null) {
+    ServiceDriver driver = parts().driver;
+    if (driver == null) {
       throw new UnsupportedOperationException(
           "this member's state machine cannot restore a backup");
     }
-    CompletableFuture<@Nullable Void> restored = keeper.restore(file);
+    CompletableFuture<@Nullable Void> restored = driver.restore(file);
     try {
       restored.get();
     } catch (ExecutionException e) {
@@ -216,9 +216,9 @@ public class Member implements AutoCloseable {
   public final CompletableFuture<Boolean> resetTime() {
     return lifetime.query(
         parts ->
-            parts.keeper == null
+            parts.driver == null
                 ? CompletableFuture.completedFuture(false)
-                : parts.keeper.resetTime());
+                : parts.driver.resetTime());
   }
 
   /**

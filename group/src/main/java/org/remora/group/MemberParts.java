@@ -52,7 +52,7 @@ final class MemberParts implements Lifetime {
   final Resources resources;
 
   /** Null unless the state machine is that of a {@link Service}. */
-  final @Nullable ServiceDriver keeper;
+  final @Nullable ServiceDriver driver;
 
   /** Null in a Byzantine group, unless a host runs this member. */
   volatile @Nullable Machines machines;
@@ -82,17 +82,17 @@ final class MemberParts implements Lifetime {
     stateLimit =
         machine.feature(StateLimit.Machine.class).map(StateLimit.Machine::stateLimit).orElse(null);
     resources.add(this::handOver);
-    keeper =
+    driver =
         ServiceCore.of(machine)
             .map(
                 core ->
                     new ServiceDriver(
                         core, node, log, GroupFile.of(group).holdsUpgrades(), resources::failure))
             .orElse(null);
-    if (keeper != null) {
-      resources.watch(keeper::failure);
-      keeper.watchTasks(this::taskTrouble);
-      resources.add(keeper);
+    if (driver != null) {
+      resources.watch(driver::failure);
+      driver.watchTasks(this::taskTrouble);
+      resources.add(driver);
     }
   }
 
@@ -102,8 +102,8 @@ final class MemberParts implements Lifetime {
    * @param backup the group must begin with it; else null
    */
   void start(@Nullable ServiceBackup backup, long heapBytes) throws IOException {
-    if (keeper != null) {
-      keeper.start(backup);
+    if (driver != null) {
+      driver.start(backup);
     }
     LimitVoter.start(this, heapBytes);
   }
@@ -115,18 +115,18 @@ final class MemberParts implements Lifetime {
 
   /** Appends a command; {@code waitNanosMax} is the longest wait for room, or 0 for none. */
   CompletableFuture<Value> append(Value command, long waitNanosMax) {
-    if (keeper != null) {
-      return keeper.requests.submit(command, waitNanosMax);
+    if (driver != null) {
+      return driver.requests.submit(command, waitNanosMax);
     }
     return waitNanosMax > 0 ? log.append(command, waitNanosMax) : log.append(command);
   }
 
   CompletableFuture<Value> read(Value query) {
-    return keeper == null ? log.read(query) : keeper.requests.read(query);
+    return driver == null ? log.read(query) : driver.requests.read(query);
   }
 
   CompletableFuture<Value> readStale(Value query) {
-    return keeper == null ? log.readStale(query) : keeper.requests.readStale(query);
+    return driver == null ? log.readStale(query) : driver.requests.readStale(query);
   }
 
   @Override
@@ -231,13 +231,13 @@ final class MemberParts implements Lifetime {
 
   /** What a typed service waits for before it takes requests; empty for nothing. */
   String serviceWaitsFor() {
-    return keeper == null ? "" : keeper.waitsFor();
+    return driver == null ? "" : driver.waitsFor();
   }
 
   private void handOver() throws InterruptedException, ExecutionException, TimeoutException {
     if (isAborted || node.failure().isPresent()) {
       return;
     }
-    log.close().get(keeper == null ? HAND_OVER_SECONDS_MAX : SAVE_SECONDS_MAX, TimeUnit.SECONDS);
+    log.close().get(driver == null ? HAND_OVER_SECONDS_MAX : SAVE_SECONDS_MAX, TimeUnit.SECONDS);
   }
 }

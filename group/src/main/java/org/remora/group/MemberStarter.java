@@ -115,7 +115,7 @@ public final class MemberStarter {
     next.callerRuns = callerRuns;
     next.forTests = forTests;
     next.restores = restores;
-    ServiceDriver driver = restorer == null ? null : restorer.parts().keeper;
+    ServiceDriver driver = restorer == null ? null : restorer.parts().driver;
     next.backup = driver == null || driver.needsBackup() ? backup : null;
     next.inheritedBackup = driver == null ? inheritedBackup : driver.initialBackup();
     next.listener = listener;
@@ -455,8 +455,8 @@ public final class MemberStarter {
     }
     MemberParts member = new MemberParts(group, node, replica, metrics, held, machine);
     member.machines = changes;
-    if (member.keeper != null) {
-      Reception reception = new CrashReception(node, replica, member.keeper, changes::machineList);
+    if (member.driver != null) {
+      Reception reception = new CrashReception(node, replica, member.driver, changes::machineList);
       serve(member, CrashReception.CALL_BYTES_MAX, new GuestRights(group, self, reception::answer));
     }
     member.revocations = RevocationExchange.unsigned(group, node, held::offload);
@@ -521,8 +521,8 @@ public final class MemberStarter {
     MemberParts member = new MemberParts(group, node, log, null, held, machine);
     member.machines = machines == null ? null : machines.apply(group);
     Function<Value, CompletableFuture<Value>> answers = joined.answers();
-    if (member.keeper != null) {
-      answers = new SignedReception(group, node, log, member.keeper, answers)::answer;
+    if (member.driver != null) {
+      answers = new SignedReception(group, node, log, member.driver, answers)::answer;
     }
     serve(
         member,

@@ -72,13 +72,13 @@ final class MemberSupervision extends Supervision {
 
   @Override
   public Optional<Supervision.Service> service() {
-    return Optional.ofNullable(parts.keeper).map(ServiceDriver::status);
+    return Optional.ofNullable(parts.driver).map(ServiceDriver::status);
   }
 
   @Override
   public CompletableFuture<@Nullable Void> upgrade(ProcessSet without) {
-    ServiceDriver keeper = Objects.requireNonNull(parts.keeper);
-    keeper.upgradeWithout(without);
-    return keeper.upgraded();
+    ServiceDriver driver = Objects.requireNonNull(parts.driver);
+    driver.upgradeWithout(without);
+    return driver.upgraded();
   }
 }

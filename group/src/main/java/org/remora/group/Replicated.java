@@ -94,12 +94,12 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
   @Override
   public <E> Subscription subscribe(
       Class<E> type, long after, Subscription.Listener<? super E> listener) {
-    var unused = keeper(parts());
+    var unused = driver(parts());
     Feed.Source source =
         new Feed.Source(
-            position -> lifetime.query(parts -> keeper(parts).eventWaits.after(position)),
+            position -> lifetime.query(parts -> driver(parts).eventWaits.after(position)),
             this::readPage,
-            (subscriber, position) -> keeper(parts()).mark(subscriber, position),
+            (subscriber, position) -> driver(parts()).mark(subscriber, position),
             node(),
             parts().resources.platform);
     return new Feed<>(source, service.schema().events(), type, after, listener);
@@ -125,7 +125,7 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
   }
 
   private CompletableFuture<Value> readEvents(Value question) {
-    return lifetime.query(parts -> keeper(parts).requests.readAsItIs(question));
+    return lifetime.query(parts -> driver(parts).requests.readAsItIs(question));
   }
 
   /**
@@ -133,7 +133,7 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
    * #readStale}.
    */
   public int version() {
-    return keeper(parts()).version();
+    return driver(parts()).version();
   }
 
   /**
@@ -141,7 +141,7 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
    * member stops.
    */
   public CompletableFuture<@Nullable Void> upgraded() {
-    return lifetime.<@Nullable Void>query(parts -> keeper(parts).upgraded());
+    return lifetime.<@Nullable Void>query(parts -> driver(parts).upgraded());
   }
 
   /**
@@ -170,7 +170,7 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
     for (int member : members) {
       GroupFile.of(group()).number("the number of the member", member, group().replicas().size());
     }
-    keeper(parts()).upgradeWithout(ProcessSet.of(members));
+    driver(parts()).upgradeWithout(ProcessSet.of(members));
     return upgraded();
   }
 
@@ -191,12 +191,12 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
     return decisions;
   }
 
-  private static ServiceDriver keeper(MemberParts parts) {
-    ServiceDriver keeper = parts.keeper;
-    if (keeper == null) {
+  private static ServiceDriver driver(MemberParts parts) {
+    ServiceDriver driver = parts.driver;
+    if (driver == null) {
       throw new IllegalStateException(
           "a service has no versions or events if a wrapper of its state machine does not forward feature(Class)");
     }
-    return keeper;
+    return driver;
   }
 }

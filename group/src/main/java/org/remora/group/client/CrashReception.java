@@ -62,10 +62,10 @@ public final class CrashReception extends Reception {
 
   /** Prepares the answers of a member. Clients get each newer {@code machineList}. */
   public CrashReception(
-      Node node, Log log, ServiceDriver keeper, Supplier<MachineList> machineList) {
-    super(node, keeper, 0);
+      Node node, Log log, ServiceDriver driver, Supplier<MachineList> machineList) {
+    super(node, driver, 0);
     this.machineList = machineList;
-    gates = keeper.requests;
+    gates = driver.requests;
     sessions = log.feature(ClientSessions.class).orElseThrow();
     log.watchLeadership(
         new LeadershipListener() {

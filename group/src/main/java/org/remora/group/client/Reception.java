@@ -21,14 +21,14 @@ public abstract class Reception {
   private static final int WAITS_MAX = 16_384;
 
   final Node node;
-  private final ServiceDriver keeper;
+  private final ServiceDriver driver;
 
   /** The number of this member's log. */
   final int log;
 
-  Reception(Node node, ServiceDriver keeper, int log) {
+  Reception(Node node, ServiceDriver driver, int log) {
     this.node = node;
-    this.keeper = keeper;
+    this.driver = driver;
     this.log = log;
   }
 
@@ -65,10 +65,10 @@ public abstract class Reception {
 
   private CompletableFuture<Value> serve(int kind, Value body) {
     if (kind == Calls.DESCRIBE) {
-      return body.length() == 0 ? keeper.requests.describe() : permit();
+      return body.length() == 0 ? driver.requests.describe() : permit();
     } else if (kind == Calls.MARK_POSITION && body.length() == 2 * Long.BYTES) {
       ValueReader in = new ValueReader(body);
-      keeper.mark(in.takeLong(), in.takeLong());
+      driver.mark(in.takeLong(), in.takeLong());
       return CompletableFuture.completedFuture(Value.EMPTY);
     } else if (kind == Calls.AWAIT && body.length() == Long.BYTES) {
       return await(body.word());
@@ -78,12 +78,12 @@ public abstract class Reception {
 
   /** Answers when this member would send a command. */
   CompletableFuture<Value> permit() {
-    return keeper.requests.permit();
+    return driver.requests.permit();
   }
 
   /** The time limit frees the waits of clients that are gone. */
   private CompletableFuture<Value> await(long position) {
-    EventWaits waits = keeper.eventWaits;
+    EventWaits waits = driver.eventWaits;
     if (waits.count() >= WAITS_MAX) {
       return CompletableFuture.completedFuture(Value.ofWord(waits.known()));
     }

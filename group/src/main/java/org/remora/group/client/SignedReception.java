@@ -30,9 +30,9 @@ public final class SignedReception extends Reception {
       GroupFile group,
       Node node,
       Log replica,
-      ServiceDriver keeper,
+      ServiceDriver driver,
       Function<Value, CompletableFuture<Value>> signed) {
-    super(node, keeper, ByzantineGroup.of(group).log().number());
+    super(node, driver, ByzantineGroup.of(group).log().number());
     this.replica = replica;
     this.signed = signed;
     GroupFile ended = Successions.predecessor(group).orElse(null);

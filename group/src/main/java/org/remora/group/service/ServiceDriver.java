@@ -100,7 +100,7 @@ public final class ServiceDriver implements AutoCloseable {
   private String logged = "";
 
   /**
-   * Prepares the keeper of a service that has joined its group.
+   * Prepares the driver of a service that has joined its group.
    *
    * @param holdsUpgrades whether a switch waits for {@link #upgradeWithout}
    */
@@ -227,7 +227,7 @@ public final class ServiceDriver implements AutoCloseable {
     var unused = log.close();
   }
 
-  /** Why this keeper has stopped the replica. */
+  /** Why this driver has stopped the replica. */
   public Optional<String> failure() {
     return Optional.ofNullable(failure);
   }
