@@ -89,7 +89,10 @@ final class LimitVoter {
     LimitSetting setting = GroupFile.of(member.group).stateLimit();
     if (member.stateLimit == null) {
       if (setting.isOn()) {
-        warnOfSetting(member, "its state machine has no limit. Implement StateLimit.Machine");
+        warnOfSetting(
+            member,
+            "its state machine has no limit. Forward feature(Class) if it is a wrapper, else"
+                + " implement StateLimit.Machine");
       }
       return;
     }

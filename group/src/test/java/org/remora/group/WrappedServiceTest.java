@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.service.ServiceCore;
 import org.remora.memory.Value;
 
 /** A state machine that wraps a typed service has all its abilities, or does not start. */
@@ -149,6 +150,18 @@ final class WrappedServiceTest {
   }
 
   @Test
+  void aHiddenServiceThatNoEarlierReleaseRanIsRefused() {
+    for (Service<Sum> service :
+        List.of(
+            PLAIN.allowWhenFull(Add.class),
+            PLAIN.withUndo(),
+            PLAIN.withDecisions(sum -> new DecisionTable()))) {
+      assertThatThrownBy(() -> start(false, () -> new Partial(service.machine())).close())
+          .hasMessageContainingAll("Partial wraps a state machine", "feature(Class)");
+    }
+  }
+
+  @Test
   void aWrapperThatForwardsTheFeaturesMustForwardTheSender() {
     Supplier<StateMachine> machines =
         () ->
@@ -165,7 +178,8 @@ final class WrappedServiceTest {
 
   @Test
   void aServiceWithoutVersionsAndTimeStillRunsInAnyWrapper() throws Exception {
-    var unused = TIMED.machine(); // From now on each start looks for a hidden service.
+    assertThat(ServiceCore.hiddenIn(new Partial(PLAIN.machine())))
+        .isEqualTo(ServiceCore.Hidden.TOLERATED);
     try (var group = start(false, () -> new Partial(PLAIN.machine()))) {
       assertThat(Replicated.of(group.any(), PLAIN).submit(new Add(3)).get()).isEqualTo(3);
     }

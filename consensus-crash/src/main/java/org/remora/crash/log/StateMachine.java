@@ -150,8 +150,9 @@ public interface StateMachine {
    *
    * <p>The log calls the result directly, also to restore the state. So a wrapper that changes
    * commands or adds to snapshots must not forward this method. A member refuses to start with a
-   * wrapper that forwards it but not all other methods, or that hides a service which has versions
-   * or uses the time.
+   * wrapper that forwards it but not all other methods, or that hides a service which uses
+   * versions, the time, {@code withUndo}, {@code withDecisions} or {@code allowWhenFull}. It warns
+   * of other hidden services.
    *
    * @param kind the interface of the ability
    * @return empty if this machine lacks it

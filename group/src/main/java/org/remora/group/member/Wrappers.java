@@ -8,13 +8,18 @@ import java.util.stream.Stream;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.database.DatabaseMachine;
 import org.remora.group.service.ServiceCore;
+import org.remora.group.service.ServiceCore.Hidden;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Refuses a state machine that wraps another one, and would break it without a sign. */
 public final class Wrappers {
+  private static final Logger LOG = LoggerFactory.getLogger(Wrappers.class);
+
   private Wrappers() {}
 
   /**
-   * Checks a machine before its start.
+   * Checks a machine before its start. A wrapper that worked with release 0.4 only gets a warning.
    *
    * @throws IllegalArgumentException that names the methods to forward
    */
@@ -24,7 +29,15 @@ public final class Wrappers {
     }
     boolean forwards =
         machine.feature(StateMachine.class).filter(inner -> inner != machine).isPresent();
-    if (!forwards && !ServiceCore.isHiddenIn(machine)) {
+    Hidden hidden = forwards ? Hidden.NONE : ServiceCore.hiddenIn(machine);
+    if (hidden == Hidden.TOLERATED) {
+      LOG.warn(
+          "{} hides a typed service, which therefore has no state limit, no bound on the crash"
+              + " log's kept results, no comparison of replicas, and no typed clients, events or"
+              + " restore. Forward all methods of StateMachine, including feature(Class)",
+          machine.getClass().getName());
+    }
+    if (!forwards && hidden != Hidden.REFUSED) {
       return;
     }
     List<String> inherited =

@@ -58,6 +58,11 @@ public record Program(
     return version() > 1 || usesTime;
   }
 
+  /** Whether release 0.4 could run this service rightly in a wrapper that hides it. */
+  boolean mayBeHidden() {
+    return !needsMember() && !Schema.undoes(schema.shape()) && !schema.hasPartOrWhenFull();
+  }
+
   /** Names a transient field that nothing rebuilds, if there is one. */
   Optional<String> lostField() {
     return schema

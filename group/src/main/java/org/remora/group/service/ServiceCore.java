@@ -28,9 +28,10 @@ import org.remora.memory.hash.Sha256;
  */
 public final class ServiceCore {
   private static final Value NEEDS_MEMBER = Value.of("this service needs a member");
+  private static final Value RUNS_HIDDEN = Value.of("this service runs without a member");
 
-  /** Spares the state machines of all other programs the question of {@link #isHiddenIn}. */
-  private static final AtomicBoolean ANY_NEEDS_MEMBER = new AtomicBoolean();
+  /** Spares the state machines of all other programs the question of {@link #hiddenIn}. */
+  private static final AtomicBoolean ANY_EXISTS = new AtomicBoolean();
 
   /** The limit of the state. The frame has its votes. */
   public final StateLimit limit = new StateLimit();
@@ -85,9 +86,7 @@ public final class ServiceCore {
     this.program = program;
     agreed = Agreed.of(program, frame, Voters.TRUSTED);
     this.state = state.apply(this);
-    if (program.needsMember()) {
-      ANY_NEEDS_MEMBER.set(true);
-    }
+    ANY_EXISTS.set(true);
   }
 
   /** The core of a state machine; empty unless it is that of a typed service. */
@@ -95,17 +94,29 @@ public final class ServiceCore {
     return machine.feature(CoreMachine.class).map(CoreMachine::core);
   }
 
-  /**
-   * Whether a machine wraps a service that has versions or uses the time, and keeps its member from
-   * finding it. Its replicas would migrate alone, and its clock would stand still.
-   */
-  public static boolean isHiddenIn(StateMachine machine) {
+  /** The typed service that a wrapper keeps its member from finding. */
+  public enum Hidden {
+    /** None was found. */
+    NONE,
+    /** It runs as in release 0.4: without limits, and without the comparison of replicas. */
+    TOLERATED,
+    /** It must not start. */
+    REFUSED
+  }
+
+  /** Asks a machine that has not started whether it hides a typed service. */
+  public static Hidden hiddenIn(StateMachine machine) {
     try {
-      return ANY_NEEDS_MEMBER.get()
-          && of(machine).isEmpty()
-          && NEEDS_MEMBER.equals(machine.query(Control.PROBE));
+      if (!ANY_EXISTS.get() || of(machine).isPresent()) {
+        return Hidden.NONE;
+      }
+      Value answer = machine.query(Control.PROBE);
+      if (NEEDS_MEMBER.equals(answer)) {
+        return Hidden.REFUSED;
+      }
+      return RUNS_HIDDEN.equals(answer) ? Hidden.TOLERATED : Hidden.NONE;
     } catch (RuntimeException | AssertionError unknownQuestion) {
-      return false;
+      return Hidden.NONE;
     }
   }
 
@@ -314,6 +325,7 @@ public final class ServiceCore {
   }
 
   /** As {@link StateMachine#query}. */
+  @SuppressWarnings("ReferenceEquality") // Only hiddenIn asks with that object.
   public Value query(Value question) {
     if (!needsState(question)) {
       int pageBytes = frame.hasRules ? Events.LARGE_PAGE_BYTES : Events.PAGE_BYTES;
@@ -321,8 +333,12 @@ public final class ServiceCore {
           ? frame.events.answer(question, pageBytes, subscribers.events)
           : Value.EMPTY;
     }
-    if (!hasJoined && program.needsMember() && question.equals(Control.PROBE)) {
+    if (!hasJoined && !program.mayBeHidden() && question.equals(Control.PROBE)) {
       return NEEDS_MEMBER;
+    }
+    // Safety: a client's question with the same bytes must fail, as at a replica of release 0.4.
+    if (question == Control.PROBE) {
+      return RUNS_HIDDEN;
     }
     upgrades.runOwnVersionIfAlone();
     // A newer query may need the migration.
