@@ -75,7 +75,10 @@ public final class GroupProgram {
           unknown
               + " is not available yet: the group runs version "
               + agreed.version()
-              + ". The members' logs say whom an upgrade waits for. If that version is newer than this client, it has removed the request");
+              + ". The members' logs say whom an upgrade waits for. If that version is newer than this client, it has removed the request"
+              + (Electorate.class.isAssignableFrom(own.stateClass())
+                  ? ". Decisions need Service.withDecisions, and a DatabaseService has none"
+                  : ""));
     }
     return narrow;
   }

@@ -1,6 +1,7 @@
 package org.remora.tests.services;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
@@ -253,6 +254,10 @@ class FeatureTableTest {
       Client<Shelf> client = typed.client();
       client.submit(new Shelf.Put("client", new byte[] {'c'})).get();
       assertThat(client.read(new Shelf.Has("box8")).get()).isTrue();
+      if (service instanceof ServiceKind.InDatabase) {
+        assertThatThrownBy(() -> propose("owner", "client"))
+            .hasMessageContaining("a DatabaseService has none");
+      }
     } else {
       propose("client", "c");
     }
