@@ -10,13 +10,17 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.util.introspection.FieldSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,8 +33,14 @@ import org.remora.admin.Backup;
 import org.remora.admin.ServiceHost;
 import org.remora.apps.Main;
 import org.remora.apps.group.LearnerFile;
+import org.remora.byzantine.log.ByzantineClient;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.format.Batch;
+import org.remora.byzantine.log.format.Operation;
+import org.remora.byzantine.log.format.Request;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.Migration;
+import org.remora.crash.log.ClientSessions;
 import org.remora.group.Client;
 import org.remora.group.DecisionTable;
 import org.remora.group.Decisions;
@@ -38,7 +48,9 @@ import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.Replicated;
 import org.remora.group.StateLimit;
+import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.NoteSignatures;
+import org.remora.log.SignedRequests;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
 
@@ -48,6 +60,9 @@ import org.remora.tests.support.Integration;
 class FeatureTableTest {
   private static final Path PAGE =
       Path.of(System.getProperty("build.root"), "docs/log/features.md");
+
+  /** The commands that a session sends at once. */
+  private static final int BATCH = 25;
 
   @TempDir private Path directory;
   private ServiceKind service;
@@ -142,18 +157,75 @@ class FeatureTableTest {
     assertThat(client(0, "status")).contains("\"stateLimitBytes\":2097152");
   }
 
-  /**
-   * The Byzantine log has one budget for every state machine. The only sessions of a coordination
-   * service are its servers' own, whose next commands confirm the results.
-   */
-  private void theResultsAreBounded() {
-    if (!service.group.toleratesLies() && !(service instanceof ServiceKind.Coordination)) {
-      long budget =
-          service.machines.isEmpty()
-              ? limit().keptResultBytes()
-              : service.machines.get(1).keptResultBytesMax();
-      assertThat(budget).isBetween(1L, Runtime.getRuntime().maxMemory() / 16);
+  /** Clients leave 10 MB of results unconfirmed, which exceeds the budget of either log. */
+  private void theResultsAreBounded() throws Exception {
+    Value command = service.commandThatReturns("box0").orElse(null);
+    if (command == null) {
+      // Only the servers have sessions in the log, and their next commands confirm the results.
+      String key = "k".repeat(1_000); // The answer repeats it.
+      for (int i = 0; i < 10; i++) {
+        assertThat(service.put(key)).isTrue();
+        assertThat(keptResultBytes()).isLessThan(3L * key.length());
+        service.remove(key);
+      }
+      return;
     }
+    for (int session = 1; session <= 5; session++) {
+      var send =
+          service.group.toleratesLies() ? signedSession(session, command) : crashSession(command);
+      for (int last = BATCH; last <= 100; last += BATCH) {
+        assertThat(send.apply(last).get().length()).isGreaterThanOrEqualTo(ServiceKind.BOX.length);
+      }
+    }
+    // The crash log spares the newest session, so another one follows.
+    service.remove("after");
+    assertThat(keptResultBytes()).isBetween(1L << 20, 8L << 20);
+  }
+
+  private IntFunction<CompletableFuture<Value>> crashSession(Value command) throws Exception {
+    var sessions = service.members.get(1).log().feature(ClientSessions.class).orElseThrow();
+    long session = sessions.openSession().get().id();
+    return last ->
+        IntStream.rangeClosed(last - BATCH + 1, last)
+            .mapToObj(number -> sessions.append(session, number, 1, command))
+            .reduce((earlier, later) -> earlier.thenCompose(any -> later))
+            .orElseThrow();
+  }
+
+  private IntFunction<CompletableFuture<Value>> signedSession(int session, Value command) {
+    Member first = service.members.get(1);
+    ByzantineGroup keys = ByzantineGroup.of(service.group);
+    // The client would confirm its results, so it only signs.
+    var client =
+        new ByzantineClient(
+            keys.log(),
+            1,
+            keys.ofLearner(1),
+            session,
+            first.node().clock(),
+            (to, request, answer) -> {});
+    Proofs proofs = FieldSupport.extraction().fieldValue("proofs", Proofs.class, client);
+    Value batch =
+        Batch.encode(Collections.nCopies(BATCH, new Operation(Operation.Kind.COMMAND, command)));
+    int sender = keys.log().processes() + 1;
+    var requests = first.log().feature(SignedRequests.class).orElseThrow();
+    return last ->
+        requests.answer(
+            proofs.sign(new Request(sender, session, last, 0, batch, Value.EMPTY)).encode());
+  }
+
+  /** No status has this number. */
+  private long keptResultBytes() throws Exception {
+    Member first = service.members.get(1);
+    String field =
+        service.group.toleratesLies()
+            ? "core.executor.sessions.budget.bytes"
+            : "core.state.sessions.resultBytes";
+    first.log().read(Value.BOTTOM).handle((any, thrown) -> true).get();
+    return CompletableFuture.supplyAsync(
+            () -> FieldSupport.extraction().fieldValue(field, Long.class, first.log()),
+            first.node()::execute)
+        .get();
   }
 
   private void aReplicaThatDiffersStops() throws Exception {

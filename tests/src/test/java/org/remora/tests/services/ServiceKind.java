@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -39,13 +40,18 @@ import org.remora.group.ServiceAccess;
 import org.remora.memory.Value;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
+import org.remora.store.StoreCommand;
 import org.remora.store.byzantine.ByzantineStoreClient;
 import org.remora.tests.upgrade.ZooClient;
 
 /** One kind of service in a group of this JVM, as a store of boxes by their keys. */
 abstract class ServiceKind {
   static final Duration WAIT = Duration.ofSeconds(60);
-  private static final byte[] BOX = "x".repeat(20_000).getBytes(UTF_8);
+
+  /** With this heap the crash log keeps 8 MiB of a typed service's results. */
+  private static final long HEAP_BYTES = 128 << 20;
+
+  static final byte[] BOX = "x".repeat(20_000).getBytes(UTF_8);
 
   final Map<Integer, Member> members = new TreeMap<>();
   final Map<Integer, StateMachine> machines = new TreeMap<>();
@@ -91,6 +97,9 @@ abstract class ServiceKind {
   abstract void remove(String key) throws Exception;
 
   abstract boolean has(String key) throws Exception;
+
+  /** A command whose result has a box; empty if its clients have no sessions in the log. */
+  abstract Optional<Value> commandThatReturns(String key);
 
   /** Returns the step that makes a replica forget the commands from now on. For its event loop. */
   Runnable forgetLater(int number) {
@@ -147,6 +156,11 @@ abstract class ServiceKind {
       return first().read(new Shelf.Has(key)).get();
     }
 
+    @Override
+    Optional<Value> commandThatReturns(String key) {
+      return Optional.of(Shelf.ON_HEAP.encode(new Shelf.Copy(key)));
+    }
+
     static void migrate(Shelf shelf) {
       new Shelf.Put("migrated", new byte[] {'m'}).applyTo(shelf);
     }
@@ -157,7 +171,9 @@ abstract class ServiceKind {
     Member start(int number, boolean isNewer) throws Exception {
       Service<Shelf> service = isNewer ? Shelf.ON_HEAP.version(2, Typed::migrate) : Shelf.ON_HEAP;
       machines.put(number, service.machine());
-      return own(Replicated.of(group.member(number).start(machines.get(number)), service));
+      return own(
+          Replicated.of(
+              group.member(number).heapBytes(HEAP_BYTES).start(machines.get(number)), service));
     }
 
     @Override
@@ -177,7 +193,7 @@ abstract class ServiceKind {
     Member start(int number, boolean isNewer) throws Exception {
       DatabaseService<Shelf> service =
           isNewer ? Shelf.IN_DATABASE.version(2, Typed::migrate) : Shelf.IN_DATABASE;
-      return own(group.member(number).start(service, database(number)));
+      return own(group.member(number).heapBytes(HEAP_BYTES).start(service, database(number)));
     }
 
     @Override
@@ -196,6 +212,11 @@ abstract class ServiceKind {
     private final Map<Integer, Decisions> all = new TreeMap<>();
 
     @Override
+    Optional<Value> commandThatReturns(String key) {
+      return Optional.of(Decisions.SERVICE.encode(new DecisionTable.Propose(key, Value.EMPTY)));
+    }
+
+    @Override
     Member start(int number, boolean isNewer) throws Exception {
       Service<DecisionTable> service =
           isNewer
@@ -205,7 +226,7 @@ abstract class ServiceKind {
                       new DecisionTable.Propose("migrated", Value.EMPTY).applyTo(table))
               : Decisions.SERVICE;
       machines.put(number, service.machine());
-      Member member = group.member(number).start(machines.get(number));
+      Member member = group.member(number).heapBytes(HEAP_BYTES).start(machines.get(number));
       all.put(number, own(Decisions.of(Replicated.of(member, service))));
       return all.get(number).member();
     }
@@ -266,6 +287,11 @@ abstract class ServiceKind {
       return ready(ServiceHost.start(group.member(number), watched));
     }
 
+    @Override
+    Optional<Value> commandThatReturns(String key) {
+      return Optional.of(StoreCommand.setIf(key, Value.EMPTY, Value.EMPTY).encode());
+    }
+
     private KeyValueClient client() {
       if (client == null) {
         client =
@@ -303,6 +329,11 @@ abstract class ServiceKind {
     @Override
     String options() {
       return " --service coordination";
+    }
+
+    @Override
+    Optional<Value> commandThatReturns(String key) {
+      return Optional.empty();
     }
 
     static CoordinationService server() {

@@ -20,7 +20,7 @@ import org.remora.group.Service;
 /** Boxes by their keys. The same class is a state on the heap and a database with transactions. */
 final class Shelf implements Database {
   private static final Class<?>[] REQUESTS = {
-    Put.class, Remove.class, RemoveLater.class, Has.class
+    Put.class, Remove.class, RemoveLater.class, Has.class, Copy.class
   };
 
   static final Service<Shelf> ON_HEAP =
@@ -62,6 +62,13 @@ final class Shelf implements Database {
     public Void applyTo(Shelf shelf, Context context) {
       context.schedule(key, context.now().plusMillis(200), new Remove(key));
       return null;
+    }
+  }
+
+  record Copy(String key) implements Command<Shelf, byte[]> {
+    @Override
+    public byte[] applyTo(Shelf shelf) {
+      return shelf.boxes.get(key);
     }
   }
 
