@@ -116,7 +116,7 @@ class MachineProcessesTest {
                   manual("--from-stores")
                       .replace("/var/lib/remora", directory + "/" + shop.hosts.get(1) + "/data")))
           .contains("1 keys", "Later entries");
-      shop.succeed(manual("restore"));
+      shop.succeed(manual("--on"));
       for (String host : shop.hosts.headMap(4).values()) {
         Files.move(directory.resolve(host + "/data"), directory.resolve(host + "/lost"));
         shop.copy("group.machines", host);

@@ -63,21 +63,23 @@ class OperatorPagesTest {
     try (Shop shop = new Shop(directory, size, 0, log, classes)) {
       assertThat(desk(shop, "book A1 ann")).contains("booked");
       shop.succeed(manual("lead"));
-      assertThat(shop.succeed("status")).contains("\"replica\":2,\"health\":\"UP\",\"leads\":true");
+      assertThat(shop.succeed(manual("status")))
+          .contains("\"replica\":2,\"health\":\"UP\",\"leads\":true");
       shop.change(manual("machine replace"));
       shop.change(manual("machine add"));
       shop.change(manual("machine move"));
       shop.succeed(manual("machine remove"));
       assertThat(shop.succeed(manual("machine list"))).hasLineCount(size);
       assertThat(desk(shop, "book A2 bob")).contains("booked");
-      shop.succeed("backup monday.backup");
+      shop.succeed(manual("backup"));
       if (log.isEmpty()) {
         shop.cluster.kill(shop.hosts.get(2), shop.hosts.get(3));
         assertThat(shop.succeed(manual("--from-survivor"))).contains("Later entries");
       }
     }
     try (Shop next = new Shop(directory.resolve("next"), size, 0, log, classes)) {
-      next.succeed("restore " + directory + "/monday.backup");
+      Files.copy(directory.resolve("monday.backup"), next.directory.resolve("monday.backup"));
+      next.succeed(manual("restore"));
       assertThat(desk(next, "plan")).contains("{A1=ann, A2=bob}");
     }
   }

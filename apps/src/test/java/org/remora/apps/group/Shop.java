@@ -30,6 +30,8 @@ import org.remora.tests.support.Processes;
  */
 final class Shop implements AutoCloseable {
   private static final boolean IN_NAMESPACES = System.getenv("REMORA_NAMESPACES") != null;
+  private static final Pattern COMMAND =
+      Pattern.compile("(?:[$] )?remora client --group \\w+/group[.]yaml (.*)");
   private static final Pattern STEPS =
       Pattern.compile("  copy: (.*)\\R  run:  remora (.* --number (\\d+).*)");
 
@@ -72,19 +74,19 @@ final class Shop implements AutoCloseable {
     succeed("status --wait-ready");
   }
 
-  /** The action of the manual's first line for this group that has these words. */
+  /** The action of the manual's first command of the client that has these words. */
   static String manual(String words) throws IOException {
-    String prefix = "remora client --group shop/group.yaml ";
     List<String> lines = new ArrayList<>();
-    for (String task : List.of("restart", "change-machines", "backup", "restore")) {
+    for (String task : List.of("status", "restart", "change-machines", "backup", "restore")) {
       lines.addAll(Files.readAllLines(Path.of("../docs/operate", task + ".md")));
     }
     return lines.stream()
-        .map(String::strip)
-        .filter(line -> line.startsWith(prefix) && line.contains(words))
+        .map(line -> COMMAND.matcher(line.strip()))
+        .filter(Matcher::matches)
+        .map(command -> command.group(1))
+        .filter(action -> action.contains(words))
         .findFirst()
-        .orElseThrow()
-        .substring(prefix.length());
+        .orElseThrow();
   }
 
   String nextHost() {
