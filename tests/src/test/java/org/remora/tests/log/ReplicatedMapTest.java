@@ -2,8 +2,10 @@ package org.remora.tests.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.lang.module.ModuleFinder;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -12,6 +14,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -40,6 +43,7 @@ import org.remora.socket.Endpoint;
 import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Processes;
 
 /** The README's replicated map, as three processes that reach each other over sockets. */
 @Integration
@@ -65,12 +69,13 @@ class ReplicatedMapTest {
   @TempDir private Path directory;
 
   @AfterEach
-  void end() {
+  void end() throws IOException {
     for (Jvm process : processes) {
       if (process != null) {
         process.close();
       }
     }
+    System.err.print(logOf(1) + logOf(2) + logOf(3));
   }
 
   @Test
@@ -83,11 +88,17 @@ class ReplicatedMapTest {
     assertThat(ask(2, "colour=blue")).isEqualTo("was red");
 
     // With the replica goes its memory.
+    int before2 = logOf(2).length();
+    int before3 = logOf(3).length();
     processes[1].kill();
 
     assertThat(ask(2, "colour")).isEqualTo("is blue");
     assertThat(ask(3, "shape={x}")).isEqualTo("was null");
     assertThat(ask(2, "shape")).isEqualTo("is {x}");
+    await("a warning of the loss")
+        .until(
+            () -> logOf(2).substring(before2) + logOf(3).substring(before3),
+            log -> log.lines().anyMatch(line -> line.matches(".*WARN.*memory 1\\b.*")));
 
     // The killed replica gets a snapshot of values that look like parts of a printed map.
     assertThat(ask(3, "sizes=1, 2=3")).isEqualTo("was null");
@@ -333,7 +344,16 @@ class ReplicatedMapTest {
 
   /** Java compiles the program as it starts it, as the README has it. */
   private void start(int self) throws IOException {
-    processes[self] = Jvm.start(PROGRAM.toString(), directory.resolve("group.yaml"), self);
+    List<String> arguments = List.of(directory.resolve("group.yaml").toString(), "" + self);
+    processes[self] =
+        Jvm.start(
+            Processes.java(List.of("-Xmx128m"), PROGRAM.toString(), arguments)
+                .redirectError(Redirect.appendTo(directory.resolve(self + ".log").toFile())));
+  }
+
+  private String logOf(int self) throws IOException {
+    Path file = directory.resolve(self + ".log");
+    return Files.exists(file) ? Files.readString(file) : "";
   }
 
   private String ask(int self, String line) throws InterruptedException {
