@@ -146,7 +146,12 @@ public record ReplicaStatus(
         List.of());
   }
 
-  /** A subset of {@link LogStatus.Health}, which new programs use. */
+  /**
+   * An adapter for earlier programs: a subset of {@link LogStatus.Health}.
+   *
+   * @deprecated {@link LogStatus.Health} has the same words, and is that of both logs
+   */
+  @Deprecated
   public enum Health {
     /** There is a leader, and this replica keeps up. */
     UP,

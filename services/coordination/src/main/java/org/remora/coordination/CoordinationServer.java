@@ -158,6 +158,7 @@ public final class CoordinationServer implements AutoCloseable {
    * appends, or its store cannot be written. Completes on the event loop, so wait with a time
    * limit.
    */
+  @SuppressWarnings("deprecation") // Earlier releases have promised this type.
   public CompletableFuture<Health> health() {
     return server
         .health()
