@@ -26,9 +26,9 @@
  *       all members in a test.
  * </ul>
  *
- * <p>A {@link org.remora.group.DatabaseService} keeps its state in a database, and {@link
- * org.remora.group.Decisions} are single decisions. The other packages are for experts: state
- * machines of bytes, logs without a member, and algorithms.
+ * <p>All other types are for experts. In this package, a {@link org.remora.group.DatabaseService}
+ * keeps its state in a database, and {@link org.remora.group.Decisions} are single decisions. The
+ * other packages have state machines of bytes, logs without a member, and algorithms.
  */
 @NullMarked
 package org.remora.group;
