@@ -9,6 +9,7 @@ import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -19,7 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -32,6 +33,12 @@ import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaListener;
 import org.remora.crash.log.ReplicatedLog;
+import org.remora.group.Command;
+import org.remora.group.Group;
+import org.remora.group.Member;
+import org.remora.group.Query;
+import org.remora.group.Replicated;
+import org.remora.group.Service;
 import org.remora.memory.Archive;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Links;
@@ -40,6 +47,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.socket.Endpoint;
 import org.remora.tests.log.Sum;
 import org.remora.verbs.MemoryHost;
 import org.remora.verbs.Tuning;
@@ -50,6 +58,8 @@ import org.remora.verbs.channel.PeerAuthentication;
 class CardPolling {
   private static final int PORT = 7_900;
   private static final int MESSAGES = 500;
+  private static final int CALLS_IN_A_ROW = 50;
+  private static final int CALLS_MAX = 20_000;
   private static final Path IO = Path.of("/proc/thread-self/io");
   private static final Region WORDS =
       Region.ofWords(1_000, "words", 1, Permission.open(3), LegalChange.NEVER);
@@ -113,18 +123,62 @@ class CardPolling {
     return leader;
   }
 
+  static final class Counter {
+    long count;
+  }
+
+  record Add() implements Command<Counter, Long> {
+    @Override
+    public Long applyTo(Counter counter) {
+      return ++counter.count;
+    }
+  }
+
+  record Count() implements Query<Counter, Long> {
+    @Override
+    public Long answer(Counter counter) {
+      return counter.count;
+    }
+  }
+
   @Test
-  void aCallerThatIsTunedToPollRunsTheLoopWhileItWaits() throws Exception {
-    tuning = TUNING.withSpinNanos(1_000_000).withPollingCallers();
-    VerbsNode node = start(1, 1);
-    Replica leader = leaderOn(node);
+  void aCallerOfTheFastProfileCompletesItsOwnCalls() throws Exception {
+    Group group =
+        Group.builder()
+            .key(new byte[32])
+            .set("transport", "rdma")
+            .set("directory", "none")
+            .set("rdma.profile", "fast")
+            .set("rdma.spin-micros", 100_000) // The card's thread may have to wait for a processor.
+            .member(Endpoint.tcp(Pair.address(), PORT + 1), Endpoint.tcp(Pair.address(), PORT + 2))
+            .build();
+    try (Replicated<Counter> member =
+        group.member(1).start(Service.of(Counter::new, Add.class, Count.class))) {
+      member.awaitReady(Duration.ofMinutes(1));
+      assertCallerCompletes(member, "commands", () -> member.submit(new Add()));
+      assertCallerCompletes(member, "reads", () -> member.read(new Count()));
+    }
+  }
+
+  /**
+   * Asserts that this thread completes a series of calls as the event loop, inside {@code get()}.
+   * The loop's own thread takes over whenever this one is descheduled. The series then begins
+   * again.
+   */
+  private static void assertCallerCompletes(
+      Member member, String what, Supplier<CompletableFuture<Long>> call) throws Exception {
     Thread caller = Thread.currentThread();
-    Function<Value, Boolean> isOnCaller =
-        sum -> node.isEventLoop() && caller.equals(Thread.currentThread());
-    assertThat(
-            Stream.generate(() -> leader.append(Value.ofWord(1)).thenApply(isOnCaller).join())
-                .limit(2_000))
-        .contains(true);
+    int inARow = 0;
+    int calls = 0;
+    for (; calls < CALLS_MAX && inARow < CALLS_IN_A_ROW; calls++) {
+      CompletableFuture<Long> answer = call.get();
+      Future<Boolean> isOnCaller =
+          answer.thenApply(
+              count -> member.node().isEventLoop() && caller.equals(Thread.currentThread()));
+      answer.get();
+      inARow = isOnCaller.get() ? inARow + 1 : 0;
+    }
+    assertThat(inARow).as("%s in a row, after %d", what, calls).isEqualTo(CALLS_IN_A_ROW);
   }
 
   /** Only one can poll, and it gives up after the spin time. The others must not be forgotten. */
