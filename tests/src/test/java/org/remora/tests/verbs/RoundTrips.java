@@ -45,13 +45,9 @@ class RoundTrips {
       Log leader = group.members.get(leads - 1).log();
       Log follower = group.members.get(leads % 3).log();
 
-      long before = PlayedCard.deliveries();
-      for (int i = 0; i < READS; i++) {
-        leader.read(COMMAND).get();
-      }
-      assertThat(PlayedCard.deliveries() - before)
-          .as("messages and notices, those of heartbeats included")
-          .isLessThan(READS / 4);
+      readsDeliver(leader, 0, "the leader");
+      // A follower of the crash log asks the leader's replica, which answers.
+      readsDeliver(follower, byzantine ? 0 : 2, "a follower");
 
       PlayedCard.delay(TRIP_NANOS);
       takes(leader, 1, "a command at the leader", () -> leader.append(COMMAND).get());
@@ -99,6 +95,18 @@ class RoundTrips {
     }
     return yaml.substring(0, at)
         + yaml.substring(at).replaceFirst(Pair.address(), Pair.address(replica));
+  }
+
+  /** Asserts that only so many messages of a read reach a processor, and so none reaches a host. */
+  private static void readsDeliver(Log at, int betweenReplicas, String where) throws Exception {
+    long before = PlayedCard.deliveries();
+    for (int i = 0; i < READS; i++) {
+      at.read(COMMAND).get();
+    }
+    assertThat(PlayedCard.deliveries() - before - (long) betweenReplicas * READS)
+        .as("other messages and notices, those of heartbeats included, for reads at %s", where)
+        .isNotNegative()
+        .isLessThan(READS / 4);
   }
 
   private static void takes(Log leader, int trips, String what, Callable<?> call) throws Exception {
