@@ -22,6 +22,7 @@
  *
  *   relaxed=1   writes are acknowledged before they land, and land in any order
  *   late=1      relaxed, and giving a key back does not wait for the writes under it
+ *   lingers=2   as lingers=1, but a message overtakes the writes of its own queue pair
  *   torn=1      the halves of a word land at different times
  *   races=1     compare-and-swap is a read and, later, a write
  *   connects=0  queue pairs can be created, but not connected
@@ -502,7 +503,7 @@ static bool is_not_ready(struct qp *pair, const struct qp *peer) {
 /* Completes the peer's next receive request. Its processor then sees all earlier writes of this queue pair. */
 static void deliver(struct qp *peer, const struct ibv_send_wr *wr, uint32_t bytes) {
   struct receive *receive = peer->receives;
-  end_lingering(peer, NULL, 0);
+  end_lingering(play.lingers == 2 ? NULL : peer, NULL, 0);
   deliveries++;
   peer->receives = receive->next;
   complete(peer, peer->qp.recv_cq,

@@ -83,7 +83,8 @@ class QualifyTest {
   @Test
   void threeMachinesGetOneReport() throws Exception {
     Path disk = disk();
-    assertThat(qualify("inline=101 keys=1 reads=1 resets=0", "disk", "--directory=" + disk))
+    assertThat(
+            qualify("inline=101 keys=1 reads=1 resets=0 lingers=1", "disk", "--directory=" + disk))
         .contains("codes 000", "passed: no check saw a violation", "MTU", "from their disks");
     assertComplete(directory);
     Files.delete(disk); // Fails unless it is empty.
@@ -102,6 +103,14 @@ class QualifyTest {
     assertThat(qualify("races=1", "ram", "--allow-torn-words"))
         .contains("codes 111", "FAILED")
         .containsPattern("BROKEN .* compare-and-swap loses no update");
+  }
+
+  @Nightly
+  @Test
+  void aCardWhoseNoticesOvertakeTheirWritesFails() throws Exception {
+    assertThat(qualify("lingers=2", "ram"))
+        .contains("codes 111", "FAILED")
+        .containsPattern("BROKEN .* an acknowledged write survives a restart of the host");
   }
 
   @Test
