@@ -1,3 +1,5 @@
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,10 +15,12 @@ import org.remora.group.Query;
 import org.remora.group.Replicated;
 import org.remora.group.Service;
 import org.remora.socket.Endpoint;
+import org.remora.subjects.TrialKeys;
 
 /**
  * Times single requests to the map of README, for the script {@code overhead}. It also runs with
- * earlier releases. The arguments are a label and, optionally, an RDMA profile.
+ * earlier releases. The arguments are a label and, optionally, an RDMA profile. If the property
+ * {@code byzantine} names a directory, four untrusted machines run, with their files in it.
  */
 public final class Overhead {
   private static final Service<Overhead> MAP = Service.of(Overhead::new, Put.class, Get.class);
@@ -38,21 +42,26 @@ public final class Overhead {
   }
 
   public static void main(String[] args) throws Exception {
-    GroupBuilder builder =
-        Group.builder()
-            .key(new byte[32])
-            .set("transport", "rdma")
-            .set("directory", "none")
-            .set("log.heartbeat-micros", 100_000);
+    GroupBuilder builder = Group.builder().key(new byte[32]).set("transport", "rdma");
+    String files = System.getProperty("byzantine", "");
+    int machines = files.isEmpty() ? 3 : 4;
     if (args.length > 1) {
       builder.set("rdma.profile", args[1]);
     }
-    for (int number = 1; number <= 3; number++) {
+    for (int number = 1; number <= machines; number++) {
       builder.member(
           Endpoint.tcp("10.77.0." + number, 7200), Endpoint.tcp("10.77.0." + number, 7100));
     }
+    if (files.isEmpty()) {
+      builder.set("directory", "none").set("log.heartbeat-micros", 100_000);
+    } else {
+      Path directory = Files.createTempDirectory(Path.of(files), "group");
+      TrialKeys.add(builder, machines, new byte[32], directory.resolve("keys"));
+      builder.set("directory", directory).set("byzantine.lying-memories", 1);
+      builder.set("rdma.answer-from", "ram");
+    }
     List<Replicated<Overhead>> members = new ArrayList<>();
-    for (int number = 1; number <= 3; number++) {
+    for (int number = 1; number <= machines; number++) {
       members.add(builder.build().member(number).start(MAP));
     }
     for (Replicated<Overhead> member : members) {
