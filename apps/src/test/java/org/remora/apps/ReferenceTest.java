@@ -211,7 +211,8 @@ class ReferenceTest {
   @Integration
   @Test
   void theMetricsOfRdmaAreListedWithoutACard() throws IOException, InterruptedException {
-    assertThat(families(ofTypedService())).containsKey("remora_rdma_errors_total");
+    assertThat(families(ofTypedService()))
+        .containsKeys("remora_rdma_errors_total", "remora_rdma_memory_events_total");
   }
 
   private static String ofTypedService() throws IOException, InterruptedException {

@@ -583,6 +583,7 @@ public final class MemberStarter {
       if (archive instanceof FileArchive files) {
         files.alsoWatch(memory);
       }
+      held.memory = memory;
       held.journal = memory.diskMetrics().orElse(null);
       Endpoint announced = group.memories().get(self - 1);
       if (memory instanceof MemoryHost host && announced.port() == 0 && announced.host() != null) {

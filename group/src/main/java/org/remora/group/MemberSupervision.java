@@ -11,6 +11,7 @@ import org.remora.group.config.Revocations;
 import org.remora.group.config.SignedRights;
 import org.remora.group.service.ServiceDriver;
 import org.remora.group.spi.Supervision;
+import org.remora.memory.Host;
 import org.remora.memory.ProcessSet;
 
 /** The {@link Supervision} of a member in one log. */
@@ -53,6 +54,11 @@ final class MemberSupervision extends Supervision {
   @Override
   public CompletableFuture<@Nullable Void> revoke(Revocations.Entry entry) {
     return Objects.requireNonNull(parts.revocations).revoke(entry);
+  }
+
+  @Override
+  public Optional<Host> memory() {
+    return Optional.ofNullable(parts.resources.memory);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package org.remora.memory;
 
+import java.util.Map;
 import java.util.Optional;
 import org.remora.memory.metrics.DiskMetrics;
 
@@ -43,5 +44,21 @@ public interface Host extends AutoCloseable {
   /** The measurements of the memory's journal; empty if it has none. */
   default Optional<DiskMetrics> diskMetrics() {
     return Optional.empty();
+  }
+
+  /**
+   * By kind, the events of this host's RDMA connections since its start; empty on other transports.
+   * It does not wait for the event loop. The kinds:
+   *
+   * <ul>
+   *   <li>{@code admitted}: a process has connected, for the first time or again;
+   *   <li>{@code refused}: a connection was refused, or has failed to authenticate;
+   *   <li>{@code superseded}: a process has connected while its last connection was still open;
+   *   <li>{@code malformed}: a connection was closed for a message that no correct process sends;
+   *   <li>{@code replaced}: a process has replaced its queue pair, as after an error of a card.
+   * </ul>
+   */
+  default Map<String, Long> cardEvents() {
+    return Map.of();
   }
 }

@@ -292,6 +292,10 @@ final class HostPeer implements AutoCloseable {
     send(out.clear().put(HostMessages.STORED).flip());
   }
 
+  boolean isOpened() {
+    return opened;
+  }
+
   /** Whether the definition of a region has to wait for this process to take its messages. */
   boolean isAwaited() {
     return opened && !slow && !mailbox.isIdle();

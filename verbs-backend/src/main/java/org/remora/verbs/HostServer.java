@@ -143,6 +143,7 @@ final class HostServer {
   private final AtomicLong refused = new AtomicLong();
   private final AtomicLong superseded = new AtomicLong();
   private final AtomicLong malformed = new AtomicLong();
+  final AtomicLong replacedPairs = new AtomicLong();
 
   private volatile @Nullable Throwable failure;
 
@@ -541,6 +542,9 @@ final class HostServer {
     journal.opens(peer.process, names != HostMessages.NAMES_NOTHING);
     long began = loop.now();
     boolean noticing = names >= HostMessages.NAMES_BY_NOTICES;
+    if (peer.isOpened()) {
+      replacedPairs.incrementAndGet();
+    }
     peer.open(pairNumber, sequence, random.nextInt(1 << 24), tuning, noticing);
     if (!hasToldOrder) {
       hasToldOrder = true;

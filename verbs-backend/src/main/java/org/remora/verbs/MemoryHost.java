@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -356,6 +357,17 @@ public final class MemoryHost implements Host {
   /** The counters so far. */
   public HostCounts counts() {
     return server.counts();
+  }
+
+  @Override
+  public Map<String, Long> cardEvents() {
+    HostCounts counts = counts();
+    return Map.of(
+        "admitted", counts.admitted(),
+        "refused", counts.refused(),
+        "superseded", counts.superseded(),
+        "malformed", counts.malformed(),
+        "replaced", server.replacedPairs.get());
   }
 
   /**

@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Member;
+import org.remora.memory.Host;
 import org.remora.memory.metrics.DiskMetrics;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
@@ -25,6 +26,9 @@ public final class Resources {
 
   /** The measurements of the memory's journal; null without one. */
   public volatile @Nullable DiskMetrics journal;
+
+  /** Null unless the member hosts a memory. */
+  public volatile @Nullable Host memory;
 
   private final int member;
   private final String name;

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.group.Member;
 import org.remora.group.config.Revocations;
 import org.remora.group.config.SignedRights;
+import org.remora.memory.Host;
 import org.remora.memory.ProcessSet;
 
 /** What the admin port shows of a member and does to it, beyond its log. Thread-safe. */
@@ -61,6 +62,9 @@ public abstract class Supervision {
    * @throws org.remora.group.GroupException if the replica does not accept the entry
    */
   public abstract CompletableFuture<@Nullable Void> revoke(Revocations.Entry entry);
+
+  /** The memory that the member hosts, if any. */
+  public abstract Optional<Host> memory();
 
   /** False on the threads that closing the member waits for. */
   public abstract boolean mayWaitForClose();

@@ -6,9 +6,11 @@ import static org.remora.tests.support.Await.await;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.admin.AdminClient;
+import org.remora.admin.HttpPort;
+import org.remora.admin.metrics.MetricsPage;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
@@ -374,6 +379,16 @@ class CardFaults {
       }
       assertThat(node.cardErrors())
           .isEqualTo(Map.of("refused", 1L, "broken", 2L, "disconnected", 0L));
+      InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+      try (HttpPort port = MetricsPage.serve(host, null, any);
+          InputStream page =
+              URI.create("http://" + AdminClient.authority(port.address()) + "/metrics")
+                  .toURL()
+                  .openStream()) {
+        assertThat(new String(page.readAllBytes(), StandardCharsets.UTF_8))
+            .containsPattern("rdma_memory_events_total.*admitted.* 1\n")
+            .containsPattern("rdma_memory_events_total.*replaced.* 3\n");
+      }
       host.close();
       await("the end of the connection").until(() -> node.cardErrors().get("disconnected") > 0);
     } finally {

@@ -60,6 +60,7 @@ public final class MetricsPage {
   private final List<MeterBinder> meters = new ArrayList<>();
   private @Nullable Supplier<CompletableFuture<String>> service;
   private Supplier<Map<String, Long>> cardErrors = Map::of;
+  private Supplier<Map<String, Long>> cardEvents = Map::of;
   private @Nullable Supervision supervision;
   private @Nullable Credentials credentials;
   private @Nullable String group;
@@ -88,15 +89,16 @@ public final class MetricsPage {
   public void add(Member member) {
     group = GroupFile.of(member.group()).label();
     supervision = Supervision.of(member);
+    supervision.memory().ifPresent(this::add);
     credentials = GroupFile.of(member.group()).credentials();
     cardErrors = member.node()::cardErrors;
     member.metrics().ifPresent(meters::add);
     member.storeMetrics().ifPresent(disk -> addDisk(STORE, disk));
-    member.journalMetrics().ifPresent(disk -> addDisk("journal", disk));
   }
 
-  /** Adds the journal of a memory. */
+  /** Adds the journal and the card of a memory. */
   public void add(Host memory) {
+    cardEvents = memory::cardEvents;
     memory.diskMetrics().ifPresent(disk -> addDisk("journal", disk));
   }
 
@@ -263,12 +265,17 @@ public final class MetricsPage {
           validities,
           validity -> validity.until().getEpochSecond());
     }
-    // Without a card it has no samples. The reference is generated from such pages.
+    // Without a card these have no samples. The reference is generated from such pages.
     all.counters(
         "rdma_errors_total",
         "Errors of the RDMA connections to the memories",
         "kind",
         new TreeMap<>(cardErrors.get()));
+    all.counters(
+        "rdma_memory_events_total",
+        "Connections and replaced queue pairs at a memory's RDMA card",
+        "kind",
+        new TreeMap<>(cardEvents.get()));
     if (log != null) {
       log.addTimes(all);
     }
