@@ -5,13 +5,16 @@ import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.remora.coordination.migrate.DataDirectory;
 import org.remora.coordination.migrate.Replay;
@@ -412,15 +415,16 @@ public final class Migration {
       Command command = new Command.ImportPiece(series, number, !pieces.hasNext(), origin, piece);
       Value batch = new Batch(series, System.currentTimeMillis(), List.of(command)).encode();
       Value answer = Value.EMPTY;
-      // Another batch of this server, or a late one of its previous run, may displace a piece.
-      while (answer.length() == 0) {
-        for (Value fragment :
-            Fragment.split(replica.process(), number, batch, replica.commandBytes())) {
-          try {
-            answer = append(replica, fragment);
-          } catch (SessionEndedException unknown) {
-            return isDone(replica, origin);
-          }
+      List<Value> fragments =
+          Fragment.split(replica.process(), number, batch, replica.commandBytes());
+      // Another batch of this server, or a late one of its previous run, may displace a piece. On a
+      // slow log, a running server's rounds would do so for ever. Fragments that are sent together
+      // leave no time for that, but the log may reorder them. So the attempts alternate.
+      for (boolean together = false; answer.length() == 0; together = !together) {
+        try {
+          answer = append(replica, fragments, together);
+        } catch (SessionEndedException unknown) {
+          return isDone(replica, origin);
         }
       }
       int error = new ValueReader(answer).takeInt();
@@ -453,20 +457,33 @@ public final class Migration {
     return Content.of(replica).origin.equals(origin);
   }
 
-  private static Value append(Log replica, Value fragment)
+  /** The answer to the last fragment; empty if the batch has not taken effect. */
+  private static Value append(Log replica, List<Value> fragments, boolean together)
       throws SessionEndedException, ExecutionException, InterruptedException {
-    while (true) {
-      try {
-        return replica.append(fragment, WAIT_NANOS).get();
-      } catch (ExecutionException e) {
-        if (e.getCause() instanceof SessionEndedException ended) {
-          throw ended;
-        }
-        if (!(e.getCause() instanceof OverloadedException)) {
-          throw e;
-        }
-        // The leader had no room. The command was not submitted, so it is safe to try again.
+    Queue<Future<Value>> sent = new ArrayDeque<>();
+    Value answer = Value.EMPTY;
+    for (Iterator<Value> rest = fragments.iterator(); rest.hasNext(); ) {
+      sent.add(replica.append(rest.next(), WAIT_NANOS));
+      while (!sent.isEmpty() && !(together && rest.hasNext())) {
+        answer = await(sent.remove());
       }
+    }
+    return answer;
+  }
+
+  private static Value await(Future<Value> answer)
+      throws SessionEndedException, ExecutionException, InterruptedException {
+    try {
+      return answer.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof SessionEndedException ended) {
+        throw ended;
+      }
+      if (!(e.getCause() instanceof OverloadedException)) {
+        throw e;
+      }
+      // The leader had no room. The command was not submitted, so it is safe to try again.
+      return Value.EMPTY;
     }
   }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URISyntaxException;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,6 +48,7 @@ import org.remora.crash.Omega;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicatedLog;
+import org.remora.log.Log;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.socket.Durability;
@@ -166,6 +170,40 @@ class MigrationTest {
       assertThat(later.outcome()).contains("were imported before");
       assertThat(client.get("/new")).isEmpty();
     }
+  }
+
+  /** The log is so slow that the server appends a batch of its own during each wait. */
+  @Test
+  void theRoundsOfARunningServerDoNotHoldUpAnImport() throws IOException {
+    CoordinationState state = new CoordinationState();
+    Value round = Fragment.split(1, -1, new Batch(1, 0, List.of()).encode(), 256).get(0);
+    AtomicLong index = new AtomicLong();
+    class Slow extends CompletableFuture<Value> {
+      Slow(Value command) {
+        assertThat(index).hasValueLessThan(100_000);
+        complete(state.apply(index.incrementAndGet(), command));
+      }
+
+      @Override
+      public Value get() {
+        state.apply(index.incrementAndGet(), round);
+        return join();
+      }
+    }
+    InvocationHandler log =
+        (proxy, method, arguments) ->
+            switch (method.getName()) {
+              case "process" -> 1;
+              case "commandBytes" -> 256;
+              case "append" -> new Slow((Value) arguments[0]);
+              case "read" -> CompletableFuture.completedFuture(state.query((Value) arguments[0]));
+              default -> throw new AssertionError(method);
+            };
+    Migration migration = migration();
+    migration.run(
+        (Log) Proxy.newProxyInstance(Log.class.getClassLoader(), new Class<?>[] {Log.class}, log),
+        CoordinationSettings.DEFAULT);
+    assertThat(migration.outcome()).contains("imported");
   }
 
   private Migration migration() {
