@@ -94,6 +94,7 @@ run() {
   set -m
   timeout -k 60 "$limit" "$script" --inside "$name" </dev/null >"$out/log" 2>&1 &
   pid=$!
+  echo "$pid" >"$out/pid"
   set +m
   trap 'kill "$pid" ${background:-} 2>/dev/null; wait; exit 130' INT TERM HUP
   tail -n +1 -s 0.1 -f --pid="$pid" "$out/log" &
@@ -119,10 +120,20 @@ run() {
   echo "== $name: $result after $((SECONDS - start)) s"
 }
 
-# As run, but returns at once. The output follows that of the other parts.
+# As run, but returns at once. The part has no time limit yet: the others may leave it no processor time.
 run_beside() {
-  (renice -n 19 -p "$BASHPID" || true; run "$1") >"$state/$1.output" 2>&1 &
+  (renice -n 19 -p "$BASHPID" || true; limit=0 run "$1") >"$state/$1.output" 2>&1 &
   background=$!
+}
+
+# Waits for the part in the background, and prints its output. Its time limit counts from here.
+await_beside() {
+  trap 'kill "$background"; wait; exit 130' INT TERM HUP
+  timeout "$limit" tail -s 0.1 -f --pid="$background" /dev/null &
+  # SIGALRM tells the part's timeout command that the time is up.
+  wait $! || kill -ALRM "$(<"$state/$beside/pid")" || true
+  wait "$background" || true # The table fails without its row.
+  cat "$state/$beside.output"
 }
 
 # Prints the failures and the table last, where the end of a long log is all that is seen. Fails if a part did.
@@ -170,10 +181,6 @@ main() {
     if [ $# -eq 0 ] && grep -qsv ' skipped$' "$state/$name/row"; then continue; fi
     if [ "$name" = "${beside:-}" ] && [ "$name" != "${chosen[-1]}" ]; then run_beside "$name"; else run "$name"; fi
   done
-  if [ -n "$background" ]; then
-    trap 'kill "$background"; wait; exit 130' INT TERM HUP
-    wait "$background" || true # The table fails without its row.
-    cat "$state/$beside.output"
-  fi
+  if [ -n "$background" ]; then await_beside; fi
   table "${chosen[@]}"
 }

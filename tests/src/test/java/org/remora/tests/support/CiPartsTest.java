@@ -94,6 +94,17 @@ class CiPartsTest {
   }
 
   @Test
+  void theLimitOfAPartInTheBackgroundCountsFromTheEndOfTheOthers() throws Exception {
+    limit = "3s";
+    assertThat(end(start("background slow good"))).isEqualTo(1);
+    assertThat(started()).containsExactly("slow", "good", "bad");
+
+    shell("rm -r target");
+    assertThat(end(start("background absent"))).isEqualTo(1);
+    assertThat(output()).contains("== background: timed out");
+  }
+
+  @Test
   void aPartEndsAtTheLimitAndItsReportsCount() throws Exception {
     limit = "3s";
     assertThat(end(start("slow good"))).isEqualTo(1);
