@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,10 +22,12 @@ import org.remora.crash.log.Backups;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.LogStatus;
+import org.remora.log.internal.FeatureListener;
 import org.remora.log.internal.PausingMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.release.Release;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
@@ -137,6 +140,30 @@ class LargeStateTest {
     assertThat(((CheckedMachine) machine).fieldHashes(parts.iterator()))
         .containsKeys("Shelf.books", "Shelf.visits")
         .isEqualTo(((CheckedMachine) machine).fieldHashes(List.of(joined.toValue()).iterator()));
+  }
+
+  record Write(int title, String text) implements Command<Shelf, Long> {
+    @Override
+    public Long applyTo(Shelf shelf) {
+      shelf.books.computeIfAbsent("book " + title, key -> new Book()).text = text;
+      return ++shelf.visits;
+    }
+  }
+
+  /** The same bytes of commands replace one book, or make the state large before any capture. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyALargeStatePausesToBeMeasured(boolean grows) {
+    Service<Shelf> service = Service.of(Shelf::new, Write.class);
+    StateMachine machine = service.machine();
+    AtomicInteger pauses = new AtomicInteger();
+    ((PausingMachine) machine).allowPauses(Archive.NONE, pauses::incrementAndGet);
+    ((FeatureListener) machine).switchedOn(Release.LIMITS, 1);
+    for (int i = 2; i <= 50; i++) {
+      machine.apply(i, service.encode(new Write(grows ? i : 0, "x".repeat(60_000))));
+      var unused = ((CheckedMachine) machine).takeSnapshotRequest();
+    }
+    assertThat(pauses).hasValue(grows ? 1 : 0);
   }
 
   /** A log that hashes each part alone must get the checkpoints of earlier releases. */

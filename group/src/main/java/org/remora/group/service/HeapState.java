@@ -26,7 +26,7 @@ final class HeapState implements ApplicationState {
   /** A larger state is tested only by the snapshots that the log takes. */
   private static final int TESTED_BYTES_MAX = 256 * 1024;
 
-  /** A larger state is measured during a pause. */
+  /** A state with a larger estimate is measured during a pause, unless it proves small. */
   private static final int MEASURED_BYTES_MAX = 1 << 20;
 
   private static final long UNKNOWN = -1;
@@ -38,7 +38,7 @@ final class HeapState implements ApplicationState {
   private final Savepoint savepoint;
   private final Map<String, Integer> uses = new HashMap<>();
 
-  /** Gets the size from a job; null unless a job has measured the present state. */
+  /** Gets the size from a job, if one is needed; null until that is decided for this state. */
   private @Nullable AtomicLong measured;
 
   HeapState(ServiceCore core) {
@@ -145,8 +145,12 @@ final class HeapState implements ApplicationState {
       AtomicLong result = new AtomicLong(UNKNOWN);
       Schema schema = core.agreed.schema();
       measured = result;
-      // After a failure the next command tries again, and handles it.
-      holder.lend(state -> result.set(schema.heapBytes(state)), thrown -> result.set(UNKNOWN));
+      // Large commands may leave the state small, and then it must not pause. A capture during the
+      // pause would count it as large, and the other replicas would keep more entries for this one.
+      if (!snapshots.isStillSmall()) {
+        // After a failure the next command tries again, and handles it.
+        holder.lend(state -> result.set(schema.heapBytes(state)), thrown -> result.set(UNKNOWN));
+      }
     }
   }
 

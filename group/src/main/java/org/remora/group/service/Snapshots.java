@@ -88,6 +88,17 @@ final class Snapshots {
     return noting(() -> core.agreed.schema().encodeSmallState(holder.get(), bytesMax, itemsMax));
   }
 
+  /** Whether the state was small at the newest snapshot, and is now. It waits for no job. */
+  boolean isStillSmall() {
+    try {
+      return !isLarge
+          && !holder.isLent()
+          && core.agreed.schema().encodeSmallState(holder.get(), SMALL_BYTES, SMALL_ITEMS) != null;
+    } catch (Throwable thrown) { // the user's code; the next snapshot reports it
+      return false;
+    }
+  }
+
   /** The thread that takes the parts tests the state, not the event loop. */
   Iterator<Value> capture() {
     if (!isStreamed) {
