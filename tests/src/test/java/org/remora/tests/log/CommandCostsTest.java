@@ -97,7 +97,10 @@ class CommandCostsTest {
     }
   }
 
-  /** A full ring would take 128 MiB at each memory, and again at the leader. */
+  /**
+   * A full ring would take 128 MiB at each memory, and again at the leader. Here these four rings
+   * take 16 MiB each, and so does each follower's cache of entries.
+   */
   @Test
   void besideASmallStateLargeCommandsLeaveLittleBehind() throws Exception {
     long before = liveBytes();
@@ -109,9 +112,14 @@ class CommandCostsTest {
     assertThat((liveBytes() - before) >> 20).as("MiB").isLessThan(120);
   }
 
+  /** The serial collector leaves some garbage in place, except in every fourth full collection. */
   private static long liveBytes() {
-    ManagementFactory.getMemoryMXBean().gc();
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    long least = Long.MAX_VALUE;
+    for (int i = 0; i < 4; i++) {
+      ManagementFactory.getMemoryMXBean().gc();
+      least = Math.min(least, ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+    }
+    return least;
   }
 
   private static void assertCosts(
