@@ -88,6 +88,9 @@ public final class Leadership
   /** The term numbers that {@link #floor} reserves for each entry of the log. */
   private static final long NUMBERS_PER_ENTRY = 100_000;
 
+  /** The longest pause between two terms of a replica without entries, in {@code silenceNanos}. */
+  private static final int PAUSE_SILENCES_MAX = 64;
+
   private final LogContext core;
   private final Owner owner;
   private final Omega omega;
@@ -289,8 +292,11 @@ public final class Leadership
     } else if (monitor.isCutOff()) {
       return "it reaches no majority of the memories";
     }
-    boolean lacksLog = core.decided() == 0 && LogIdentity.isLog(state.identity().value());
-    return owner.isFetching() || owner.waitsToBegin() || lacksLog ? "it is behind" : "";
+    return owner.isFetching() || owner.waitsToBegin() || lacksLog() ? "it is behind" : "";
+  }
+
+  private boolean lacksLog() {
+    return core.decided() == 0 && LogIdentity.isLog(state.identity().value());
   }
 
   /**
@@ -386,9 +392,11 @@ public final class Leadership
     owner.follow();
     if (rival) {
       LogSettings.Timing timing = core.settings().timing();
-      rest(
-          Proposals.backoffNanos(
-              core.process().coin(), attempts, timing.retryNanos(), timing.retryNanosMax()));
+      // If all replicas lack the log, all yield, and Ω names each of them. Only this pause then
+      // separates the rivals, so it must be able to outlast a takeover over a slow link.
+      long first = lacksLog() ? timing.silenceNanos() : timing.retryNanos();
+      long longest = lacksLog() ? PAUSE_SILENCES_MAX * first : timing.retryNanosMax();
+      rest(Proposals.backoffNanos(core.process().coin(), attempts, first, longest));
     }
     core.process().execute(this::advance);
   }
