@@ -219,6 +219,52 @@ class IdentityTest {
     assertThat(IdentityFile.read(site.path(1, "a/member-1/replica"))).contains(second);
   }
 
+  /** Both remaining memories have the first entry, but only one of them has joined the log. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", ID + "kept-by: majority\n"})
+  void aNewLogSurvivesTheLossOfItsFirstLeader(String head) throws Exception {
+    assertSurvivesFirstLeader(head, false);
+  }
+
+  /** Both yield the leadership, so each names itself, and their takeovers compete. */
+  @Test
+  void replicasWithoutEntriesAgreeOnALeader() throws Exception {
+    assertSurvivesFirstLeader(ID, true);
+  }
+
+  private void assertSurvivesFirstLeader(String head, boolean haveAllJoined) throws Exception {
+    String file = write("a", head, 3);
+    MemoryHost near = startMemory(file, 2);
+    MemoryHost far = startMemory(file, 3);
+    site.cluster.machine(3).links(100_000_000, Duration.ofMillis(5));
+    site.start(member(file, 1));
+    // The leader names the log in its second handshake.
+    MemoryHost last = haveAllJoined ? far : near;
+    assertThat(site.cluster.runUntil(() -> last.counts().admitted() == 2, LIMIT)).isTrue();
+    site.cluster.machine(1).powerCut();
+    site.cluster.runFor(Duration.ofSeconds(1));
+    assertThat(far.counts().admitted()).isEqualTo(haveAllJoined ? 2 : 1);
+
+    Member two = start(member(file, 2).withMemory(false));
+    Member three = start(member(file, 3).withMemory(false));
+    assertThat(add(two, 1)).isEqualTo(1);
+    assertThat(count(three)).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", ID})
+  void emptyMembersDoNotJoinTheLogOfOneOldMemory(String head) throws Exception {
+    String file = write("a", head, 3);
+    fill(file, 1);
+    moveEverywhere("a", "lost");
+    move(2, "lost/member-2/memory", "a/member-2/memory");
+    List<Member> all = List.of(start(file, 1), start(file, 2), start(file, 3));
+    site.cluster.runFor(LIMIT);
+    for (Member member : all) {
+      assertThat(status(member).log()).isEmpty();
+    }
+  }
+
   @Test
   void aGroupWithAnIdIsFoundedAgainOnlyOnRequest() throws Exception {
     String file = write("a", ID, 3);

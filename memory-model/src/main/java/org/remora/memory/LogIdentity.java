@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  *
  * <p><b>A process without a log</b>, such as one with a new disk, cannot be told from a process of
  * a new group that has a wrong address. So members that have a log refuse it. It adopts their log
- * if most of its memories name that log. One wrong address is therefore not enough.
+ * if most of its memories name that log. One wrong address is therefore not enough. A memory
+ * without a log counts for the log of its first entry; see {@link #foundFirstEntry}.
  */
 public final class LogIdentity {
   private static final long GROUP = 0xffffffff00000000L;
@@ -32,6 +33,10 @@ public final class LogIdentity {
   private final Map<Integer, Long> ofMemories = new TreeMap<>();
 
   private final Map<Integer, Long> ofProcesses = new TreeMap<>();
+
+  /** The log that the first entry in each memory names, as far as it was read. */
+  private final Map<Integer, Long> ofFirstEntries = new TreeMap<>();
+
   private final List<Runnable> listeners = new ArrayList<>();
   private long value;
   private boolean isOfLinks;
@@ -168,6 +173,17 @@ public final class LogIdentity {
     met(ofProcesses, process, theirs, nowNanos);
   }
 
+  /**
+   * A memory holds a first entry that names this log; 0 if it holds none. Until the memory names a
+   * log itself, it counts for that one, because a leader of that log has written to it.
+   *
+   * <p>The entry may be undecided, so entries alone are never enough. The log is adopted only when
+   * a member names it next, as a refusing memory does at each attempt to connect.
+   */
+  public void foundFirstEntry(int memory, long log) {
+    ofFirstEntries.put(memory, log);
+  }
+
   /** An authenticated memory runs an earlier release. */
   public void metEarlierMemory() {
     metEarlierMemory = true;
@@ -190,8 +206,12 @@ public final class LogIdentity {
   /** Whether enough members name a log for this process to adopt it. */
   private boolean isOfGroup(long log, long now) {
     ProcessSet naming = those(ofMemories, named -> named == log);
-    int first = firstMemories.size() - firstMemories.without(naming).size();
-    if (2 * naming.size() > memories || 2 * first > firstMemories.size()) {
+    ProcessSet holding =
+        those(ofFirstEntries, named -> named == log)
+            .without(those(ofMemories, LogIdentity::isLog))
+            .union(naming);
+    int first = firstMemories.size() - firstMemories.without(holding).size();
+    if (2 * holding.size() > memories || 2 * first > firstMemories.size()) {
       return true;
     }
     // Most memories of the file may have been removed from the log, or run an earlier release. Then

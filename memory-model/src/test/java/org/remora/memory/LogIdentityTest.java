@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** The warnings of a process that starts without a store. */
+/** The log that a process without a store adopts, and its warnings. */
 class LogIdentityTest {
   private static final long GROUP = LogIdentity.ofGroup(7);
   private static final long LOG = GROUP + 1;
@@ -23,6 +23,33 @@ class LogIdentityTest {
     identity.metMemory(2, LOG, LATE);
 
     assertThat(identity.refusal(GROUP, LOG, LATE)).isEmpty();
+  }
+
+  @Test
+  void firstEntriesCountOnlyOnceAMemberNamesTheirLog() {
+    for (int memory = 2; memory <= 3; memory++) {
+      identity.foundFirstEntry(memory, LOG);
+      identity.metMemory(memory, GROUP, 0);
+    }
+    assertThat(identity.value()).isEqualTo(GROUP);
+    identity.metMemory(2, LOG, 0);
+    assertThat(identity.value()).isEqualTo(LOG);
+  }
+
+  @Test
+  void aFirstEntryDoesNotCountTwiceOrForAnotherLog() {
+    identity.foundFirstEntry(2, LOG);
+    identity.foundFirstEntry(3, LOG + 1);
+    identity.metMemory(2, LOG, 0);
+    assertThat(identity.value()).isEqualTo(GROUP);
+  }
+
+  @Test
+  void aFirstEntryDoesNotCountInAMemoryOfAnotherLog() {
+    identity.foundFirstEntry(3, LOG);
+    identity.metMemory(3, LOG + 1, 0);
+    identity.metMemory(2, LOG, 0);
+    assertThat(identity.value()).isEqualTo(GROUP);
   }
 
   @Test
