@@ -23,5 +23,6 @@ module org.remora.crash {
       org.remora.admin,
       org.remora.byzantine,
       org.remora.coordination,
-      org.remora.group;
+      org.remora.group,
+      org.remora.ordering;
 }

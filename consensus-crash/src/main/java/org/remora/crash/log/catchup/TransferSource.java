@@ -116,6 +116,13 @@ final class TransferSource {
     if ((needsSnapshot || needsTiedEntries) && refusesInDispute(from)) {
       return;
     }
+    if (needsSnapshot && state.lacksSkippedData()) {
+      // The receiver may be the last one that can still apply those entries from the ring. It gets
+      // no offer either, because it reads no memory while it has a source.
+      senders.remove(from);
+      core.send(from, new LogMessage.Refused("it still fetches the data of skipped entries"));
+      return;
+    }
     boolean isOfTransfer = fetch.next() <= core.decided() + 1 || Marker.TRANSFER.is(fetch);
     if (sent != null && isOfTransfer) {
       sent.heardAt = core.process().clock().now();

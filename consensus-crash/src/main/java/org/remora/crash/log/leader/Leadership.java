@@ -292,7 +292,9 @@ public final class Leadership
     } else if (monitor.isCutOff()) {
       return "it reaches no majority of the memories";
     }
-    return owner.isFetching() || owner.waitsToBegin() || lacksLog() ? "it is behind" : "";
+    return owner.isFetching() || owner.waitsToBegin() || lacksLog() || state.keeper().awaitsData()
+        ? "it is behind"
+        : "";
   }
 
   private boolean lacksLog() {

@@ -8,6 +8,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
 import org.remora.log.internal.FailureNames;
 import org.remora.log.internal.FeatureListener;
+import org.remora.log.internal.FetchingMachine;
 import org.remora.log.internal.Meters;
 import org.remora.log.internal.OutcomeHash;
 import org.remora.log.internal.PausingMachine;
@@ -29,6 +30,7 @@ public final class Applier {
 
   private final StateMachine machine;
   private final @Nullable PausingMachine pausing;
+  private final @Nullable FetchingMachine fetching;
 
   /** Null without checks, because the explorer cannot compare replicas that hold one. */
   private final @Nullable OutcomeHash hash;
@@ -38,6 +40,7 @@ public final class Applier {
     this.machine = machine;
     checked = machine.feature(CheckedMachine.class).orElse(null);
     pausing = machine.feature(PausingMachine.class).orElse(null);
+    fetching = machine.feature(FetchingMachine.class).orElse(null);
     hash = checked == null ? null : new OutcomeHash();
   }
 
@@ -120,6 +123,18 @@ public final class Applier {
     } else {
       machine.restore(parts);
     }
+  }
+
+  /** As {@link FetchingMachine#expectSkip}. */
+  public void expectSkip() {
+    if (fetching != null) {
+      fetching.expectSkip();
+    }
+  }
+
+  /** As {@link FetchingMachine#lacksSkippedData}. */
+  public boolean lacksSkippedData() {
+    return fetching != null && fetching.lacksSkippedData();
   }
 
   // ---- Pauses.

@@ -153,6 +153,11 @@ public final class ReplicatedState implements StatePersister.Owner {
     return machine.applier.pausedBytes();
   }
 
+  @Override
+  public boolean lacksSkippedData() {
+    return machine.applier.lacksSkippedData();
+  }
+
   /** The members after the entry {@link #decided}. */
   public Configuration configuration() {
     return configuration;
@@ -564,6 +569,9 @@ public final class ReplicatedState implements StatePersister.Owner {
     // First, so that the note does not wait for the restore.
     divergence.lineage.fetched(from, index);
     backlog.clear();
+    if (core.isKeptByMajority()) {
+      machine.applier.expectSkip();
+    }
     if (!(parts == null
         ? machine.restore(index, snapshot.state())
         : machine.restore(index, parts))) {

@@ -8,8 +8,10 @@ import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.context.Memories;
+import org.remora.log.internal.FetchingMachine;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
+import org.remora.memory.Forgettable;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.remora.memory.parts.Parts;
@@ -40,6 +42,9 @@ public final class StatePersister {
     /** The size of the state if its capture pauses the state machine; else 0. */
     long pausedBytes();
 
+    /** As {@link FetchingMachine#lacksSkippedData}. */
+    boolean lacksSkippedData();
+
     /** Restores a snapshot that this replica has kept itself, in the parts that it was made of. */
     void recover(long index, Value frame, Iterator<Value> state);
 
@@ -49,7 +54,7 @@ public final class StatePersister {
     /** All stored entries are applied. Stops the replica if one had another outcome. */
     void endReplay();
 
-    /** The disk has begun to fail, or works again. */
+    /** The disk has begun to fail, or stores entries again. */
     void diskChanged();
   }
 
@@ -78,6 +83,12 @@ public final class StatePersister {
 
   /** Whether the archive lacks the entries of a snapshot that was installed here. */
   private boolean lacksSnapshot;
+
+  /** Whether the archive gets nothing; see {@link #awaitSkippedData}. */
+  private boolean awaitsData;
+
+  /** The archive's mark as incomplete, apart from {@link #awaitsData}. */
+  @Forgettable private boolean isIncomplete;
 
   /** The reason why nothing can be written at present; empty if all is well. */
   private String trouble = "";
@@ -147,7 +158,7 @@ public final class StatePersister {
               }
             });
     recovers = false;
-    archive.markIncomplete(!archive.isWhole());
+    markIncomplete(!archive.isWhole());
     isFirstRun = last == 0 && !isDamaged();
     replacedUpTo = resolution == null ? 0 : last;
     if (!core.isClosed()) {
@@ -246,7 +257,12 @@ public final class StatePersister {
    */
   public void mayLackAnswered(boolean mayLack) {
     isFirstRun = false;
-    archive.markIncomplete(mayLack);
+    markIncomplete(mayLack);
+  }
+
+  private void markIncomplete(boolean incomplete) {
+    isIncomplete = incomplete;
+    archive.markIncomplete(incomplete || awaitsData);
   }
 
   /** Whether damaged files of the archive are kept. They prove that there was a log. */
@@ -268,6 +284,9 @@ public final class StatePersister {
     }
     if (isFirstRun) {
       mayLackAnswered(false);
+    }
+    if (awaitsData) {
+      return;
     }
     if (index <= replacedUpTo) {
       restored(index);
@@ -337,6 +356,38 @@ public final class StatePersister {
     if (isFirstRun) {
       mayLackAnswered(false);
     }
+    if (!awaitsData) {
+      awaitSkippedData();
+    }
+  }
+
+  /**
+   * Stores an installed state once the data of the skipped entries is on the disk. If this store
+   * counted earlier, the leader could overwrite entries whose data only its own disk has.
+   *
+   * <p>Until then the archive stays as it was, so a restart returns to the state before the skip.
+   * It gets no entries either: they are useless without the snapshot, and would fill the disk.
+   */
+  private void awaitSkippedData() {
+    boolean hasWaited = awaitsData;
+    awaitsData = owner.lacksSkippedData();
+    if (awaitsData) {
+      core.after(core.settings().timing().silenceNanos(), this::awaitSkippedData);
+    } else {
+      storeInstalled(core.decided());
+    }
+    if (awaitsData != hasWaited) {
+      markIncomplete(isIncomplete);
+      owner.diskChanged();
+    }
+  }
+
+  /** Whether the store waits for a {@link FetchingMachine}. A leader could not reuse its ring. */
+  public boolean awaitsData() {
+    return awaitsData;
+  }
+
+  private void storeInstalled(long index) {
     noSnapshotUntil = Long.MIN_VALUE;
     lacksSnapshot = archive != Archive.NONE;
     snapshot(index);
@@ -354,7 +405,11 @@ public final class StatePersister {
   private void snapshot(long index) {
     long now = core.process().clock().now();
     turns.end();
-    if (archive == Archive.NONE || now < noSnapshotUntil || index < replacedUpTo || needsState()) {
+    if (archive == Archive.NONE
+        || now < noSnapshotUntil
+        || index < replacedUpTo
+        || needsState()
+        || awaitsData) {
       return;
     }
     try {

@@ -9,7 +9,11 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.remora.crash.log.LearningReplica;
 import org.remora.crash.log.LogWorld;
+import org.remora.crash.log.StateMachine;
+import org.remora.crash.log.StatefulReplica;
 import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.state.ReplicatedState;
+import org.remora.log.internal.FetchingMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
@@ -123,5 +127,55 @@ class CatchUpPartsTest {
       installs++;
       return false;
     }
+  }
+
+  @Nested
+  class OfTransferSource extends StatefulReplica implements StateMachine, FetchingMachine {
+    private boolean lacksData = true;
+
+    @Test
+    void aStateIsOfferedOnlyWithItsSkippedData() {
+      ReplicatedState own =
+          new ReplicatedState(this, this, this, settings(), configuration(), Archive.NONE);
+      assertThat(own.install(2, 9, own.decode(own.frame()), own.capture())).isTrue();
+      TransferSource source = new TransferSource(this, own, null);
+      LogMessage.Fetch inquiry =
+          new LogMessage.Fetch(1, LogMessage.Fetch.ANY_SNAPSHOT, LogMessage.Fetch.INQUIRY);
+      sent.clear();
+
+      source.received(2, inquiry);
+      lacksData = false;
+      source.received(2, inquiry);
+
+      assertThat(sent)
+          .map(Sent::message)
+          .hasExactlyElementsOfTypes(LogMessage.Refused.class, LogMessage.Offer.class);
+    }
+
+    @Override
+    public void expectSkip() {}
+
+    @Override
+    public boolean lacksSkippedData() {
+      return lacksData;
+    }
+
+    @Override
+    public Value apply(long index, Value command) {
+      return Value.EMPTY;
+    }
+
+    @Override
+    public Value query(Value question) {
+      return Value.EMPTY;
+    }
+
+    @Override
+    public Value snapshot() {
+      return Value.EMPTY;
+    }
+
+    @Override
+    public void restore(Value snapshot) {}
   }
 }

@@ -29,11 +29,18 @@ class StatePartsTest {
 
     private final List<Integer> limits = new ArrayList<>();
     private LogSettings sizes = LogWorld.quiet(64, 2);
+    private boolean lacksData;
+    private boolean isIncomplete;
     private final Archive archive =
         new SlowArchive(bound -> bound - 1) {
           @Override
           public void gatherAtMost(int records) {
             limits.add(records);
+          }
+
+          @Override
+          public void markIncomplete(boolean incomplete) {
+            isIncomplete = incomplete;
           }
         };
 
@@ -46,6 +53,30 @@ class StatePartsTest {
       sizes = LogWorld.quiet(8, 2);
       run(1, () -> keeper.decided(3, batch("blue")));
       assertThat(limits).containsExactly(16, 2);
+    }
+
+    @Test
+    void installedStatesAreStoredOnlyWithTheSkippedData() {
+      StatePersister keeper = new StatePersister(this, this, archive);
+      int look = (int) (2 * sizes.timing().silenceNanos() / LogWorld.DELAY);
+      lacksData = true;
+      decided = 11;
+      run(1, () -> keeper.restored(5));
+      run(1, () -> keeper.restored(10));
+      run(1, () -> keeper.decided(11, batch("red")));
+      run(1, () -> keeper.mayLackAnswered(false));
+      run(look, keeper::leaveNoReplay);
+      assertThat(keeper.kept()).isZero();
+      assertThat(isIncomplete).isTrue();
+
+      run(look, () -> lacksData = false);
+      assertThat(keeper.kept()).isEqualTo(11);
+      assertThat(isIncomplete).isFalse();
+    }
+
+    @Override
+    public boolean lacksSkippedData() {
+      return lacksData;
     }
 
     @Override
