@@ -30,7 +30,8 @@ final class Orderers implements AutoCloseable {
 
   final Path directory;
   final DevelopmentNetwork network;
-  final Group group;
+  Group group;
+  private final GroupBuilder builder;
 
   private final Map<Integer, Orderer> running = new TreeMap<>();
   private final List<Client> clients = new ArrayList<>();
@@ -65,7 +66,7 @@ final class Orderers implements AutoCloseable {
       throws IOException {
     this.directory = directory;
     Path own = kept == null ? directory : Files.createTempDirectory(directory, "group");
-    GroupBuilder builder = Group.builder().key(new byte[32]).directory(own.resolve("data"));
+    builder = Group.builder().key(new byte[32]).directory(own.resolve("data"));
     settings.forEach(builder::set);
     List<InetSocketAddress> endpoints = new ArrayList<>();
     for (int number = 1; number <= size; number++) {
@@ -105,6 +106,11 @@ final class Orderers implements AutoCloseable {
         .withParticipation(any)
         .withOperations(any)
         .withReserveBytes(1 << 20);
+  }
+
+  /** Changes a setting of the group file, for later starts. */
+  void set(String key, Object value) {
+    group = builder.set(key, value).build();
   }
 
   Orderer start(int number, OrdererSettings settings) throws IOException {

@@ -507,5 +507,15 @@ public final class Chains implements AutoCloseable {
     public Runnable barrier() {
       return publisher.barrier();
     }
+
+    @Override
+    public void expectSkip() {
+      publisher.expectSkip();
+    }
+
+    @Override
+    public boolean lacksSkippedBlocks() {
+      return publisher.lacksSkippedBlocks();
+    }
   }
 }

@@ -22,6 +22,7 @@ import org.hyperledger.fabric.protos.common.Block;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
+import org.remora.log.internal.FetchingMachine;
 import org.remora.memory.Value;
 import org.remora.ordering.chain.Commands.Command;
 import org.remora.ordering.chain.Commands.Cut;
@@ -57,7 +58,7 @@ import org.remora.ordering.config.Refusal;
  *     if a quorum wants early cuts: cut all pending envelopes
  * </pre>
  */
-final class Machine implements StateMachine {
+final class Machine implements StateMachine, FetchingMachine {
   /** The largest message of Fabric's clients and tools. */
   static final int BODY_BYTES_MAX = 100 << 20;
 
@@ -88,6 +89,14 @@ final class Machine implements StateMachine {
 
     /** Returns a task that waits until all blocks so far are on disk, or throws. */
     Runnable barrier();
+
+    /** As {@link FetchingMachine#expectSkip}. */
+    default void expectSkip() {}
+
+    /** As {@link FetchingMachine#lacksSkippedData}. */
+    default boolean lacksSkippedBlocks() {
+      return false;
+    }
   }
 
   /** An item of a command, with the question that its envelope poses among liars. */
@@ -417,6 +426,16 @@ final class Machine implements StateMachine {
   public Iterator<Value> capture() {
     Runnable barrier = rules.contains(Rule.BLOCKS_BEFORE_SNAPSHOT) ? observer.barrier() : () -> {};
     return Snapshots.split(encode(), barrier);
+  }
+
+  @Override
+  public void expectSkip() {
+    observer.expectSkip();
+  }
+
+  @Override
+  public boolean lacksSkippedData() {
+    return observer.lacksSkippedBlocks();
   }
 
   private ByteString encode() {

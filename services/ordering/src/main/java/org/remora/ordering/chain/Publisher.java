@@ -42,6 +42,9 @@ final class Publisher {
   /** By the serial of the chain. Only the event loop uses this. */
   private Map<Long, Stored> stored = new HashMap<>();
 
+  /** Whether the log waits for the blocks that the next restore skips. For the event loop. */
+  private boolean expectsSkip;
+
   private volatile SortedMap<String, Channel> joined = Collections.emptySortedMap();
   private volatile Map<String, Channel> kept = Map.of();
   private volatile Map<Long, Parties> parties = Map.of();
@@ -105,6 +108,9 @@ final class Publisher {
       Stored own = before == null || isNew ? open(chain, key) : before;
       if (isNew || restored) {
         own.channel().update(chain.config());
+        if (expectsSkip) {
+          own.ledger().requireUpTo(chain.height());
+        }
         own.ledger().reach(chain.height(), chain.lastHash(), chain.config());
       }
       now.put(chain.serial, own);
@@ -135,9 +141,19 @@ final class Publisher {
         .filter(key -> !keys.contains(key))
         .forEach(ledgers::remove);
     stored = now;
+    expectsSkip = false;
     if (restored) {
       ledgers.retain(keys, directory.nextSerial());
     }
+  }
+
+  void expectSkip() {
+    expectsSkip = true;
+  }
+
+  /** A channel that this orderer has left, or that has ended, does not count. */
+  boolean lacksSkippedBlocks() {
+    return stored.values().stream().anyMatch(own -> own.ledger().lacksSkipped());
   }
 
   private ChannelKey keyOf(Chain chain) {

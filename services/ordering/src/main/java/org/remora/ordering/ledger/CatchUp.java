@@ -142,7 +142,12 @@ final class CatchUp implements Runnable {
         turn++;
       }
     }
-    cause = missing + (addresses.isEmpty() ? "; the channel names no endpoint" : failures);
+    String failed = missing + (addresses.isEmpty() ? "; the channel names no endpoint" : failures);
+    if (ledger.lacksSkipped()) {
+      failed += "; " + SkippedBlocks.ADVICE;
+      ledger.warn("skipped", failed);
+    }
+    cause = failed;
     // Each orderer may have only a part of the span, or the network is slow for all.
     span = (int) Math.max(1, (top.to - top.from) / 2);
     timeout = wasSlow ? Math.min(2 * timeout, 16 * ledgers.timeoutNanos) : timeout;

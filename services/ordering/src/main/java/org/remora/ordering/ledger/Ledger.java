@@ -53,6 +53,7 @@ public final class Ledger {
   private final Ledgers ledgers;
   private final ChannelKey key;
   private final BlockQueue queue;
+  private final SkippedBlocks skipped;
   private final List<Runnable> watchers = new CopyOnWriteArrayList<>();
   private final LogThrottle throttle = new LogThrottle();
   private final View shown = new View();
@@ -63,6 +64,7 @@ public final class Ledger {
   // Guarded by this.
   private Tip tip = new Tip(0, ByteString.EMPTY);
   private @Nullable ChannelConfig config;
+  private long appliedHeight;
   private boolean isWorking;
   private boolean hasNews;
   private long stepBegan;
@@ -92,6 +94,7 @@ public final class Ledger {
     this.ledgers = ledgers;
     this.key = key;
     queue = new BlockQueue(ledgers.backlog);
+    skipped = new SkippedBlocks(key.id());
     if (isStopped) {
       end = new LedgerStatus(State.REMOVED, 0, Ledgers.STOPPED);
       closed.complete(null);
@@ -139,8 +142,22 @@ public final class Ledger {
     wake();
   }
 
+  /**
+   * Precedes a {@link #reach} whose skipped blocks count for {@link #lacksSkipped}. Earlier gaps do
+   * not count, because the log has not waited for them, and perhaps no orderer can fill them.
+   */
+  public synchronized void requireUpTo(long height) {
+    skipped.add(appliedHeight, height);
+  }
+
+  /** Whether a {@linkplain #requireUpTo required} block is not forced to the disk yet. */
+  public boolean lacksSkipped() {
+    return !skipped.isEmpty();
+  }
+
   private synchronized boolean accept(long number, ChannelConfig newest) {
     config = newest;
+    appliedHeight = number + 1;
     if (number < 0 || number >= NUMBER_LIMIT) {
       fail("block number " + Long.toUnsignedString(number) + " is too high", null);
     }
@@ -450,6 +467,7 @@ public final class Ledger {
     open.exchange.collect();
     hasMore &= open.signatures.complete();
     ledgers.rules.forceBeforeAnnouncing(store);
+    hasMore |= skipped.removeStored(store);
     if (!batch.isEmpty()) {
       Block last = batch.get(batch.size() - 1);
       raise(new Tip(last.getHeader().getNumber() + 1, hash(last.getHeader())));

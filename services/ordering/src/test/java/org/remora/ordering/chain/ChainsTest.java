@@ -137,6 +137,20 @@ class ChainsTest {
   }
 
   @Test
+  void aLeaveEndsTheWaitForSkippedBlocksAndARejoinBeginsNone() {
+    clock = new TestClock();
+    Chains first = start(1);
+    first.machine.expectSkip();
+    first.machine.restore(TestReplica.joined(false, Chains.RULES).machine.snapshot());
+    assertThat(first.machine.lacksSkippedData()).isTrue();
+
+    result(first.leave(NAME));
+    assertThat(first.machine.lacksSkippedData()).isFalse();
+    assertThat(result(first.join(Samples.RAFT.toByteString())).serial()).isEqualTo(1);
+    assertThat(first.machine.lacksSkippedData()).isFalse();
+  }
+
+  @Test
   void anOldBlockJoinsAfterTheOrderersHaveChanged() {
     liars = true;
     Chains first = startJoined(2, Samples.BFT);

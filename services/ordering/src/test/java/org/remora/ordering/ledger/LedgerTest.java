@@ -222,6 +222,45 @@ class LedgerTest {
   }
 
   @Test
+  void theBlocksOfSeveralSnapshotsAreRequiredButNoEarlierGap() throws Exception {
+    create(RAFT).decide(2);
+    Node node = orderers.node(2).start().restore();
+    assertThat(node.install().ledger.lacksSkipped()).isFalse();
+    orderers.decide(2);
+    node.install();
+    orderers.decide(1);
+    node.apply();
+    orderers.decide(2);
+    node.install();
+
+    orderers.node(1).start().skipTo(4).apply();
+    node.awaitCause("fetching blocks 0 to 3;");
+    await("block 7", () -> node.ledger.blocks(Ledger.STORED_VIEW).height() == 8);
+    assertThat(node.ledger.lacksSkipped()).isTrue();
+
+    orderers.node(3).start().skipTo(3).apply();
+    await("block 3", () -> !node.ledger.lacksSkipped());
+  }
+
+  @Test
+  void blocksBeforeTheJoinAreNotRequired() throws Exception {
+    create(RAFT).decide(2);
+    orderers.reconfigure(RAFT.withBatch(7, 1 << 20, 1 << 10));
+    orderers.decide(2);
+    orderers.key = new ChannelKey("demo", 1, orderers.chain.get(4).getHeader().getPreviousHash());
+    Node node = orderers.node(2).start().install();
+    await("the advice", () -> node.ledgers.problem().orElse("").contains("kept-by: leader"));
+
+    orderers.node(1).start().skipTo(2).apply();
+    node.awaitCause("fetching blocks 0 to 1;");
+    assertThat(node.ledger.lacksSkipped()).isFalse();
+
+    orderers.node(1).stop();
+    node.start().install();
+    await("the stored blocks", () -> !node.ledger.lacksSkipped());
+  }
+
+  @Test
   void blocksThatAreAddedDuringTheSearchMakeNoGap() throws Exception {
     Node node = create(RAFT).node(1).start();
     try (BlockStore store = BlockStore.open(node.disk.path("/growing"), "me", finding -> {})) {

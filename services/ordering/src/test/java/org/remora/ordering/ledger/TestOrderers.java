@@ -56,7 +56,7 @@ final class TestOrderers implements AutoCloseable {
   final List<Node> nodes = new ArrayList<>();
   final List<Block> chain = new ArrayList<>();
   final DevelopmentNetwork network;
-  final ChannelKey key;
+  ChannelKey key;
   LedgerRules rules = new LedgerRules();
   long timeoutMillis = 1000;
   long backlogBytesMax = 64 << 20;
@@ -227,6 +227,12 @@ final class TestOrderers implements AutoCloseable {
       applied = chain.size();
       ledger.reach(applied, hash(chain.get(applied - 1).getHeader()), config());
       return this;
+    }
+
+    /** As {@link #restore}, with a log that waits for the skipped blocks. */
+    Node install() {
+      ledger.requireUpTo(chain.size());
+      return restore();
     }
 
     Node skipTo(int number) {
