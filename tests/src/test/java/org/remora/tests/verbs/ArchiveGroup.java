@@ -181,10 +181,12 @@ final class ArchiveGroup {
 
   private Void runClient() throws Exception {
     GroupFile group = GroupFile.read(file);
+    // A request can span the start of all JVMs. awaitAnswers bounds the time after that.
+    Duration timeout = TIMEOUT.multipliedBy(3);
     if (machines == 3) {
-      count(new StoreClient(group.clients(), 0, TIMEOUT, StoreSecurity.of(Access.ofClient(group))));
+      count(new StoreClient(group.clients(), 0, timeout, StoreSecurity.of(Access.ofClient(group))));
     } else {
-      try (ByzantineStoreClient client = ByzantineStoreClient.of(group, 2, TIMEOUT)) {
+      try (ByzantineStoreClient client = ByzantineStoreClient.of(group, 2, timeout)) {
         count(client);
       }
     }
