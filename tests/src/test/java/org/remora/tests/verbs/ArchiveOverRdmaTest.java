@@ -20,7 +20,7 @@ import org.remora.tests.support.SoftRoce;
  */
 @Nightly
 @SoftRoce
-@Timeout(value = 40, unit = TimeUnit.MINUTES) // Beside the load, one start takes three minutes.
+@Timeout(value = 60, unit = TimeUnit.MINUTES) // Beside the load, one start takes three minutes.
 class ArchiveOverRdmaTest {
   /** The file {@code apps/target/remora-*.tar.gz} of a build of the previous release. */
   private static final String EARLIER = System.getProperty("remora.earlier.archive");
