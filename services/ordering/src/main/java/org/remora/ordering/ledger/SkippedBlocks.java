@@ -4,6 +4,7 @@ import static org.remora.ordering.config.Blocks.hash;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -43,7 +44,7 @@ final class SkippedBlocks {
   }
 
   boolean isEmpty() {
-    return awaited.get().isEmpty();
+    return Objects.requireNonNull(awaited.get()).isEmpty();
   }
 
   /**
@@ -51,7 +52,7 @@ final class SkippedBlocks {
    * holds must be forced.
    */
   boolean removeStored(BlockStore store) throws IOException {
-    Range old = awaited.get();
+    Range old = Objects.requireNonNull(awaited.get());
     if (old.isEmpty()) {
       return false;
     }
