@@ -44,11 +44,10 @@ import org.remora.memory.instances.JoinedInstances;
  * <p>Without the file, a process may fail to detect that it has restarted. An agent <em>knows</em>
  * a process if it has recorded that this process took part. A restart goes undetected only if every
  * agent that knew the process before the restart has restarted too or does not answer in time.
- * After an undetected restart, two values may be decided. In Paxos this needs a majority of the
- * processes to be restarted or silent, because a process votes only after it is known to a majority
- * of the processes. In Aligned Paxos one silent process can be enough, because it may be the only
- * agent that knew the restarted process: a memory knows a process only if that process has written
- * to it.
+ * After an undetected restart, two values may be decided. This needs a majority of the agents,
+ * counting that process, to be restarted or silent, because a process votes only after it is known
+ * to a majority of the agents. In Aligned Paxos it writes to the memories for that, if too few
+ * processes answer.
  *
  * <p>The process cannot avoid this risk by refusing to vote whenever some agents are silent. It may
  * really be starting for the first time, and the silent agents may have crashed. To the process,

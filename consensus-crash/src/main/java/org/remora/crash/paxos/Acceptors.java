@@ -104,9 +104,16 @@ final class Acceptors {
     current = Value.BOTTOM;
   }
 
-  /** Whether there is a {@link RestartCheck}, which needs {@link #ownSlotRead}. */
-  boolean checksForRestart() {
-    return check != null;
+  /** Null if the backend reports restarts. */
+  @Nullable RestartCheck restartCheck() {
+    return check;
+  }
+
+  /** As {@link RestartCheck#marked}. */
+  void ownSlotWritten(int memory) {
+    if (check != null) {
+      check.marked(memory);
+    }
   }
 
   /** As {@link RestartCheck#read}. */

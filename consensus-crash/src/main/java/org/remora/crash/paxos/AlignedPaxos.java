@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.Bounds;
 import org.remora.crash.Instance;
 import org.remora.crash.Mutation;
@@ -69,6 +70,9 @@ public final class AlignedPaxos extends SingleDecree {
   private final Acceptors acceptors;
   private final ProtectedSlots slots;
 
+  /** Null without a check for a restart. */
+  private @Nullable RunMarks marks;
+
   AlignedPaxos(ProcessContext process, Omega omega, Instance instance, PaxosRules rules) {
     super(process, omega, instance, rules);
     acceptors = new Acceptors(process, instance, rules, process.memories());
@@ -78,7 +82,14 @@ public final class AlignedPaxos extends SingleDecree {
   @Override
   void started() {
     acceptors.start();
-    if (acceptors.checksForRestart()) {
+    RestartCheck check = acceptors.restartCheck();
+    if (check != null) {
+      marks = new RunMarks(process, instance.timing(), slots, lanes(), check);
+      if (isAttempting()) { // The task of propose() may have run first.
+        marks.attemptBegins();
+      }
+      check.onMarksNeeded(marks::writeSoon);
+      marks.writeSoon();
       for (int m = 1; m <= process.memories(); m++) {
         int memory = m;
         slots.readOwn(process.memory(memory), written -> acceptors.ownSlotRead(memory, written));
@@ -118,6 +129,9 @@ public final class AlignedPaxos extends SingleDecree {
 
     @Override
     void begin(boolean omitsPhase1) {
+      if (marks != null) {
+        marks.attemptBegins();
+      }
       if (omitsPhase1) {
         current = input();
         lanes().forEach(each -> each.begin(this::accept));
@@ -141,8 +155,12 @@ public final class AlignedPaxos extends SingleDecree {
     }
 
     private void announce(Lane lane, Runnable then) {
-      Runnable write =
-          () -> slots.write(lane, Slot.promised(proposal), unlessOver(then), this::giveUp);
+      Runnable written =
+          () -> {
+            acceptors.ownSlotWritten(lane.number());
+            unlessOver(then).run();
+          };
+      Runnable write = () -> slots.write(lane, Slot.promised(proposal), written, this::giveUp);
       // The check for a restart must not take this run's write for one of an earlier run.
       LongConsumer recalled = unlessUsed(write);
       slots.recall(
@@ -233,6 +251,9 @@ public final class AlignedPaxos extends SingleDecree {
 
     @Override
     void forget() {
+      if (marks != null) {
+        marks.attemptEnded();
+      }
       prepared.clear();
       promised = ProcessSet.none();
       highest = Slot.NONE;

@@ -22,55 +22,39 @@ import org.slf4j.LoggerFactory;
  * restart. Each life of a process, from its start to its end, is called a <em>run</em>. The check
  * is used where the backend cannot tell whether there were earlier runs. The agents are the voters:
  * the processes and, in Aligned Paxos, the memories. A quorum is a majority of the agents. In
- * Aligned Paxos each process has a slot at every memory, which it writes when it proposes.
+ * Aligned Paxos each process has a slot at every memory, which it writes when it proposes. An agent
+ * <i>knows</i> a run if it is a process that has received the run's Hello, or a memory in which the
+ * run has written its slot.
  *
  * <pre>
  * when process p joins the instance:
  *   p sends Hello(a random number) to the other processes, and reads its slot at every memory
  *   each process answers whether it has already received a Hello with another number from p
  *   if a process has, or if one of p's slots is not empty, p ran before and never votes
- *   otherwise p waits in two steps, and then starts to vote:
+ *   otherwise p waits in three steps, and then starts to vote:
  *     1. without a time limit, until quorum − 1 other agents have answered
- *     2. until all other processes have answered and at most quorum − 2 memories are silent,
- *        so that any quorum − 1 other agents include one that has answered.
- *        This step times out WAIT_NANOS after the check began.
+ *     2. until all other processes have answered, and either all memories have or at most
+ *        quorum − 2 agents are silent. This step times out WAIT_NANOS after the check began.
+ *     3. without a time limit, until quorum − 1 other agents know this run.
+ *        If too few processes have answered for that, p writes its slots ({@link RunMarks}).
  * </pre>
  *
  * <p>In step 2, p does not wait for a process that had already been unreachable for {@link
- * #WAIT_NANOS} when the check began. If step 2 ends without that process's answer, the proof below
- * counts this as a timeout.
+ * #WAIT_NANOS} when the check began.
  *
- * <p>Safety. An agent <i>knows</i> a run if it is a process that has received the run's Hello, or a
- * memory in which the run has written its slot. The claim: if a vote of an earlier run mattered,
- * other agents know that run. A vote matters only as a part of some proposer's quorum, so there are
- * two cases:
+ * <p>Safety. The check is correct as long as only a minority of the agents, counting p, has
+ * restarted or is still silent at its end. Proof: suppose that an earlier run voted. By step 3,
+ * quorum − 1 other agents knew it before that. The check misses the run only if each of them has
+ * restarted or is silent. Together with p, which has restarted too, they are a majority.
  *
- * <ul>
- *   <li>The proposer was another process. During a run, p handles another process's messages only
- *       after that process has answered the run's Hello. So the proposer had answered the Hello of
- *       the earlier run, and knows that run.
- *   <li>The proposer was the earlier run itself. Then quorum − 1 other agents voted for it, and
- *       each of them knows the run.
- * </ul>
+ * <p>A vote matters only as a part of some proposer's quorum. If that proposer is another process,
+ * it knows the run too: p handles another process's messages only after that process has answered
+ * the run's Hello. So step 2 waits for all processes.
  *
- * <p>So one answer from an agent that knows the earlier run is enough to detect the restart. Unless
- * step 2 times out, p gets such an answer. In the first case, the proposer could be any other
- * process, so p waits for all of them. In the second case, quorum − 1 agents know the run. After
- * step 2 no process and at most quorum − 2 memories are silent, so at least one of those agents has
- * answered.
- *
- * <p>If step 2 times out, that argument fails. But in Paxos the check is still correct as long as
- * only a minority of the processes, counting p, has restarted or is silent. Proof: suppose that an
- * earlier run voted. Before it voted, quorum − 1 other agents had answered it. In Paxos all of them
- * are processes, so they know the run. The check misses the run only if each of them has restarted
- * or is silent. Together with p, which has restarted too, they are a majority.
- *
- * <p>Limit. Suppose that every agent that knew an earlier run has restarted too, or stays silent
- * for {@link #WAIT_NANOS}. If quorum − 1 other agents answer, the check misses that run, and p
- * votes. This cannot be avoided: p cannot tell the situation from a real first start while a
- * minority is down. At a real first start p must vote, or there might be no quorum. In Aligned
- * Paxos a single silent process can be enough to hide an earlier run, because a memory knows only
- * the runs that wrote to it.
+ * <p>Limit. Suppose that every agent that knew an earlier run has restarted too, or is silent. If
+ * quorum − 1 other agents answer, the check misses that run, and p votes. This cannot be avoided: p
+ * cannot tell the situation from a real first start while a minority is down. At a real first start
+ * p must vote, or there might be no quorum.
  */
 final class RestartCheck {
   /** Longer than a process may need before it sends its first message. */
@@ -90,6 +74,11 @@ final class RestartCheck {
   private final int memories;
   private final int quorum;
   private final BitSet silentMemories = new BitSet();
+
+  /** The memories that have acknowledged a write of this run. */
+  private final BitSet markedMemories = new BitSet();
+
+  private Runnable writeMarks = () -> {};
 
   /** For each process that has not answered: the handling of its other messages. */
   private final Map<Integer, List<Runnable>> held = new TreeMap<>();
@@ -177,11 +166,33 @@ final class RestartCheck {
     }
   }
 
+  /** Sets the action for step 3. Only Aligned Paxos needs one: in Paxos, step 1 implies step 3. */
+  void onMarksNeeded(Runnable action) {
+    writeMarks = action;
+  }
+
+  /** Whether only step 3 is left. */
+  boolean needsMarks() {
+    return right.isOpen() && hasHeardEnough() && !isKnown();
+  }
+
+  boolean isMarked(int memory) {
+    return markedMemories.get(memory);
+  }
+
+  /** Notes that a memory has acknowledged a write of this process's slot. */
+  void marked(int memory) {
+    markedMemories.set(memory);
+    answered(false);
+  }
+
   private void answered(boolean found) {
     if (found) {
       right.searched(true);
     }
-    if (timeout != null && (!right.isOpen() || mayEnd())) {
+    if (needsMarks()) {
+      writeMarks.run();
+    } else if (timeout != null && (!right.isOpen() || hasHeardEnough())) {
       timeout.cancel();
       timeout = null;
       if (right.isOpen() && !isConclusive()) {
@@ -191,8 +202,13 @@ final class RestartCheck {
     }
   }
 
-  private boolean mayEnd() {
-    boolean complete = awaited.isEmpty() && silentMemories.cardinality() <= Math.max(0, quorum - 2);
+  /** Whether this process and the agents that know its run are a quorum. */
+  private boolean isKnown() {
+    return process.processes() - held.size() + markedMemories.cardinality() >= quorum;
+  }
+
+  private boolean hasHeardEnough() {
+    boolean complete = awaited.isEmpty() && (silentMemories.isEmpty() || isConclusive());
     // No time limit applies to the quorum. Without one, nothing could be decided anyway.
     return hasQuorum() && (complete || overdue);
   }
@@ -208,8 +224,7 @@ final class RestartCheck {
 
   /** Whether the silent agents are too few to be all that know an earlier run. */
   private boolean isConclusive() {
-    return held.size() < Math.max(1, quorum - 1 - memories)
-        && silentAgents() < Math.max(1, quorum - 1);
+    return silentAgents() < Math.max(1, quorum - 1);
   }
 
   private void expired() {

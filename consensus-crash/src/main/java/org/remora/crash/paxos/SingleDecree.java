@@ -180,6 +180,10 @@ public abstract class SingleDecree implements Consensus {
     decision.completeExceptionally(why);
   }
 
+  final boolean isAttempting() {
+    return attempt != null;
+  }
+
   /** The value to propose if none was found; ⊥ if there is none. */
   final Value input() {
     return input;

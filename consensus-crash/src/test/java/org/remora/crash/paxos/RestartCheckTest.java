@@ -62,6 +62,68 @@ class RestartCheckTest {
     assertThat(decided).containsExactly("red", second);
   }
 
+  /**
+   * Process 2 decides red with process 1 and memory 1, and crashes. Process 1 restarts, and process
+   * 3 starts late. Memory 1 answers their checks, but is slow during their attempt.
+   */
+  @ParameterizedTest
+  @CsvSource({", red", "VOTE_AGAIN, blue"})
+  void theMemoriesRevealAVoteForASilentProposer(Mutation mutation, String second) {
+    CrashAlgorithm algorithm = CrashAlgorithm.ALIGNED_PAXOS;
+    long check = RestartCheck.WAIT_NANOS;
+    SimWorld world =
+        SimWorld.of(3, 2)
+            .faults(
+                List.of(
+                    new Fault.SlowLink(1, 3, 0, RESTART - 1, 10 * RESTART),
+                    new Fault.SlowLink(2, 3, 0, RESTART, 10 * RESTART),
+                    new Fault.SlowMemory(2, check - SECOND, RESTART - 1, 10 * RESTART),
+                    new Fault.ProcessCrash(2, RESTART - 1),
+                    new Fault.ProcessRestart(1, RESTART, 0),
+                    new Fault.SlowMemory(1, 2 * RESTART - SECOND, 3 * RESTART, SECOND / 100)))
+            .build();
+    algorithm.region(INSTANCE, 3).ifPresent(world::defineEverywhere);
+    Consensus unused = join(algorithm, world.process(1), mutation, 2);
+    propose(join(algorithm, world.process(2), mutation, 2), "red");
+    world.onRestart(
+        process -> {
+          Consensus unusedLate = join(algorithm, world.process(3), mutation);
+          Consensus again = join(algorithm, process, mutation);
+          process.execute(() -> process.clock().after(RESTART, () -> propose(again, "blue")));
+        });
+    world.run(() -> decided.size() == 2, 100_000);
+    assertThat(decided).containsExactly("red", second);
+  }
+
+  /**
+   * Each live agent is needed, so the processes compete for the permission to leave their marks.
+   */
+  @ParameterizedTest
+  @CsvSource({"3, 2, 2, 1", "3, 3, 3, 1", "2, 3, 2, 1", "5, 4, 3, 2"})
+  void aBareMajorityOfProcessesAndMemoriesDecides(
+      int processes, int memories, int running, int serving) {
+    CrashAlgorithm algorithm = CrashAlgorithm.ALIGNED_PAXOS;
+    List<Fault> faults = new ArrayList<>();
+    for (int memory = serving + 1; memory <= memories; memory++) {
+      faults.add(new Fault.MemoryCrash(memory, 0));
+    }
+    for (int seed = 0; seed < 20; seed++) {
+      SimWorld world =
+          SimWorld.of(processes, memories).seed(seed).adversarial(300).faults(faults).build();
+      algorithm.region(INSTANCE, processes).ifPresent(world::defineEverywhere);
+      for (int p = 2; p <= running; p++) {
+        Consensus part = join(algorithm, world.process(p), null);
+        if (seed % 2 == 0) {
+          part.close(); // It still votes.
+        }
+      }
+      decided.clear();
+      propose(join(algorithm, world.process(1), null), "red");
+      assertThat(world.run(() -> false, 100_000)).isEqualTo(SimWorld.End.QUIESCENT);
+      assertThat(decided).as("seed %d", seed).containsExactly("red");
+    }
+  }
+
   @Test
   void aProcessWithoutAnswersFromAMajorityDoesNotVote() {
     long late = 10 * RESTART;
