@@ -159,6 +159,31 @@ class ClusterCommandTest {
     assertThat(files.read().generation()).isOne();
   }
 
+  /** Nodes 4 and 5 have never met node 3, so they cannot tell its return from a first start. */
+  @Integration
+  @Test
+  void aNewClusterGoesOnWithOneOfTwoHistories() throws Exception {
+    start(1, 2, 3);
+    succeed("propose red --node 1");
+    stop();
+    Files.move(files.directory().resolve("node-3"), folder.resolve("old"));
+    Files.move(folder.resolve("plan.started"), folder.resolve("reinstalled"));
+    start(3, 4, 5);
+    assertThat(succeed("propose blue")).isEqualTo("decision 1: blue");
+    stop();
+
+    nodes.put(1, files.read().node(1, files.directory()).onlyProcess().start());
+    assertThat(succeed("decisions --node 1")).isEqualTo("decision 1: red");
+    Deployment heir = new Deployment(ring("second.csv", 3));
+    var unused = heir.write("unix:" + folder);
+    succeed("accept-loss " + heir.plan());
+    stop();
+    files = heir;
+    start(1, 2);
+    assertThat(succeed("propose green")).isEqualTo("decision 2: green");
+    assertThat(decision(2, 1)).isEqualTo(Value.of("red"));
+  }
+
   /** A client tries only some of the nodes within its timeout. */
   @Integration
   @Test

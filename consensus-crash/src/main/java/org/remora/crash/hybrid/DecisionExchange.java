@@ -196,7 +196,8 @@ final class DecisionExchange {
   static IllegalStateException conflict(String decision, int self, int other) {
     return new IllegalStateException(
         ("%s has two values, at node %s and at %s. A memory has lost its contents and voted again."
-                + " Keep the directories of all nodes, and choose one history")
+                + " Keep the directories of all nodes, and choose one history:"
+                + " see \"After two values\" in docs/topology/sparse-changes.md")
             .formatted(decision, self, other == self ? "a memory" : "node " + other));
   }
 
