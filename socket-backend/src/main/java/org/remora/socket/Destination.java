@@ -65,6 +65,10 @@ final class Destination {
     }
   }
 
+  boolean isUnix() {
+    return address == null;
+  }
+
   private static boolean canCall(InetAddress from, InetAddress to) {
     return !from.isAnyLocalAddress()
         && from.getClass() == to.getClass()

@@ -1,6 +1,7 @@
 package org.remora.socket;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -43,6 +44,9 @@ final class GuestCaller implements Network.Ticking {
   private boolean hasWarned;
   private String trouble = "";
 
+  /** See {@link SocketGuest#isRefused}. */
+  private boolean isRefused;
+
   /** Whether any greeting was answered, and whether any connection has ended. For any thread. */
   volatile boolean wasAnswered;
 
@@ -81,6 +85,7 @@ final class GuestCaller implements Network.Ticking {
       connection = new Calling();
       connection.begin();
     } catch (IOException e) {
+      isRefused = destination.isUnix() || e.getCause() instanceof ConnectException;
       retry(String.valueOf(e.getMessage()));
     }
   }
@@ -97,6 +102,10 @@ final class GuestCaller implements Network.Ticking {
   boolean isOpen() {
     Calling now = connection;
     return now != null && now.open;
+  }
+
+  boolean isRefused() {
+    return isRefused;
   }
 
   boolean hasFailed() {
@@ -142,6 +151,7 @@ final class GuestCaller implements Network.Ticking {
     private final List<Runnable> early = new ArrayList<>();
 
     private long earlyBytes;
+    private boolean wasAccepted;
     private boolean open;
 
     private long calledAt;
@@ -158,6 +168,7 @@ final class GuestCaller implements Network.Ticking {
 
     @Override
     void greet() {
+      wasAccepted = true;
       long client = process.security() instanceof PreSharedKeys keys ? keys.client : 0;
       handshake.greet(Handshake.CALLS, process.run(), client);
     }
@@ -193,6 +204,7 @@ final class GuestCaller implements Network.Ticking {
 
     @Override
     void closed(String why, @Nullable IOException cause) {
+      isRefused = !open && !hasTimedOut() && (wasAccepted || cause instanceof ConnectException);
       open = false;
       retry(cause == null ? why : why + ": " + cause.getMessage());
     }
@@ -234,6 +246,7 @@ final class GuestCaller implements Network.Ticking {
 
     private void opened() {
       open = true;
+      isRefused = false;
       if (hasWarned) {
         hasWarned = false;
         LOG.info("process {} at {} can be reached again", to, destination);

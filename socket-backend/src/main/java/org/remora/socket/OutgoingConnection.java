@@ -20,6 +20,8 @@ abstract class OutgoingConnection extends Connection {
   /** When the last sign of progress came, or the last check at which no answer was awaited. */
   private long heardAt;
 
+  private boolean hasTimedOut;
+
   OutgoingConnection(SocketProcess process, Destination destination) throws IOException {
     super(
         process.network().sockets,
@@ -71,6 +73,11 @@ abstract class OutgoingConnection extends Connection {
     return isWaiting() ? clock.now() - heardAt : 0;
   }
 
+  /** Whether the connection was closed because the other end was silent. */
+  final boolean hasTimedOut() {
+    return hasTimedOut;
+  }
+
   /** Closes the connection if the other end has been silent for too long, or has moved. */
   final void checkSilence(long now) {
     long limit = destination.timeout.nanos(now);
@@ -81,6 +88,7 @@ abstract class OutgoingConnection extends Connection {
     } else if (now - heardAt
         > (channel.isConnected() ? limit : Math.min(limit, CONNECT_NANOS_MAX))) {
       destination.timeout.fit(now - heardAt, now);
+      hasTimedOut = true;
       close("no answer in time", null);
     }
   }

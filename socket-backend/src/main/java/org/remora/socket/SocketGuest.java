@@ -177,6 +177,17 @@ public final class SocketGuest extends ForwardingProcess implements Node {
     return caller != null && caller.hasFailed();
   }
 
+  /**
+   * Whether the last attempt to connect has reached the machine of a process, but no process that
+   * admits this guest. False after a timeout, without a route, and for an unknown name: the process
+   * may run then. On the event loop only.
+   */
+  public boolean isRefused(int number) {
+    own.loop().check();
+    GuestCaller caller = callers.get(number);
+    return caller != null && caller.isRefused();
+  }
+
   /** Says for each process that cannot be called now why that is so. On the event loop only. */
   public List<String> troubles() {
     own.loop().check();

@@ -5,7 +5,6 @@ import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import org.remora.group.GroupException;
 import org.remora.memory.ProcessSet;
@@ -17,6 +16,15 @@ import org.slf4j.LoggerFactory;
  * Tells the first start of a node from one after the loss of its directory. Its memory would then
  * vote a second time. A file beside the plan shows an earlier start, and so does each running
  * {@linkplain SparseCluster#witnesses witness} that has met the node.
+ *
+ * <p>An unreachable witness may know the node, so the start waits until it reaches the machines of
+ * most witnesses, or of most nodes. The wait delays no decision: a node that reaches no majority
+ * cannot decide. A machine that refuses the connection counts as reached, because the first node of
+ * a new cluster finds no other one running.
+ *
+ * <p>Limit. The loss stays unnoticed if none of the reached witnesses both runs and knows the node.
+ * The node then has the same files and gets the same answers as at a first start, where it must
+ * vote.
  */
 final class FirstStart {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(5);
@@ -30,11 +38,9 @@ final class FirstStart {
     }
     Optional<String> witness =
         file(cluster, number).filter(Files::exists).map(file -> file + " shows");
-    ProcessSet others = cluster.witnesses(number);
-    if (witness.isEmpty() && !others.isEmpty()) {
-      try (SparseClient client = cluster.client(others, ANSWER_MAX)) {
-        List<Integer> knowing = client.knowing(number, cluster.since(number));
-        witness = knowing.stream().findFirst().map(node -> "node " + node + " knows");
+    if (witness.isEmpty() && cluster.nodes() > 1) {
+      try {
+        witness = findWitness(cluster, number, parent).map(node -> "node " + node + " knows");
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("the start of node " + number + " was interrupted");
@@ -46,6 +52,53 @@ final class FirstStart {
           "node %s has run before, as %s, but %s lacks its directory. It could vote twice. Mount its disk, or %s"
               .formatted(number, witness.get(), parent, replacement(number)));
     }
+  }
+
+  /** A node that has met this one. Waits without a time limit while too few can be reached. */
+  private static Optional<Integer> findWitness(SparseCluster cluster, int number, Path parent)
+      throws IOException, InterruptedException {
+    ProcessSet witnesses = cluster.witnesses(number);
+    ProcessSet others = ProcessSet.all(cluster.nodes()).without(ProcessSet.of(number));
+    boolean reachesMostNodes = false;
+    while (true) {
+      SparseClient.Testimony heard = ask(cluster, number, witnesses);
+      if (!heard.knowing().isEmpty()
+          || isMajority(heard, witnesses)
+          || reachesMostNodes
+          || Files.exists(request(parent, number))
+          || NodeDirectory.exists(parent, number)) {
+        return heard.knowing().stream().findFirst();
+      }
+      LoggerFactory.getLogger(SparseNode.class)
+          .warn(
+              "node {} has no directory, and waits until it can check that it has not run before. It reaches"
+                  + " the machines of only {} of the nodes {}. Only if it has never run, you can end the"
+                  + " wait by creating the empty file {}",
+              number,
+              heard.reached(),
+              witnesses,
+              request(parent, number));
+      // The witnesses are asked again afterwards, because the network may have just returned.
+      reachesMostNodes =
+          others.size() > witnesses.size() && isMajority(ask(cluster, number, others), others);
+    }
+  }
+
+  private static SparseClient.Testimony ask(SparseCluster cluster, int number, ProcessSet asked)
+      throws IOException, InterruptedException {
+    try (SparseClient client = cluster.client(asked, ANSWER_MAX)) {
+      return client.testimony(number, cluster.since(number));
+    }
+  }
+
+  /** The asking node counts too. */
+  private static boolean isMajority(SparseClient.Testimony heard, ProcessSet asked) {
+    return 2 * (heard.reached() + 1) > asked.size() + 1;
+  }
+
+  /** The file by which the operator calls a node new. It holds for one start. */
+  static Path request(Path parent, int number) {
+    return parent.resolve("node-" + number + ".new");
   }
 
   static String replacement(int number) {

@@ -10,14 +10,17 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.remora.crash.HybridSequence.Entry;
@@ -166,17 +169,33 @@ public final class SparseClient implements AutoCloseable {
     }
   }
 
-  /** The nodes that answer within the timeout, and have met this machine of a node before. */
-  List<Integer> knowing(int node, int since) throws InterruptedException {
+  /**
+   * The answers to the question whether a machine has run before.
+   *
+   * @param knowing the nodes that have met it
+   * @param reached how many nodes have answered, or have refused the connection
+   */
+  record Testimony(List<Integer> knowing, int reached) {}
+
+  /** Asks about this machine of a node. It tries unreachable nodes until the timeout. */
+  Testimony testimony(int node, int since) throws InterruptedException {
     List<Integer> knowing = new ArrayList<>();
+    Set<Integer> reached = ConcurrentHashMap.newKeySet();
     askAll(
         call(Commands.KNOWS).putInt(node).putInt(since),
+        (caller, witness) -> {
+          if (caller.isRefused(witness)) {
+            reached.add(witness);
+          }
+          return caller.isRefused(witness);
+        },
         (witness, answer) -> {
+          reached.add(witness);
           if (answer.takeByte() == 1) {
             knowing.add(witness);
           }
         });
-    return knowing;
+    return new Testimony(knowing, reached.size());
   }
 
   private static ValueWriter call(int kind) {
@@ -206,11 +225,19 @@ public final class SparseClient implements AutoCloseable {
     }
   }
 
-  /**
-   * Waits until each node has answered or has refused the connection, or for the timeout. Returns
-   * the number of answers.
-   */
   private int askAll(ValueWriter call, BiConsumer<Integer, ValueReader> reader)
+      throws InterruptedException {
+    return askAll(call, SocketGuest::hasFailed, reader);
+  }
+
+  /**
+   * Waits until each node has answered or is absent, or for the timeout. Returns the number of
+   * answers.
+   */
+  private int askAll(
+      ValueWriter call,
+      BiPredicate<SocketGuest, Integer> isAbsent,
+      BiConsumer<Integer, ValueReader> reader)
       throws InterruptedException {
     int count = 0;
     Value bytes = call.toValue();
@@ -221,7 +248,8 @@ public final class SparseClient implements AutoCloseable {
       CompletableFuture<Boolean> done = new CompletableFuture<>();
       try (SocketGuest caller = connect(some)) {
         caller.execute(
-            () -> new Wave(caller, some, bytes, answers, done).askEach(ProcessSet.none()));
+            () ->
+                new Wave(caller, some, bytes, isAbsent, answers, done).askEach(ProcessSet.none()));
         done.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS).get();
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -238,13 +266,18 @@ public final class SparseClient implements AutoCloseable {
       SocketGuest guest,
       ProcessSet nodes,
       Value call,
+      BiPredicate<SocketGuest, Integer> isAbsent,
       Map<Integer, Value> answers,
       CompletableFuture<Boolean> done) {
     void askEach(ProcessSet asked) {
       ProcessSet connected = ProcessSet.of(nodes.stream().filter(guest::isConnected).toArray());
       connected.without(asked).stream()
           .forEach(node -> guest.ask(node, call, answer -> answers.put(node, answer)));
-      if (nodes.stream().allMatch(node -> answers.containsKey(node) || guest.hasFailed(node))) {
+      long settled =
+          nodes.stream()
+              .filter(node -> answers.containsKey(node) || isAbsent.test(guest, node))
+              .count();
+      if (settled == nodes.size()) {
         done.complete(true);
       } else if (!done.isDone()) {
         guest.clock().after(POLL_NANOS, () -> askEach(connected));

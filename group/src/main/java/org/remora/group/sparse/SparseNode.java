@@ -355,7 +355,9 @@ public final class SparseNode implements AutoCloseable {
     /**
      * Starts the node, which then follows the newest plan of the cluster and the directory. It
      * connects to the others in the background, in any order of their starts. Without a directory
-     * it first asks some running nodes whether it has run before, for a few seconds at most.
+     * it first asks some running nodes whether it has run before. That takes a few seconds at most
+     * if it reaches most machines, with or without a running node. Otherwise it waits for them, or
+     * for the empty file {@code node-N.new} in the directory of the nodes.
      *
      * @throws IOException if it cannot listen at its addresses, or cannot use its directory
      * @throws GroupException if the directory is lost or that of another node or cluster, or if the
@@ -364,6 +366,7 @@ public final class SparseNode implements AutoCloseable {
     public SparseNode start() throws IOException {
       FirstStart.refuseLostDirectory(cluster, number, directory);
       NodeDirectory files = NodeDirectory.open(directory, cluster, number);
+      Files.deleteIfExists(FirstStart.request(directory, number));
       SparseCluster newest = files.planAtStart(cluster, number);
       FirstStart.record(newest, number);
       if (withMemory) {
