@@ -119,11 +119,15 @@ import org.remora.memory.Value;
  *
  * <p>If the backend cannot tell whether process p has run before ({@link
  * ProcessContext#earlierRuns}), p reads VALUES[p][p] in its own memory when it joins. A register
- * that is not empty proves a restart. Otherwise p writes a placeholder there, and takes part only
- * after the acknowledgement. The read fences earlier runs at that memory, so at most one run gets
- * this far. Such a process counts as crashed until its own memory has answered. The placeholder is
- * never mistaken for p's input: before any process proposes id p to an object in memory p, it makes
- * sure that p's input has replaced the placeholder.
+ * that is not empty proves a restart. Otherwise p writes a mark there, and takes part only after
+ * the acknowledgement. The mark is p's input, or a placeholder if p has none yet. The read fences
+ * earlier runs at that memory. Such a process counts as crashed until its own memory has answered.
+ *
+ * <p>An interrupted write of other bytes can tear the mark, which then reads as empty. So if p
+ * begins with its own id, it first replaces a placeholder with its input, and waits for the
+ * acknowledgement again. A run that ends during this write has sent no vote and no value, so the
+ * next run may take part. All later writes repeat the same bytes, and cannot tear the register. So
+ * at most one run takes part, and no process mistakes the placeholder for p's input.
  */
 public final class HybridBenOr implements Consensus {
   /** The bounds on a complete graph: one live process, and a majority of the memories. */
@@ -171,6 +175,12 @@ public final class HybridBenOr implements Consensus {
 
   /** Whether this process takes part in the rounds. */
   private final RightToVote right;
+
+  /** The first proposal at this process; ⊥ before it. */
+  private Value input = Value.BOTTOM;
+
+  /** Whether this run has marked its memory before it had an input. */
+  private boolean hasPlaceholder;
 
   /** Phase R of round k has number 2(k − 1), and phase P the next one; −1 before the first. */
   private int phase = -1;
@@ -226,10 +236,16 @@ public final class HybridBenOr implements Consensus {
     Runnable first =
         () -> {
           if (phase < 0 && !decision.isDone()) {
-            begin(known.name(value, process.self()));
+            begin(known.name(input, process.self()));
           }
         };
-    process.execute(() -> right.use(first));
+    process.execute(
+        () -> {
+          if (input.isBottom()) {
+            input = value;
+          }
+          right.use(first);
+        });
     return decision.copy();
   }
 
@@ -251,8 +267,14 @@ public final class HybridBenOr implements Consensus {
   // The round.
 
   private void begin(int estimate) {
-    announcement = process.clock().after(setup.instance().timing().askNanosMax(), this::announce);
-    round(0, estimate);
+    if (hasPlaceholder && !input.isBottom() && estimate == process.self()) {
+      // This write can tear the mark, so no other process may learn the id before it has ended.
+      phase = 0;
+      new Place(process.self()).recordRun(() -> begin(estimate));
+    } else if (!decision.isDone()) {
+      announcement = process.clock().after(setup.instance().timing().askNanosMax(), this::announce);
+      round(0, estimate);
+    }
   }
 
   private void round(int r, int estimate) {
@@ -589,7 +611,8 @@ public final class HybridBenOr implements Consensus {
     }
 
     void recordRun(Runnable then) {
-      write(process.self(), Value.EMPTY, then);
+      hasPlaceholder = input.isBottom();
+      write(process.self(), hasPlaceholder ? Value.EMPTY : input, then);
     }
 
     private void read(int id, IntConsumer agreed) {
