@@ -2,7 +2,9 @@ package org.remora.apps.node;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
@@ -165,6 +167,9 @@ public final class NodeCommand extends Subcommand {
           ending.await(false);
           return await(ending);
         }
+      } catch (SocketTimeoutException e) {
+        say(String.valueOf(e.getMessage()));
+        return ExitCode.FAILS;
       } catch (GroupException | IOException e) {
         throw new BadInputException(String.valueOf(e.getMessage()));
       } finally {
@@ -255,6 +260,9 @@ public final class NodeCommand extends Subcommand {
       SparseNode.Settings settings = cluster.node(number, state);
       if (only != null) {
         settings = only == Part.MEMORY ? settings.onlyMemory() : settings.onlyProcess();
+      }
+      if (timeout != null) {
+        settings = settings.firstStartTimeout(Duration.ofSeconds(timeout));
       }
       nodes.add(settings.start());
     }

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +16,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -86,6 +90,24 @@ class NodeCommandTest {
     assertThat(few.err()).contains("node 1 has no decision after", " of 5 processes");
     assertThat(node("--number 1-2 --propose blue --timeout 1").code()).isEqualTo(1);
     assertThat(node("--number 1-3 --linger 0").lines()).contains("node 3 decided: red");
+  }
+
+  /** A socket that accepts no connection stands for an unreachable machine. */
+  @Integration
+  @Test
+  @Timeout(120)
+  void theTimeoutEndsTheWaitOfAFirstStart() throws IOException {
+    try (var second = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        var third = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        var fourth = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+      second.bind(UnixDomainSocketAddress.of(folder.resolve("p2")));
+      third.bind(UnixDomainSocketAddress.of(folder.resolve("p3")));
+      fourth.bind(UnixDomainSocketAddress.of(folder.resolve("p4")));
+      Ran ran = node("--number 1 --timeout 1");
+      assertThat(ran.code()).isEqualTo(1);
+      assertThat(ran.err()).contains("reaches too few machines");
+      assertThat(files.directory().resolve("node-1")).doesNotExist();
+    }
   }
 
   @Integration

@@ -2,6 +2,7 @@ package org.remora.group.sparse;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +32,7 @@ final class FirstStart {
 
   private FirstStart() {}
 
-  static void refuseLostDirectory(SparseCluster cluster, int number, Path parent)
+  static void refuseLostDirectory(SparseCluster cluster, int number, Path parent, Duration waitMax)
       throws IOException {
     if (NodeDirectory.exists(parent, number)) {
       return;
@@ -40,7 +41,8 @@ final class FirstStart {
         file(cluster, number).filter(Files::exists).map(file -> file + " shows");
     if (witness.isEmpty() && cluster.nodes() > 1) {
       try {
-        witness = findWitness(cluster, number, parent).map(node -> "node " + node + " knows");
+        witness =
+            findWitness(cluster, number, parent, waitMax).map(node -> "node " + node + " knows");
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("the start of node " + number + " was interrupted");
@@ -54,12 +56,14 @@ final class FirstStart {
     }
   }
 
-  /** A node that has met this one. Waits without a time limit while too few can be reached. */
-  private static Optional<Integer> findWitness(SparseCluster cluster, int number, Path parent)
+  /** A node that has met this one. Waits while too few can be reached. */
+  private static Optional<Integer> findWitness(
+      SparseCluster cluster, int number, Path parent, Duration waitMax)
       throws IOException, InterruptedException {
     ProcessSet witnesses = cluster.witnesses(number);
     ProcessSet others = ProcessSet.all(cluster.nodes()).without(ProcessSet.of(number));
     boolean reachesMostNodes = false;
+    long start = System.nanoTime();
     while (true) {
       SparseClient.Testimony heard = ask(cluster, number, witnesses);
       if (!heard.knowing().isEmpty()
@@ -81,6 +85,12 @@ final class FirstStart {
       // The witnesses are asked again afterwards, because the network may have just returned.
       reachesMostNodes =
           others.size() > witnesses.size() && isMajority(ask(cluster, number, others), others);
+      if (!reachesMostNodes
+          && Duration.ofNanos(System.nanoTime() - start).compareTo(waitMax) >= 0) {
+        throw new SocketTimeoutException(
+            "node %s has no directory, and reaches too few machines to check that it has not run before"
+                .formatted(number));
+      }
     }
   }
 

@@ -3,6 +3,8 @@ package org.remora.group.sparse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -331,6 +333,7 @@ public final class SparseNode implements AutoCloseable {
     private final Path directory;
     private boolean withProcess = true;
     private boolean withMemory = true;
+    private Duration firstStartTimeout = ChronoUnit.FOREVER.getDuration();
 
     Settings(SparseCluster cluster, int number, Path directory) {
       this.cluster = cluster;
@@ -353,6 +356,16 @@ public final class SparseNode implements AutoCloseable {
     }
 
     /**
+     * Limits the wait of a node without a directory; by default there is no limit. After this time,
+     * {@link #start} finishes its current try to reach most machines. If that fails, it throws a
+     * {@link java.net.SocketTimeoutException}.
+     */
+    public Settings firstStartTimeout(Duration timeout) {
+      firstStartTimeout = Objects.requireNonNull(timeout);
+      return this;
+    }
+
+    /**
      * Starts the node, which then follows the newest plan of the cluster and the directory. It
      * connects to the others in the background, in any order of their starts. Without a directory
      * it first asks some running nodes whether it has run before. That takes a few seconds at most
@@ -364,7 +377,7 @@ public final class SparseNode implements AutoCloseable {
      *     memory has lost its contents
      */
     public SparseNode start() throws IOException {
-      FirstStart.refuseLostDirectory(cluster, number, directory);
+      FirstStart.refuseLostDirectory(cluster, number, directory, firstStartTimeout);
       NodeDirectory files = NodeDirectory.open(directory, cluster, number);
       Files.deleteIfExists(FirstStart.request(directory, number));
       SparseCluster newest = files.planAtStart(cluster, number);
