@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.admin.SignedClient;
 import org.remora.admin.signed.Succession;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
@@ -76,6 +77,30 @@ class HostUnderSeedTest {
           assertThat(run.now()).isLessThan(run.faults.end());
         };
     assertThat(run.play(steps)).isEmpty();
+  }
+
+  @Test
+  void aSlowGroupAnswersASignedRequestBeforeTheClientRepeatsIt() throws IOException {
+    CampaignRun run =
+        new CampaignRun(
+            Subjects.fixed(Seeds.SEED, Subjects.LEDGER, Layout.BYZANTINE_FOUR),
+            file -> file.replace("byzantine:\n", "byzantine:\n  timeout-millis: 20000\n"));
+    try (Deployment group = run.group) {
+      run.recover();
+      group.machines.forEach(machine -> machine.host.hangDisk(Duration.ofSeconds(5)));
+      Duration start = run.now();
+      get(
+          group,
+          group.operate(
+              (client, admin) -> {
+                try (SignedClient signed =
+                    SignedClient.of(client.group(), 1, Duration.ofMinutes(1))) {
+                  signed.removeClient(3);
+                  return true;
+                }
+              }));
+      assertThat(run.now().minus(start)).isBetween(Duration.ofSeconds(5), Duration.ofSeconds(6));
+    }
   }
 
   private static List<String> play(Layout layout) throws IOException {

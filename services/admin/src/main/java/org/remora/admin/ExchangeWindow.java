@@ -21,8 +21,6 @@ import org.remora.memory.platform.Platform;
  * slow replica would spend all its time on handshakes that have timed out. Thread-safe.
  */
 final class ExchangeWindow {
-  /** The time for an exchange after a connection has taken too long. */
-  static final Duration PATIENT = SignedClient.ANSWER_MAX.multipliedBy(3);
 
   private static final int FIRST_SIZE = 2;
 
@@ -31,11 +29,22 @@ final class ExchangeWindow {
   private final Queue<Runnable> waiting = new ArrayDeque<>();
   private final List<CompletableFuture<?>> open = new ArrayList<>();
   private int size = FIRST_SIZE;
-  private Duration timeout = SignedClient.ANSWER_MAX;
+  private final Duration answerMax;
+  private final Duration connectMax;
+  private Duration timeout;
 
-  /** An exchange that has waited begins on {@code thread}. */
-  ExchangeWindow(Executor thread) {
+  /**
+   * Creates a window.
+   *
+   * @param thread begins the exchanges that have waited
+   * @param answerMax the usual time for an exchange
+   * @param connectMax the time for one after a connection has taken too long
+   */
+  ExchangeWindow(Executor thread, Duration answerMax, Duration connectMax) {
     this.thread = thread;
+    this.answerMax = answerMax;
+    this.connectMax = connectMax;
+    timeout = answerMax;
   }
 
   /** Begins an exchange, with its time-out, once there is room. It fails if too many wait. */
@@ -81,11 +90,11 @@ final class ExchangeWindow {
     open.remove(answer);
     if (failure == null) {
       size = Math.min(size + 1, SignedClient.EXCHANGES_MAX);
-      timeout = SignedClient.ANSWER_MAX;
+      timeout = answerMax;
     } else if (FailureText.cause(failure, HttpTimeoutException.class) != null) {
       size = 1;
       boolean isSlow = FailureText.cause(failure, HttpConnectTimeoutException.class) != null;
-      timeout = isSlow ? PATIENT : SignedClient.ANSWER_MAX;
+      timeout = isSlow ? connectMax : answerMax;
     }
     if (!waiting.isEmpty()) {
       thread.execute(this::beginSome);

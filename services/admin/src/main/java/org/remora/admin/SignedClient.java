@@ -58,7 +58,7 @@ import org.remora.memory.platform.Platform;
 public final class SignedClient implements AutoCloseable {
   /**
    * The time that one replica gets to begin an answer, or to make progress with it. A long request
-   * adds a second for each kB.
+   * adds a second for each kB. It gets eight timeouts of the log if that is longer.
    */
   public static final Duration ANSWER_MAX = Duration.ofSeconds(4);
 
@@ -79,6 +79,7 @@ public final class SignedClient implements AutoCloseable {
 
   private volatile List<InetSocketAddress> replicas;
   private final Duration patience;
+  private final Duration connectMax;
   private final Access security;
   private final int answerBytesMax;
   private final ByzantineLog first;
@@ -153,11 +154,15 @@ public final class SignedClient implements AutoCloseable {
     this.patience = patience;
     this.security = security;
     answerBytesMax = Math.max(log.entryBytes(), log.chunkBytes() + CHUNK_HEADER_BYTES_MAX);
-    http = security.connections(replicas.size(), ExchangeWindow.PATIENT);
+    // An exchange that times out ends its connection, and costs both sides a new TLS handshake.
+    Duration answerMax = SignedRoutes.holdTime(log).multipliedBy(2);
+    connectMax = answerMax.multipliedBy(3);
+    http = security.connections(replicas.size(), connectMax);
     first = log;
     commandBytes = log.clientBytes() - signer.key().length(); // a request may carry the key
     while (exchanges.size() < Math.max(replicas.size(), ByzantineLog.PROCESSES_MAX)) {
-      exchanges.add(new ExchangeWindow(thread)); // A successor may have more replicas.
+      // A successor may have more replicas.
+      exchanges.add(new ExchangeWindow(thread, answerMax, connectMax));
     }
     SessionSeed seed = new SessionSeed(platform.random().nextLong(), platform.currentTimeMillis());
     client = new ByzantineClient(log, number, signer, seed, thread, this::ask);
@@ -212,7 +217,7 @@ public final class SignedClient implements AutoCloseable {
         ByzantineGroup keys = ByzantineGroup.of(next);
         Signer signer = keys.ofClient(number);
         // Replies are not signed, so only the revocation keeps a replaced replica from answering.
-        http = Access.ofClient(next).connections(next.replicas().size(), ExchangeWindow.PATIENT);
+        http = Access.ofClient(next).connections(next.replicas().size(), connectMax);
         thread.execute(() -> continueIn(keys.log(), signer, Follower.ports(next)));
         return;
       }

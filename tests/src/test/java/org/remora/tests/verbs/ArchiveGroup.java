@@ -208,7 +208,9 @@ final class ArchiveGroup {
   /** Waits until the client has got further answers, all of them right. */
   void awaitAnswers() throws Exception {
     int wanted = count.get() + ANSWERS;
-    await("answers").within(TIMEOUT).until(() -> load.isDone() || count.get() >= wanted);
+    await(wanted + " answers")
+        .within(TIMEOUT)
+        .until(count::get, got -> load.isDone() || got >= wanted);
     if (load.isDone()) {
       load.get();
     }

@@ -52,12 +52,6 @@ public final class Follower {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(2);
 
   /**
-   * An exchange goes on after the wait for it, so that the next one finds its connection. Otherwise
-   * busy members would begin slow TLS handshakes for ever, and keep each other busy.
-   */
-  private static final Duration EXCHANGE_MAX = Duration.ofSeconds(12);
-
-  /**
    * The time for a part of a state to begin, or to make progress. Other sources go on meanwhile.
    */
   private static final Duration PART_SILENCE = Duration.ofSeconds(5);
@@ -66,6 +60,12 @@ public final class Follower {
   private static final int PROOF_BYTES_MAX = 16 * 1024;
 
   private static final long POLL_MILLIS = 200;
+
+  /**
+   * An exchange goes on after the wait for it, so that the next one finds its connection. Otherwise
+   * busy members would begin slow TLS handshakes for ever, and keep each other busy.
+   */
+  private final Duration exchangeMax;
 
   private final Access access;
   private volatile List<HttpClient> http;
@@ -83,7 +83,8 @@ public final class Follower {
     label = Successions.label(this.group);
     ports(this.group); // a missing address is an error now
     access = Access.ofClient(group);
-    http = access.connections(group.replicas().size(), EXCHANGE_MAX);
+    exchangeMax = SignedRoutes.holdTime(keys.log()).multipliedBy(6);
+    http = access.connections(group.replicas().size(), exchangeMax);
   }
 
   /**
@@ -293,7 +294,7 @@ public final class Follower {
     }
     group = found.next;
     // The successor may refuse more certificates.
-    http = Access.ofClient(group).connections(group.replicas().size(), EXCHANGE_MAX);
+    http = Access.ofClient(group).connections(group.replicas().size(), exchangeMax);
     keys = ByzantineGroup.of(group);
     label = Successions.label(group);
   }
@@ -350,7 +351,7 @@ public final class Follower {
       return CompletableFuture.completedFuture(Value.EMPTY);
     }
     if (replica > http.size()) {
-      http = Access.ofClient(group).connections(among.replicas().size(), EXCHANGE_MAX);
+      http = Access.ofClient(group).connections(among.replicas().size(), exchangeMax);
     }
     HttpRequest.Builder request = HttpRequest.newBuilder();
     try {
@@ -367,7 +368,7 @@ public final class Follower {
     int bytesMax = keys.log().chunkBytes() + PROOF_BYTES_MAX;
     var exchange =
         claim.isEmpty()
-            ? AdminClient.exchange(client, request.build(), bytesMax, EXCHANGE_MAX)
+            ? AdminClient.exchange(client, request.build(), bytesMax, exchangeMax)
             : BoundedBody.exchange(client, request, bytesMax, PART_SILENCE);
     return exchange.thenApply(
         answer -> answer.statusCode() == 200 ? Value.of(answer.body()) : Value.EMPTY);

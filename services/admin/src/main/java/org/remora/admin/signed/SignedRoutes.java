@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Access;
 import org.remora.admin.HttpException;
@@ -22,6 +23,7 @@ import org.remora.admin.HttpPort;
 import org.remora.admin.Request;
 import org.remora.admin.Response;
 import org.remora.admin.Route;
+import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.FinalState;
 import org.remora.group.Group;
 import org.remora.group.Member;
@@ -126,6 +128,7 @@ public final class SignedRoutes {
   public static List<Route> of(Member member, Access access) {
     SignedRequests signed = member.log().feature(SignedRequests.class).orElseThrow();
     SignedRights rights = Supervision.of(member).signedRights();
+    Duration hold = holdTime(ByzantineGroup.of(member.group()).log());
     return of(
         member.group(),
         access,
@@ -135,7 +138,7 @@ public final class SignedRoutes {
             request.demand(needed.role());
             needed.keys().forEach(key -> request.demand(needed.role(), key));
           }
-          return answer(signed.answer(request.body()));
+          return answer(signed.answer(request.body()), hold);
         });
   }
 
@@ -150,9 +153,11 @@ public final class SignedRoutes {
     Route ends =
         Route.of("GET", SUCCESSIONS + "*", get -> completedFuture(successions.end(get)))
             .needs(ClientIdentity.Role.MONITOR);
-    int bytesMax = ByzantineGroup.of(group).log().entryBytes() + REQUEST_BYTES;
+    ByzantineLog log = ByzantineGroup.of(group).log();
     return List.of(
-        requests(handler, access, bytesMax).needs(ClientIdentity.Role.READER),
+        requests(handler, access, log.entryBytes() + REQUEST_BYTES)
+            .timeout(holdTime(log).multipliedBy(2))
+            .needs(ClientIdentity.Role.READER),
         withoutToken(ends, access));
   }
 
@@ -180,13 +185,25 @@ public final class SignedRoutes {
     return access.token().isPresent() ? route.open() : route;
   }
 
+  /**
+   * How long a replica holds a request before it answers 503. The client then repeats the request
+   * only at its next timeout, so this time must outlast a usual command of a slow group too.
+   */
+  public static Duration holdTime(ByzantineLog log) {
+    long timeout = Math.min(log.patienceNanos(), TimeUnit.MINUTES.toNanos(1));
+    return Duration.ofNanos(Math.max(ANSWER_MAX.toNanos(), 4 * timeout));
+  }
+
   /** The answer of a replica, or 503 if it is late. */
   public static CompletableFuture<Response> answer(CompletableFuture<Value> future) {
+    return answer(future, ANSWER_MAX);
+  }
+
+  private static CompletableFuture<Response> answer(
+      CompletableFuture<Value> future, Duration hold) {
     return Platform.current()
         .completeOnTimeout(
-            future.thenApply(value -> Response.bytes(200, value)),
-            NO_ANSWER_YET,
-            ANSWER_MAX.toNanos());
+            future.thenApply(value -> Response.bytes(200, value)), NO_ANSWER_YET, hold.toNanos());
   }
 
   /** The bytes that a replica signs to get a final state. */
