@@ -226,6 +226,31 @@ class IdentityTest {
     assertSurvivesFirstLeader(head, false);
   }
 
+  /** Memory 2 has joined the log, and refuses the replicas. Memory 3 has no entry. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", ID})
+  void aNewLogSurvivesItsFirstLeaderIfAMemoryLacksTheFirstEntry(String head) throws Exception {
+    String file = write("a", head, 3);
+    add(foundWithoutLastMemory(file), 1);
+    site.cluster.machine(1).powerCut();
+
+    start(member(file, 2).withMemory(false));
+    assertThat(add(start(file, 3), 1)).isEqualTo(2);
+  }
+
+  /** Returns member 1. Memory 2 runs too; machine 3 has failed before it got the first entry. */
+  private Member foundWithoutLastMemory(String file) throws IOException {
+    MemoryHost near = startMemory(file, 2);
+    site.cluster.machine(3).disk().sync();
+    site.cluster.machine(3).links(100_000_000, Duration.ofMillis(20));
+    site.cluster.machine(3).run(() -> Group.read(site.path(3, file)).startMemory(3));
+    Member one = site.start(member(file, 1));
+    assertThat(site.cluster.runUntil(() -> near.counts().admitted() == 2, LIMIT)).isTrue();
+    site.cluster.machine(3).powerCut();
+    site.cluster.machine(3).links(100_000_000, Duration.ofNanos(100_000));
+    return one;
+  }
+
   /** Both yield the leadership, so each names itself, and their takeovers compete. */
   @Test
   void replicasWithoutEntriesAgreeOnALeader() throws Exception {

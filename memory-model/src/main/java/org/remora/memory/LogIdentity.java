@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * <p><b>A process without a log</b>, such as one with a new disk, cannot be told from a process of
  * a new group that has a wrong address. So members that have a log refuse it. It adopts their log
  * if most of its memories name that log. One wrong address is therefore not enough. A memory
- * without a log counts for the log of its first entry; see {@link #foundFirstEntry}.
+ * without a log counts for the log that was announced there; see {@link #foundAnnounced}.
  */
 public final class LogIdentity {
   private static final long GROUP = 0xffffffff00000000L;
@@ -34,8 +34,8 @@ public final class LogIdentity {
 
   private final Map<Integer, Long> ofProcesses = new TreeMap<>();
 
-  /** The log that the first entry in each memory names, as far as it was read. */
-  private final Map<Integer, Long> ofFirstEntries = new TreeMap<>();
+  /** The log that a leader has announced in each memory, as far as it was read. */
+  private final Map<Integer, Long> announced = new TreeMap<>();
 
   private final List<Runnable> listeners = new ArrayList<>();
   private long value;
@@ -174,14 +174,14 @@ public final class LogIdentity {
   }
 
   /**
-   * A memory holds a first entry that names this log; 0 if it holds none. Until the memory names a
-   * log itself, it counts for that one, because a leader of that log has written to it.
+   * A leader has announced this log in a memory; 0 if none has. Until the memory names a log
+   * itself, it counts for that one, because a leader of that log has written to it.
    *
-   * <p>The entry may be undecided, so entries alone are never enough. The log is adopted only when
-   * a member names it next, as a refusing memory does at each attempt to connect.
+   * <p>That log may never have begun, so announcements alone are never enough. The log is adopted
+   * only when a member names it next, as a refusing memory does at each attempt to connect.
    */
-  public void foundFirstEntry(int memory, long log) {
-    ofFirstEntries.put(memory, log);
+  public void foundAnnounced(int memory, long log) {
+    announced.put(memory, log);
   }
 
   /** An authenticated memory runs an earlier release. */
@@ -207,7 +207,7 @@ public final class LogIdentity {
   private boolean isOfGroup(long log, long now) {
     ProcessSet naming = those(ofMemories, named -> named == log);
     ProcessSet holding =
-        those(ofFirstEntries, named -> named == log)
+        those(announced, named -> named == log)
             .without(those(ofMemories, LogIdentity::isLog))
             .union(naming);
     int first = firstMemories.size() - firstMemories.without(holding).size();

@@ -26,9 +26,9 @@ class LogIdentityTest {
   }
 
   @Test
-  void firstEntriesCountOnlyOnceAMemberNamesTheirLog() {
+  void announcementsCountOnlyOnceAMemberNamesTheirLog() {
     for (int memory = 2; memory <= 3; memory++) {
-      identity.foundFirstEntry(memory, LOG);
+      identity.foundAnnounced(memory, LOG);
       identity.metMemory(memory, GROUP, 0);
     }
     assertThat(identity.value()).isEqualTo(GROUP);
@@ -37,16 +37,16 @@ class LogIdentityTest {
   }
 
   @Test
-  void aFirstEntryDoesNotCountTwiceOrForAnotherLog() {
-    identity.foundFirstEntry(2, LOG);
-    identity.foundFirstEntry(3, LOG + 1);
+  void anAnnouncementDoesNotCountTwiceOrForAnotherLog() {
+    identity.foundAnnounced(2, LOG);
+    identity.foundAnnounced(3, LOG + 1);
     identity.metMemory(2, LOG, 0);
     assertThat(identity.value()).isEqualTo(GROUP);
   }
 
   @Test
-  void aFirstEntryDoesNotCountInAMemoryOfAnotherLog() {
-    identity.foundFirstEntry(3, LOG);
+  void anAnnouncementDoesNotCountInAMemoryOfAnotherLog() {
+    identity.foundAnnounced(3, LOG);
     identity.metMemory(3, LOG + 1, 0);
     identity.metMemory(2, LOG, 0);
     assertThat(identity.value()).isEqualTo(GROUP);

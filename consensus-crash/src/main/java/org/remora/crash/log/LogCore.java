@@ -212,7 +212,7 @@ final class LogCore
     // In a task of its own, because the change may come in the middle of an entry.
     identity.onChange(() -> process.execute(comparison::checkIdentity));
     identity.onChange(() -> process.execute(leadership::updateCandidacy));
-    identity.onChange(founding::seekFirstEntry);
+    identity.onChange(founding::seekIdentity);
     comparison.checkIdentity();
   }
 

@@ -115,6 +115,15 @@ public final class Layout {
     return slots + 2 * position(index);
   }
 
+  /**
+   * The register in which the first leader announces the log's identity, as one word. It is the
+   * last one that entries overwrite. Readers of the ring take so short a value for an empty
+   * register, also in earlier releases.
+   */
+  public int identityRegister() {
+    return registerOf(positions) + 1;
+  }
+
   /** How many entries from {@code index} on are adjacent in the region, at most {@code max}. */
   public int inARow(long index, int max) {
     return Math.min(max, positions - position(index));

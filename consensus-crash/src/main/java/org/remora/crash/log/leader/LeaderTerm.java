@@ -142,6 +142,12 @@ public final class LeaderTerm {
   /** How many memories cannot be used. */
   private int refused;
 
+  /** The identity that this term has announced for a new log; 0 for none. */
+  private long identity;
+
+  /** How many writes of {@link #identity} are not acknowledged yet. */
+  private int identityWrites;
+
   /** The last entry that this process had learned before the term. */
   private final long base;
 
@@ -412,7 +418,34 @@ public final class LeaderTerm {
       stepDown();
       return false;
     }
-    return true;
+    return base > 0 || top > 0 || announceIdentity();
+  }
+
+  /**
+   * Writes the identity of a new log to all memories. Returns whether they have acknowledged it.
+   *
+   * <p>Once the first entry is decided, the memories join the log one by one, and then refuse the
+   * replicas that do not know it. If this leader is lost meanwhile, those replicas need a majority
+   * of the memories to confirm the identity ({@code Founding.seekIdentity}). Any majority may be
+   * left, so all memories must have it before the first entry is proposed.
+   *
+   * <p>The write destroys nothing, because this term has found no entry in any memory.
+   */
+  private boolean announceIdentity() {
+    long log = owner.nameToGive(pool.answering());
+    if (identityWrites == 0 && log != identity) {
+      identity = log;
+      identityWrites = ready.size();
+      ready.forEach(each -> each.announce(this, log));
+    }
+    return identityWrites == 0;
+  }
+
+  /** One more memory has acknowledged the identity. */
+  void identityWritten() {
+    if (--identityWrites == 0 && !leading) {
+      lead();
+    }
   }
 
   /**

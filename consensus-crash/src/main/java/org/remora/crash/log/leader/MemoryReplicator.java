@@ -451,6 +451,24 @@ public final class MemoryReplicator {
         });
   }
 
+  /** Writes the identity of a log that has no entry yet. */
+  void announce(LeaderTerm current, long log) {
+    inFlight++;
+    memory.write(
+        layout.region,
+        layout.identityRegister(),
+        Value.ofWord(log),
+        outcome -> {
+          if (ended() != null) {
+            switch (outcome) {
+              case ACK -> current.identityWritten();
+              case NAK -> current.giveUp();
+              case UNKNOWN -> announce(current, log);
+            }
+          }
+        });
+  }
+
   /** The memory has no region of this log. */
   void refused(LeaderTerm current) {
     if (counts) {

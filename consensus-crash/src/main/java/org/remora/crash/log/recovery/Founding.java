@@ -1,27 +1,23 @@
 package org.remora.crash.log.recovery;
 
-import java.util.List;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.Memories;
-import org.remora.crash.log.format.Command;
-import org.remora.crash.log.format.Entry;
 import org.remora.crash.log.state.ReplicatedState;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Run;
-import org.remora.memory.Value;
 
 /**
  * Collects the signs that a group has a log, for a leader that has found none in the member
  * memories. With any such sign the leader must not found a log: the group would then have two. Also
- * finds the log after an interrupted founding; see {@link #seekFirstEntry}.
+ * finds the log after an interrupted founding; see {@link #seekIdentity}.
  */
 public final class Founding {
   private final LogContext core;
   private final ReplicatedState state;
   private ProcessSet answered = ProcessSet.none();
 
-  /** The memories for which a read of the first entry is scheduled or pending. */
+  /** The memories for which a read of the announced identity is scheduled or pending. */
   private ProcessSet asked = ProcessSet.none();
 
   /** The application's evidence that the group was founded; empty for none. */
@@ -41,54 +37,40 @@ public final class Founding {
   /** A memory has admitted this replica. */
   public void answered(int memory) {
     answered = answered.union(ProcessSet.of(memory));
-    seekFirstEntry();
+    seekIdentity();
   }
 
   /**
-   * Reads the first entry of each memory regularly, while another member names a log and this
-   * replica has none.
+   * Reads the announced identity in each memory regularly, while another member names a log and
+   * this replica has none.
    *
    * <p>The memories join a log one by one, after its first entry is decided. If the leader is lost
    * meanwhile, those that have joined refuse this replica. They can be too few for it to adopt the
    * log, and the others too few for a takeover.
    */
-  public void seekFirstEntry() {
+  public void seekIdentity() {
     if (!LogIdentity.isLog(state.identity().value()) && !state.identity().others().isEmpty()) {
       // The delay spares these reads in an ordinary start, where most memories soon name the log.
       answered.without(asked).stream()
-          .forEach(memory -> core.after(Run.SETTLING_NANOS, () -> readFirstEntry(memory)));
+          .forEach(memory -> core.after(Run.SETTLING_NANOS, () -> readIdentity(memory)));
       asked = answered;
     }
   }
 
-  private void readFirstEntry(int memory) {
+  private void readIdentity(int memory) {
     if (LogIdentity.isLog(state.identity().value())) {
       return;
     }
     Memories.newest(core.process().memory(memory))
-        .readRange(
+        .read(
             core.layout().region,
-            core.layout().registerOf(1),
-            2,
-            (outcome, registers) -> {
-              state.identity().foundFirstEntry(memory, logNamedIn(registers));
+            core.layout().identityRegister(),
+            (outcome, value) -> {
+              long log = value.length() == Long.BYTES ? value.word() : 0;
+              state.identity().foundAnnounced(memory, log);
               asked = asked.without(ProcessSet.of(memory));
-              seekFirstEntry();
+              seekIdentity();
             });
-  }
-
-  /** The log that the newest first entry in these registers names; 0 for none. */
-  private static long logNamedIn(List<Value> registers) {
-    Entry newest = null;
-    for (Value register : registers) {
-      Entry entry = Entry.decode(register);
-      if (entry != null
-          && entry.index() == 1
-          && (newest == null || entry.proposal() > newest.proposal())) {
-        newest = entry;
-      }
-    }
-    return newest == null ? 0 : Command.logNamedBy(newest.batch());
   }
 
   /** The reason why this replica must not found a log; empty if it may. */
