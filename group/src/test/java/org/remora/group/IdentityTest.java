@@ -238,6 +238,23 @@ class IdentityTest {
     assertThat(add(start(file, 3), 1)).isEqualTo(2);
   }
 
+  /** The emptied memory 1 and memory 3 are the fastest majority, and both lack the first entry. */
+  @Test
+  void replicasWithoutEntriesFindTheFirstOneInASlowMemory() throws Exception {
+    String file = write("a", ID, 3);
+    site.cluster.machine(1).disk().sync();
+    Member one = foundWithoutLastMemory(file);
+    add(one, 1);
+    startMemory(file, 3);
+    site.await("memory 3", () -> status(one).acknowledgedAt().get(2) > 1);
+    site.cluster.machine(1).powerCut();
+    move(1, "a", "lost");
+    site.cluster.machine(2).links(100_000_000, Duration.ofMillis(20));
+
+    startMemory(file, 1);
+    assertThat(add(start(member(file, 3).withMemory(false)), 1)).isEqualTo(2);
+  }
+
   /** Returns member 1. Memory 2 runs too; machine 3 has failed before it got the first entry. */
   private Member foundWithoutLastMemory(String file) throws IOException {
     MemoryHost near = startMemory(file, 2);

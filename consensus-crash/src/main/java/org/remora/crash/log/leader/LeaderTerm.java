@@ -111,6 +111,9 @@ public final class LeaderTerm {
     void hurry();
   }
 
+  /** How long {@link #lacksDecided} waits for further memories, in {@code silenceNanos}. */
+  private static final int SLOW_MEMORY_SILENCES = 40;
+
   /** The number b, which no other term has. */
   public final long proposal;
 
@@ -346,12 +349,11 @@ public final class LeaderTerm {
       if (adopted.get(i) == null) {
         // The entry is decided, but no memory of a majority has it: it was overwritten. It must not
         // be replaced by a no-op.
-        owner.behind();
-        giveUp();
+        lacksDecided();
         return;
       }
     }
-    if (!Membership.isNamed(configuration) && ready.get(0).incarnation() != 0 && !mayBegin()) {
+    if (lacksIncarnations() && !mayBegin()) {
       return;
     }
     top = Math.max(top, base);
@@ -376,6 +378,32 @@ public final class LeaderTerm {
     owner.leads(this);
     ready.forEach(each -> each.startWriting(reads.lastProbe()));
     fill();
+  }
+
+  /**
+   * Gives up, because the memories taken over lack a decided entry. If this process has no entry
+   * yet, the other memories get some time first. An emptied memory may have completed the majority,
+   * and a slower one may hold the only copy. Each later term would miss it too.
+   */
+  private void lacksDecided() {
+    if (base == 0 && lacksIncarnations() && prepared + refused < replicators.size()) {
+      core.after(
+          SLOW_MEMORY_SILENCES * core.settings().timing().silenceNanos(), this::giveUpAsBehind);
+    } else {
+      giveUpAsBehind();
+    }
+  }
+
+  private void giveUpAsBehind() {
+    if (!leading && !over) {
+      owner.behind();
+      giveUp();
+    }
+  }
+
+  /** Whether the memories have incarnations, and this term does not know those of the members. */
+  private boolean lacksIncarnations() {
+    return !Membership.isNamed(configuration) && ready.get(0).incarnation() != 0;
   }
 
   /**
