@@ -446,7 +446,7 @@ public final class LeaderTerm {
       stepDown();
       return false;
     }
-    return base > 0 || top > 0 || announceIdentity();
+    return base > 0 || top > 0 || !core.rules().beginsWithAll() || announceIdentity();
   }
 
   /**
