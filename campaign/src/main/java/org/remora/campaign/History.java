@@ -17,6 +17,7 @@ import org.remora.log.Origin;
 import org.remora.log.internal.PausingMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.memory.parts.Rereadable;
 
 /** The one order of commands that all correct replicas of a run must apply, in all their lives. */
 final class History {
@@ -225,10 +226,10 @@ final class History {
       pausing().restoreSoon(watch(parts));
     }
 
-    private Hashed watch(Iterator<Value> parts) {
+    private Iterator<Value> watch(Iterator<Value> parts) {
       takeTime();
       restored = new Hashed(parts);
-      return restored;
+      return Rereadable.like(parts, restored);
     }
 
     private PausingMachine pausing() {

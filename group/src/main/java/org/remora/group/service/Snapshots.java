@@ -266,7 +266,7 @@ final class Snapshots {
     return restored;
   }
 
-  /** The log gives its parts once, so they are spooled for the passes that a cycle needs. */
+  /** The log gives its parts once. The spool repeats them for the passes that a cycle needs. */
   private Object load(Value first, Iterator<Value> rest, Agreed then, boolean isEarlier) {
     Spool spool = holder.newSpool();
     try {

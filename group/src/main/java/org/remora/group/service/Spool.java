@@ -7,9 +7,12 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.parts.Parts;
+import org.remora.memory.parts.Rereadable;
 
 /**
  * The bytes of a large state in a temporary file, which can be read several times. For one thread
@@ -24,6 +27,10 @@ final class Spool {
 
   private final Archive archive;
   private Archive.Staging room = Archive.Staging.inMemory();
+
+  /** Reads the parts of a source that stores them itself; otherwise null. */
+  private @Nullable IntFunction<Value> inSource;
+
   private int count;
   private long bytes;
 
@@ -72,10 +79,10 @@ final class Spool {
   }
 
   private void add(Value part) {
-    if (count == 0) {
-      room = archive.stage();
+    if (inSource == null) {
+      room = count == 0 ? archive.stage() : room;
+      room.add(part);
     }
-    room.add(part);
     count++;
     bytes += part.length();
   }
@@ -89,8 +96,11 @@ final class Spool {
     return parts(Collections.emptyIterator());
   }
 
-  /** The stored parts, and then those of a source, which are stored on their way. */
+  /** The stored parts, and then those of a source, which are copied unless it can reread them. */
   Iterator<Value> parts(Iterator<Value> source) {
+    if (count == 0 && source instanceof Rereadable stored) {
+      inSource = stored.fromHere();
+    }
     AtomicInteger next = new AtomicInteger();
     return Parts.of(
         () -> next.get() < count || source.hasNext(), () -> part(next.getAndIncrement(), source));
@@ -98,7 +108,7 @@ final class Spool {
 
   private Value part(int number, Iterator<Value> source) {
     if (number < count) {
-      return room.part(number);
+      return inSource == null ? room.part(number) : inSource.apply(number);
     } else if (!source.hasNext()) {
       throw new NoSuchElementException();
     }

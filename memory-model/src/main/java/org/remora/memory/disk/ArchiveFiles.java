@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -28,6 +29,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -38,6 +40,7 @@ import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.UninterruptibleFile;
+import org.remora.memory.parts.Rereadable;
 
 /**
  * The formats of the files in which a {@link FileArchive} keeps a replica's log records and
@@ -524,11 +527,16 @@ final class ArchiveFiles {
   }
 
   /** The parts of a complete snapshot, read one by one; the file is closed after the last. */
-  static final class Parts implements StateFile.Parts {
+  static final class Parts implements StateFile.Parts, Rereadable {
+    private final Path file;
     private final DataInputStream in;
     private @Nullable Value next;
 
+    /** The positions of the parts that were taken, and of the next one. */
+    private final List<Long> starts = new ArrayList<>(List.of((long) HEADER_BYTES));
+
     Parts(Path file) throws IOException {
+      this.file = file;
       in = open(file);
       in.skipNBytes(HEADER_BYTES);
       read();
@@ -555,12 +563,26 @@ final class ArchiveFiles {
         throw new NoSuchElementException();
       }
       Value part = Objects.requireNonNull(next);
+      starts.add(starts.get(starts.size() - 1) + Integer.BYTES + part.length());
       try {
         read();
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
       return part;
+    }
+
+    @Override
+    public IntFunction<Value> fromHere() {
+      int from = starts.size() - 1;
+      return number -> {
+        try (UninterruptibleFile again = UninterruptibleFile.reading(file)) {
+          DataInputStream part = again.from(starts.get(from + number));
+          return readPart(part, part.readInt());
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      };
     }
 
     @Override

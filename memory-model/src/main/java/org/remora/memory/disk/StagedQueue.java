@@ -5,12 +5,17 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.files.DiskWatch;
+import org.remora.memory.parts.Parts;
+import org.remora.memory.parts.Rereadable;
 
 /**
  * Passes parts to a {@link StagedFile} in background jobs, so that an event loop does not wait for
@@ -128,29 +133,41 @@ final class StagedQueue implements Archive.Staging {
 
   @Override
   public Iterator<Value> parts() {
-    Queue<Value> rest;
+    List<Value> rest;
     int stored;
     synchronized (this) {
-      rest = new ArrayDeque<>(waiting);
+      rest = List.copyOf(waiting);
       waiting.clear();
       stored = written;
     }
     Iterator<Value> first = stored == 0 ? Collections.emptyIterator() : storedParts();
-    return new Iterator<>() {
-      private int taken;
+    Rereadable all =
+        new Rereadable() {
+          private int taken;
 
-      @Override
-      public boolean hasNext() {
-        requireOpen(); // The parts so far must not pass for the whole state.
-        return taken < stored || !rest.isEmpty();
-      }
+          @Override
+          public boolean hasNext() {
+            requireOpen(); // The parts so far must not pass for the whole state.
+            return taken < stored + rest.size();
+          }
 
-      @Override
-      public Value next() {
-        requireOpen();
-        return taken++ < stored ? first.next() : rest.remove();
-      }
-    };
+          @Override
+          public Value next() {
+            if (!hasNext()) {
+              throw new NoSuchElementException();
+            }
+            return taken++ < stored ? first.next() : rest.get(taken - 1 - stored);
+          }
+
+          @Override
+          public IntFunction<Value> fromHere() {
+            int from = taken;
+            return number ->
+                from + number < stored ? part(from + number) : rest.get(from + number - stored);
+          }
+        };
+    // Parts that the disk has refused are freed as they are taken.
+    return spilled == 0 ? all : Parts.of(all::hasNext, all::next);
   }
 
   private Iterator<Value> storedParts() {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.MalformedValueException;
@@ -11,6 +12,7 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.parts.Parts;
+import org.remora.memory.parts.Rereadable;
 
 /**
  * The replicated state after a log entry, in chunks of bounded size. The state consists of several
@@ -115,6 +117,10 @@ public final class Snapshot {
     return chunks.build(index, history);
   }
 
+  private static Value unmarked(Value chunk) {
+    return chunk.slice(1, chunk.length() - 1);
+  }
+
   private static Value marked(int mark, Value bytes) {
     return new ValueWriter(1 + bytes.length()).putByte(mark).putBytes(bytes).toValue();
   }
@@ -210,14 +216,28 @@ public final class Snapshot {
   /** Joins the chunks to parts. */
   public final class Reader implements Iterator<Value> {
     private int next;
-    private boolean joins = true;
 
     private Reader() {}
 
-    /** Makes this reader give the remaining parts chunk by chunk, and returns it. */
+    /** The remaining parts, chunk by chunk. */
     public Iterator<Value> inPieces() {
-      joins = false;
-      return this;
+      return new Rereadable() {
+        @Override
+        public boolean hasNext() {
+          return Reader.this.hasNext();
+        }
+
+        @Override
+        public Value next() {
+          return unmarked(chunk(next++));
+        }
+
+        @Override
+        public IntFunction<Value> fromHere() {
+          int from = next;
+          return number -> unmarked(chunk(from + number));
+        }
+      };
     }
 
     @Override
@@ -231,9 +251,9 @@ public final class Snapshot {
       boolean last;
       do {
         Value chunk = chunk(next++);
-        pieces.add(chunk.slice(1, chunk.length() - 1));
+        pieces.add(unmarked(chunk));
         last = chunk.byteAt(0) == LAST;
-      } while (joins && !last && hasNext());
+      } while (!last && hasNext());
       return Parts.join(pieces);
     }
   }

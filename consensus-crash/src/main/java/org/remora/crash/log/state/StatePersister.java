@@ -15,6 +15,7 @@ import org.remora.memory.Forgettable;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.remora.memory.parts.Parts;
+import org.remora.memory.parts.Rereadable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -142,7 +143,7 @@ public final class StatePersister {
               public void snapshot(long number, Iterator<Value> parts) {
                 if (resolution == null) {
                   snapshotAt = number;
-                  owner.recover(number, parts.next(), measured(parts));
+                  owner.recover(number, parts.next(), Rereadable.like(parts, measured(parts)));
                 }
               }
 

@@ -11,6 +11,7 @@ import org.remora.log.Origin;
 import org.remora.log.internal.OutcomeHash;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Value;
+import org.remora.memory.parts.Rereadable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -141,8 +142,8 @@ public final class UserMachine {
   boolean restore(long index, Iterator<Value> parts) {
     MeasuredParts measured = new MeasuredParts(parts);
     restoredIndex = index;
-    boolean restored =
-        restore(index, () -> applier.restore(applier.checked == null ? parts : measured, true));
+    Iterator<Value> given = applier.checked == null ? parts : Rereadable.like(parts, measured);
+    boolean restored = restore(index, () -> applier.restore(given, true));
     restoredBytes = measured.bytes();
     return restored;
   }
