@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
@@ -239,6 +240,11 @@ final class History {
     @Override
     public void allowPauses(Archive archive, Runnable ended) {
       pausing().allowPauses(archive, ended);
+    }
+
+    @Override
+    public void stageIn(@Nullable Supplier<Archive.Staging> rooms) {
+      pausing().stageIn(rooms);
     }
 
     @Override

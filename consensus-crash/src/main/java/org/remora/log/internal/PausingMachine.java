@@ -1,6 +1,8 @@
 package org.remora.log.internal;
 
 import java.util.Iterator;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 
@@ -23,6 +25,15 @@ public interface PausingMachine {
    * @param ended runs after each pause, on any thread
    */
   void allowPauses(Archive archive, Runnable ended);
+
+  /**
+   * Offers room for the parts of captures, so that the log need not copy them. Only speed depends
+   * on it. By default the call is ignored.
+   *
+   * @param rooms gives an empty room for each attempt to encode, on any thread; null ends the offer
+   *     for later captures
+   */
+  default void stageIn(@Nullable Supplier<Archive.Staging> rooms) {}
 
   /** Whether a job is using the state. */
   boolean isPaused();

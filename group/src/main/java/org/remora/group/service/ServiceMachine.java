@@ -5,6 +5,8 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.remora.log.Origin;
 import org.remora.log.internal.PausingMachine;
 import org.remora.memory.Archive;
@@ -103,6 +105,11 @@ public final class ServiceMachine implements CoreMachine, PausingMachine {
   public void allowPauses(Archive archive, Runnable ended) {
     state.snapshots.isStreamed = true;
     state.holder.runJobsOn(archive, ended);
+  }
+
+  @Override
+  public void stageIn(@Nullable Supplier<Archive.Staging> rooms) {
+    state.snapshots.offered = rooms;
   }
 
   @Override

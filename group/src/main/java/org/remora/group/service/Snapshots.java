@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.group.codec.Schema;
 import org.remora.log.internal.Thrown;
 import org.remora.log.internal.UnsavableStateException;
+import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.disk.StateFile;
@@ -44,6 +45,9 @@ final class Snapshots {
 
   /** Whether the log takes all parts for one sequence of bytes. Otherwise there is one part. */
   boolean isStreamed;
+
+  /** The rooms that the log offers for the present capture. */
+  @Nullable Supplier<Archive.Staging> offered;
 
   /** The size of the newest snapshot, and whether it was large. */
   volatile long bytes;
@@ -130,18 +134,17 @@ final class Snapshots {
   /** The parts of a large snapshot. Only the encoding needs the state, so no reader prolongs it. */
   private final class Streamed implements Iterator<Value> {
     private final Schema schema = core.agreed.schema();
-    private final Spool spool = holder.newSpool();
+    private final Spool spool = offered == null ? holder.newSpool() : new Spool(offered);
     private final Iterator<Value> parts = spool.parts();
-    private Value prefix = core.frame.prefix();
+    private final Value prefix = core.frame.prefix();
     private volatile boolean isWritten;
     private volatile @Nullable Throwable failure;
 
     Streamed() {
-      int prefixBytes = prefix.length();
       holder.lend(
           state -> {
-            noting(() -> schema.encodeState(state, spool::rewrite));
-            bytes = prefixBytes + spool.bytes();
+            noting(() -> schema.encodeState(state, () -> spool.rewrite(prefix)));
+            bytes = spool.bytes();
             isWritten = true;
           },
           thrown -> {
@@ -159,7 +162,7 @@ final class Snapshots {
 
     @Override
     public boolean hasNext() {
-      return !isWritten || prefix.length() > 0 || parts.hasNext();
+      return !isWritten || parts.hasNext();
     }
 
     @Override
@@ -181,12 +184,11 @@ final class Snapshots {
             ? own
             : new IllegalStateException(Thrown.text(thrown), thrown);
       }
-      Value part = prefix.length() > 0 ? prefix : parts.next();
-      prefix = Value.EMPTY;
+      Value part = parts.next();
       // The log drops the commands before a complete snapshot, so the test precedes the last part.
       if (!parts.hasNext()) {
         try {
-          noting(() -> schema.test(spool::open));
+          noting(() -> schema.test(() -> spool.openAfter(prefix)));
         } finally {
           spool.clear();
         }

@@ -8,6 +8,7 @@ import java.util.Iterator;
 import java.util.NoSuchElementException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
@@ -25,7 +26,7 @@ final class Spool {
   /** The heap may stand in for a full disk up to this size. */
   private static final long SPILLED_BYTES_MAX = 8 << 20;
 
-  private final Archive archive;
+  private final Supplier<Archive.Staging> rooms;
   private Archive.Staging room = Archive.Staging.inMemory();
 
   /** Reads the parts of a source that stores them itself; otherwise null. */
@@ -37,13 +38,16 @@ final class Spool {
   /** Whether the disk has refused the bytes. */
   boolean isFull;
 
-  Spool(Archive archive) {
-    this.archive = archive;
+  Spool(Supplier<Archive.Staging> rooms) {
+    this.rooms = rooms;
   }
 
-  /** Discards the contents, and returns a stream for new ones. They are whole once it is closed. */
-  OutputStream rewrite() {
+  /** Replaces the contents by a head, and returns a stream for the rest, which must be closed. */
+  OutputStream rewrite(Value head) {
     clear();
+    if (head.length() > 0) {
+      add(head);
+    }
     return new OutputStream() {
       private final ByteBuffer part = ByteBuffer.allocate(PART_BYTES);
 
@@ -80,7 +84,7 @@ final class Spool {
 
   private void add(Value part) {
     if (inSource == null) {
-      room = count == 0 ? archive.stage() : room;
+      room = count == 0 ? rooms.get() : room;
       room.add(part);
     }
     count++;
@@ -117,8 +121,13 @@ final class Spool {
     return part;
   }
 
-  InputStream open() {
-    return new PartsInput(Value.EMPTY, parts());
+  /** The bytes after the head of {@link #rewrite}. */
+  InputStream openAfter(Value head) {
+    Iterator<Value> parts = parts();
+    if (head.length() > 0) {
+      parts.next();
+    }
+    return new PartsInput(Value.EMPTY, parts);
   }
 
   /** Frees the file. */

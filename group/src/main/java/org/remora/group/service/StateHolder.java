@@ -33,7 +33,7 @@ final class StateHolder {
   }
 
   Spool newSpool() {
-    return new Spool(archive);
+    return new Spool(archive::stage);
   }
 
   boolean isLent() {

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes and keeps the states of checkpoints. A replica with a disk only captures a state on the
  * event loop. Another thread then takes its parts one by one, hashes them, and writes them to a
- * temporary file. A replica without a disk does all of this at once, on the heap.
+ * temporary file, unless the machine has ({@link SharedChunks}). A replica without a disk does all
+ * of this at once, on the heap.
  */
 final class States extends ReplicaPart {
   private static final Logger LOG = LoggerFactory.getLogger(States.class);
@@ -38,6 +39,7 @@ final class States extends ReplicaPart {
       long index,
       Value history,
       Iterator<Value> parts,
+      @Nullable SharedChunks room,
       Consumer<Snapshot> taker,
       Consumer<Throwable> failure) {}
 
@@ -93,13 +95,24 @@ final class States extends ReplicaPart {
   }
 
   private void capture(Node node, Consumer<Snapshot> taker, Consumer<Throwable> failure) {
+    SharedChunks room = new SharedChunks(disk::stage);
     try {
-      waiting.put(
-          node.index, new Capture(node.index, node.hash, executor.capture(), taker, failure));
+      Iterator<Value> parts = executor.machine.stagingIn(room::forMachine, executor::capture);
+      SharedChunks used = executor.machine.pausedBytes() > 0 ? room : null;
+      drop(
+          waiting.put(node.index, new Capture(node.index, node.hash, parts, used, taker, failure)));
     } catch (Throwable thrown) { // user code
+      disk.offload(room::close);
       failure.accept(thrown);
     }
     hashNext();
+  }
+
+  /** Frees the file of a state that will not be hashed. The job runs after that of its encoding. */
+  private void drop(@Nullable Capture capture) {
+    if (capture != null && capture.room != null) {
+      disk.offload(capture.room::close);
+    }
   }
 
   /** Hashes the next captured state. A recovery defers that, because it will drop most of them. */
@@ -179,7 +192,7 @@ final class States extends ReplicaPart {
 
   /** Runs on any thread. Returns what remains to be done on the event loop. */
   private Runnable hash(Capture capture) {
-    Archive.Staging room = disk.stage();
+    Archive.Staging room = capture.room == null ? disk.stage() : capture.room;
     try {
       int chunkBytes = config.chunkBytes();
       Snapshot state = Snapshot.of(capture.index, capture.history, capture.parts, chunkBytes, room);
@@ -235,6 +248,7 @@ final class States extends ReplicaPart {
 
   /** Gives up hashing the states before an index. */
   void skipBefore(long index) {
+    waiting.headMap(index).values().forEach(this::drop);
     waiting.headMap(index).clear();
   }
 

@@ -2,6 +2,7 @@ package org.remora.crash.log.machine;
 
 import java.util.Iterator;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
@@ -104,6 +105,20 @@ public final class Applier {
   /** As {@link StateMachine#capture}. */
   public Iterator<Value> capture() {
     return Objects.requireNonNull(meters.capture(machine::capture), "capture returned null");
+  }
+
+  /** Runs a capture with an offer of {@link PausingMachine#stageIn}. */
+  public Iterator<Value> stagingIn(
+      Supplier<Archive.Staging> rooms, Supplier<Iterator<Value>> capture) {
+    if (pausing == null) {
+      return capture.get();
+    }
+    pausing.stageIn(rooms);
+    try {
+      return capture.get();
+    } finally {
+      pausing.stageIn(null);
+    }
   }
 
   /** As {@link StateMachine#snapshotParts}. */
