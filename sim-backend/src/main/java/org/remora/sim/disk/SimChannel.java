@@ -114,6 +114,7 @@ final class SimChannel extends FileChannel {
       count = (int) Math.min(count, room);
     }
     file.data.write(bytes.slice(bytes.position(), count), at);
+    disk.writtenBytes += count;
     bytes.position(bytes.position() + count);
     return count;
   }

@@ -50,6 +50,7 @@ public final class SimDisk {
   final SplittableRandom random;
   Names names = new Names();
   long bootId;
+  long writtenBytes;
   volatile long capacity = Long.MAX_VALUE;
   volatile Hook hook = (operation, path) -> {};
   volatile List<Operation> failing = List.of();
@@ -105,6 +106,11 @@ public final class SimDisk {
         .distinct()
         .mapToLong(file -> file.data.size())
         .sum();
+  }
+
+  /** The bytes of all writes so far, forced or not. */
+  public synchronized long writtenBytes() {
+    return writtenBytes;
   }
 
   /** Limits {@link #usedBytes}. A write stores the bytes that fit, and the next one fails. */
