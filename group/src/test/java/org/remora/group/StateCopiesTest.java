@@ -120,8 +120,8 @@ class StateCopiesTest {
     site.cluster.runFor(Duration.ofMillis(500));
     Site.get(members.get(3).submit(new Add(PAGES)));
     members.get(3).close();
-    // The encoding goes to a temporary file, and from there to the store.
-    assertThat(copies()).as("saving").isEqualTo(2);
+    // A Byzantine replica keeps one copy beside its store, to serve it and to repair the store.
+    assertThat(copies()).as("saving").isEqualTo(byzantine ? 2 : 1);
 
     start(byzantine, 3);
 
@@ -148,6 +148,6 @@ class StateCopiesTest {
 
     assertThat(Site.get(members.get(3).read(new Count()))).isEqualTo(PAGES + 1);
     site.cluster.runFor(Duration.ofMillis(500));
-    assertThat(copies()).isEqualTo(byzantine ? 2 : 3);
+    assertThat(copies()).isEqualTo(2);
   }
 }

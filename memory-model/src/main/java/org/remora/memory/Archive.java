@@ -4,6 +4,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The write-ahead log and snapshot store of one process, for recovery after a restart. It holds one
@@ -134,6 +135,16 @@ public interface Archive extends AutoCloseable {
    * are not part of this archive's contents: {@link #recover} never finds them.
    */
   Staging stage();
+
+  /**
+   * Announces a {@link #snapshot} with this number and first part, and supplies rooms for its other
+   * parts, on any thread. If the last room has them all when the second part is taken, the archive
+   * may use its file as the snapshot. Read the room only for that snapshot. Only speed depends on
+   * this call; by default the rooms are those of {@link #stage}.
+   */
+  default Supplier<Staging> stageSnapshot(long number, Value first) {
+    return this::stage;
+  }
 
   /** Parts that are kept for a while, in the order of their arrival. */
   interface Staging extends AutoCloseable {

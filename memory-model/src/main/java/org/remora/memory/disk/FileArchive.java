@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.remora.memory.Archive;
@@ -22,6 +24,7 @@ import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.FinalWrites;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LockFile;
+import org.remora.memory.files.OperatingSystem;
 import org.remora.memory.files.Volume;
 import org.remora.memory.metrics.DiskMetrics;
 
@@ -71,6 +74,12 @@ public final class FileArchive implements Archive {
 
   /** The staged files that may be open. Its lock also guards changes of {@link #closed}. */
   private final List<StagedQueue> staged = new ArrayList<>();
+
+  /** Gets the last room of the announced snapshot. Used on the event loop. */
+  private AtomicReference<StagedQueue> announced = new AtomicReference<>();
+
+  /** The number of rooms for snapshots so far. Each has a name of its own. */
+  private final AtomicLong drafts = new AtomicLong();
 
   private volatile boolean closed;
 
@@ -391,7 +400,8 @@ public final class FileArchive implements Archive {
     budget.setRecordBytes(0);
     distrustsDisk = false;
     isSnapshotRequested = false;
-    snapshots.write(number, Objects.requireNonNull(parts));
+    snapshots.write(number, Objects.requireNonNull(parts), announced);
+    announced = new AtomicReference<>();
   }
 
   @Override
@@ -412,15 +422,36 @@ public final class FileArchive implements Archive {
   /** Keeps the parts in a temporary file, so that they take no memory. */
   @Override
   public Staging stage() {
+    return stage(() -> new StagedFile(directory));
+  }
+
+  private Staging stage(Supplier<StagedFile> creator) {
     synchronized (staged) {
       if (closed) {
         return Staging.inMemory(); // The directory may belong to the next run by now.
       }
       staged.removeIf(StagedQueue::isFreed);
-      StagedQueue file = new StagedQueue(directory, jobs, staging);
+      StagedQueue file = new StagedQueue(creator, jobs, staging);
       staged.add(file);
       return file;
     }
+  }
+
+  @Override
+  public Supplier<Staging> stageSnapshot(long number, Value first) {
+    if (OperatingSystem.isWindows()) {
+      return this::stage;
+    }
+    AtomicReference<StagedQueue> newest = new AtomicReference<>();
+    announced = newest;
+    return () -> {
+      Staging room =
+          stage(() -> new StagedFile(directory, drafts.incrementAndGet(), number, first));
+      if (room instanceof StagedQueue queue) {
+        newest.set(queue);
+      }
+      return room;
+    };
   }
 
   @Override

@@ -1,16 +1,22 @@
 package org.remora.memory.disk;
 
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
@@ -18,6 +24,7 @@ import org.remora.memory.files.DiskWatch;
 import org.remora.memory.files.FileStamp;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LargeFiles;
+import org.remora.memory.parts.Parts;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 
@@ -42,7 +49,7 @@ final class SnapshotWriter {
   private long begunAt;
 
   /** A snapshot that waits to be written. */
-  private record Job(long number, Iterator<Value> parts) {}
+  private record Job(long number, Iterator<Value> parts, AtomicReference<StagedQueue> draft) {}
 
   // Guarded by this object's lock.
   private @Nullable Job next;
@@ -95,9 +102,9 @@ final class SnapshotWriter {
   }
 
   /** Writes a snapshot. One that is still being written is abandoned. */
-  synchronized void write(long number, Iterator<Value> parts) {
+  synchronized void write(long number, Iterator<Value> parts, AtomicReference<StagedQueue> draft) {
     unsaved = true;
-    next = new Job(number, parts);
+    next = new Job(number, parts, draft);
     worker.wake();
   }
 
@@ -227,23 +234,25 @@ final class SnapshotWriter {
 
   /** Writes a snapshot; returns false if it was abandoned because it is obsolete. */
   private boolean write(Path file, Job job) throws IOException {
-    try (FileChannel channel =
-        budget.isShortNow() && reserve.lendTo(file)
-            ? FileChannel.open(file, StandardOpenOption.WRITE)
-            : ArchiveFiles.openEmpty(file)) {
-      disk.end(); // The time that the application takes for a part is not the disk's.
+    disk.end(); // The time that the application takes for a part is not the disk's.
+    List<Value> first = new ArrayList<>();
+    while (first.size() < 2 && !isObsolete() && job.parts.hasNext()) {
+      first.add(job.parts.next()); // The second one waits until a draft is whole.
+    }
+    Iterator<Value> parts = Parts.prepend(first, job.parts);
+    first.clear(); // These parts may be large.
+    // After a failure only the reserve may have room.
+    StagedQueue draft = trouble.isEmpty() && !isObsolete() ? job.draft.get() : null;
+    disk.begin();
+    try (ForcedInSteps out = new ForcedInSteps(file, draft != null && draft.moveTo(file))) {
+      disk.end();
       boolean done =
           ArchiveFiles.writeState(
-              new ForcedInSteps(channel),
-              ArchiveFiles.Kind.SNAPSHOT,
-              "",
-              job.number,
-              job.parts,
-              this::isObsolete);
+              out, ArchiveFiles.Kind.SNAPSHOT, "", job.number, parts, this::isObsolete);
       if (done) {
         disk.begin();
-        channel.truncate(channel.position()); // The reserve may be longer.
-        channel.force(true);
+        out.channel.truncate(out.channel.position()); // The reserve may be longer.
+        out.channel.force(true);
       }
       return done;
     }
@@ -252,15 +261,27 @@ final class SnapshotWriter {
   /**
    * Forces a file while it is written. If the system wrote a large state at once, the memories'
    * forced writes would wait for all of it.
+   *
+   * <p>Bytes that a draft already has are compared in place of being written. So the snapshot has
+   * the given parts, whatever was staged.
    */
   private final class ForcedInSteps extends OutputStream {
     private static final int STEP_BYTES = 1 << 20;
 
-    private final FileChannel channel;
+    private final Path file;
+    private FileChannel channel;
     private int unforced;
 
-    ForcedInSteps(FileChannel channel) {
-      this.channel = channel;
+    /** The bytes of the draft that are not compared yet. */
+    private long drafted;
+
+    ForcedInSteps(Path file, boolean isDrafted) throws IOException {
+      this.file = file;
+      drafted = isDrafted ? Files.size(file) : 0;
+      channel =
+          isDrafted || (budget.isShortNow() && reserve.lendTo(file))
+              ? FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)
+              : ArchiveFiles.openEmpty(file);
     }
 
     @Override
@@ -273,17 +294,62 @@ final class SnapshotWriter {
       for (int done = 0; done < length; ) {
         int count = Math.min(length - done, STEP_BYTES - unforced);
         disk.begin();
-        count = channel.write(ByteBuffer.wrap(bytes, from + done, count));
+        ByteBuffer piece = ByteBuffer.wrap(bytes, from + done, count);
+        count = drafted > 0 ? compare(piece) : channel.write(piece);
         done += count;
         unforced += count;
         if (unforced == STEP_BYTES) {
           unforced = 0;
           long began = System.nanoTime();
-          channel.force(false);
+          if (drafted <= 0 || !forceRange()) {
+            channel.force(false);
+          }
           LargeFiles.giveWay(began);
         }
         disk.end();
       }
+    }
+
+    /** Returns how many of these bytes the draft has. If it has others, a new file replaces it. */
+    private int compare(ByteBuffer wanted) throws IOException {
+      long equal = channel.position();
+      ByteBuffer found = ByteBuffer.allocate(wanted.remaining());
+      int count = channel.read(found);
+      if (count > 0 && found.flip().equals(wanted.slice(wanted.position(), count))) {
+        drafted -= count;
+        return count;
+      }
+      drafted = 0;
+      // The draft must stay unchanged, because the remaining parts may come from it.
+      try (FileChannel draft = channel) {
+        Files.delete(file);
+        channel = ArchiveFiles.openEmpty(file);
+        DataInputStream in = new DataInputStream(Channels.newInputStream(draft.position(0)));
+        for (; equal > 0; equal -= STEP_BYTES) {
+          byte[] piece = new byte[(int) Math.min(equal, STEP_BYTES)];
+          in.readFully(piece);
+          write(piece);
+        }
+      }
+      return 0;
+    }
+
+    /** Forces only the last step of a draft; false if the file cannot be mapped for that. */
+    private boolean forceRange() throws IOException {
+      long from = channel.position() - STEP_BYTES;
+      try {
+        channel.map(FileChannel.MapMode.READ_WRITE, from, STEP_BYTES).force();
+        return true;
+      } catch (UncheckedIOException e) {
+        throw e.getCause(); // The system may report a failed write only once.
+      } catch (IOException | UnsupportedOperationException noMapping) {
+        return false;
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      channel.close();
     }
   }
 

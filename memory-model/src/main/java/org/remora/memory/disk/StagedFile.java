@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -20,6 +21,9 @@ import org.remora.memory.files.UninterruptibleFile;
  * file has no name, so its disk space is freed when the file is closed or the process ends. From
  * the first failed write on, further parts are kept in memory: a full disk must not keep a replica
  * from catching up.
+ *
+ * <p>A <em>draft</em> also begins as a snapshot does, and has a name, so that it can become one.
+ * The name is that of an unfinished snapshot, which every release deletes at its start.
  *
  * <p>An event loop can run on an application's thread, which may be interrupted. An interrupt would
  * close a {@code FileChannel}, and all parts would be lost. This class therefore does not use a
@@ -36,6 +40,9 @@ final class StagedFile implements Archive.Staging {
   /** The positions of the parts that are in the file; later parts are in memory. */
   private final List<Long> starts = new ArrayList<>();
 
+  /** The name of a draft, until it is moved or deleted. */
+  private @Nullable Path name;
+
   private long end;
 
   /** How many of those parts {@link #parts} has returned. */
@@ -51,11 +58,46 @@ final class StagedFile implements Archive.Staging {
     failed = file == null;
   }
 
+  /** The draft with a positive serial number, for the snapshot with this number and first part. */
+  StagedFile(Path directory, long serial, long number, Value first) {
+    Path path = path(directory, serial);
+    name = path;
+    UninterruptibleFile created = null;
+    try {
+      created = UninterruptibleFile.writing(path);
+      created.write(ArchiveFiles.header(ArchiveFiles.Kind.SNAPSHOT, number).array(), 0);
+      end = ArchiveFiles.HEADER_BYTES;
+      write(created, first);
+      end += Integer.BYTES + (long) first.length();
+    } catch (IOException noRoom) {
+      failed = true; // as below
+    }
+    file = created;
+  }
+
+  private static Path path(Path directory, long serial) {
+    return ArchiveFiles.unfinished(
+        ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, NO_NUMBER - serial));
+  }
+
+  /** Gives a draft to the caller, unless a write has failed. Its parts stay readable. */
+  synchronized boolean moveTo(Path target) {
+    if (name == null || failed) {
+      return false;
+    }
+    try {
+      Files.move(name, target, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException gone) {
+      return false; // The caller copies the parts, and reports a failing disk.
+    }
+    name = null;
+    failed = true; // No further part may be written to the caller's file.
+    return true;
+  }
+
   /** Synchronized, because all these files have the same name for a moment. */
   private static synchronized @Nullable UninterruptibleFile create(Path directory) {
-    Path path =
-        ArchiveFiles.unfinished(
-            ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, NO_NUMBER));
+    Path path = path(directory, 0);
     try {
       UninterruptibleFile created = UninterruptibleFile.writing(path);
       try {
@@ -152,7 +194,10 @@ final class StagedFile implements Archive.Staging {
       try {
         if (in == null) {
 
-          in = new DataInputStream(new BufferedInputStream(file.from(0), 1 << 16));
+          in =
+              new DataInputStream(
+                  new BufferedInputStream(
+                      file.from(starts.isEmpty() ? 0 : starts.get(0)), 1 << 16));
         }
         return ArchiveFiles.readPart(in, in.readInt());
       } catch (IOException e) {
@@ -167,10 +212,14 @@ final class StagedFile implements Archive.Staging {
     starts.clear();
     inMemory.close();
     if (file != null) {
-      try {
-        file.close();
+      Path draft = name;
+      name = null; // At a second call, the name may belong to the next run.
+      try (file) {
+        if (draft != null) {
+          Files.deleteIfExists(draft);
+        }
       } catch (IOException nothingLost) {
-        // Nobody reads the file again.
+        // Nobody reads the file again, and the next start deletes a draft.
         failed = true;
       }
     }

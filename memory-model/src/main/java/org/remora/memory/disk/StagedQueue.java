@@ -10,6 +10,7 @@ import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
@@ -24,7 +25,7 @@ import org.remora.memory.parts.Rereadable;
 final class StagedQueue implements Archive.Staging {
   private static final long BYTES_MAX = 4 << 20;
 
-  private final Path directory;
+  private final Supplier<StagedFile> creator;
   private final Jobs jobs;
 
   /** Its lock is held during each write, and taken before this object's. */
@@ -41,8 +42,8 @@ final class StagedQueue implements Archive.Staging {
   private int written;
   private boolean hasJob;
 
-  StagedQueue(Path directory, Jobs jobs, DiskWatch.Lane disk) {
-    this.directory = directory;
+  StagedQueue(Supplier<StagedFile> creator, Jobs jobs, DiskWatch.Lane disk) {
+    this.creator = creator;
     this.jobs = jobs;
     this.disk = disk;
   }
@@ -99,7 +100,7 @@ final class StagedQueue implements Archive.Staging {
       try {
         StagedFile to = file;
         if (to == null) {
-          file = new StagedFile(directory);
+          file = creator.get();
           return;
         }
         to.add(part);
@@ -174,6 +175,15 @@ final class StagedQueue implements Archive.Staging {
     synchronized (disk) { // A last write may be under way.
       return Objects.requireNonNull(file).parts();
     }
+  }
+
+  /** As {@link StagedFile#moveTo}, after writing the parts that wait. */
+  boolean moveTo(Path target) {
+    while (exceeds(-1)) {
+      write();
+    }
+    StagedFile whole = file;
+    return whole != null && whole.moveTo(target);
   }
 
   private void requireOpen() {

@@ -77,6 +77,7 @@ final class DiskFaultsTest {
         new Case("forced store", 30, trial -> new StoreScenarios(trial, true).life()),
         new Case("written once", 10, trial -> new StoreScenarios(trial, true).writtenOnce()),
         new Case("deferring store", 30, trial -> new StoreScenarios(trial, true).deferring()),
+        new Case("staging store", 30, trial -> new StoreScenarios(trial, true).staging()),
         new Case("unforced store", 30, trial -> new StoreScenarios(trial, false).life()),
         new Case("ledger", 20, trial -> new LedgerDiskScenarios(trial).life()),
         new Case("channel", 2, trial -> new LedgerDiskScenarios(trial).channel()),

@@ -35,6 +35,7 @@ final class StoreScenarios {
   private FileArchive archive;
   private long last;
   private boolean prefersSnapshots;
+  private boolean stagesSnapshots;
 
   /** The last record that must survive a power cut. */
   private long promised;
@@ -180,7 +181,32 @@ final class StoreScenarios {
 
   private void snapshot(long number) {
     last = number;
-    archive.snapshot(number, List.of(Value.ofWord(number)).iterator());
+    archive.snapshot(
+        number, stagesSnapshots ? staged(number) : List.of(Value.ofWord(number)).iterator());
+  }
+
+  /** As {@link #life}, with snapshots that begin as temporary files. */
+  void staging() throws Exception {
+    stagesSnapshots = true;
+    life();
+  }
+
+  /** Half of the drafts have a part that differs from the snapshot's, or one too many. */
+  private Iterator<Value> staged(long number) {
+    Archive.Staging room = archive.stageSnapshot(number, Value.ofWord(number)).get();
+    int other = trial.random().nextInt(8);
+    for (int i = 0; i < (other == 3 ? 4 : 3); i++) {
+      room.add(i == other ? Value.of("other") : part(number, i));
+    }
+    return Stream.of(-1, 0, 1, 2)
+        .map(i -> i < 0 ? Value.ofWord(number) : i == other ? part(number, i) : room.part(i))
+        .iterator();
+  }
+
+  /** Some parts exceed the writer's buffer, so a difference can follow bytes that were equal. */
+  private static Value part(long snapshot, int number) {
+    return Value.of(
+        (snapshot + " " + number).repeat(number == 0 && snapshot % 8 == 0 ? 90_000 : 200));
   }
 
   private void awaitKept() {
@@ -201,6 +227,9 @@ final class StoreScenarios {
     @Override
     public void snapshot(long number, Iterator<Value> parts) {
       assertThat(parts.next().word()).isEqualTo(number);
+      for (int i = 0; stagesSnapshots && i < 3; i++) {
+        assertThat(parts.next()).isEqualTo(part(number, i));
+      }
     }
 
     @Override

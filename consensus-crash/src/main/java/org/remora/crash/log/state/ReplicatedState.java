@@ -2,6 +2,7 @@ package org.remora.crash.log.state;
 
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogSettings;
@@ -531,6 +532,11 @@ public final class ReplicatedState implements StatePersister.Owner {
     Iterator<Value> parts = machine.applier.capture();
     keeper.turns.announce();
     return parts;
+  }
+
+  @Override
+  public Iterator<Value> capture(Supplier<Archive.Staging> rooms) {
+    return machine.applier.stagingIn(rooms, this::capture);
   }
 
   /**

@@ -3,6 +3,7 @@ package org.remora.crash.log.state;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CancellationException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
@@ -39,6 +40,11 @@ public final class StatePersister {
 
     /** The present state, in parts that any thread may take. Throws what the user's code throws. */
     Iterator<Value> capture();
+
+    /** As above. A large state may be encoded into one of these rooms. */
+    default Iterator<Value> capture(Supplier<Archive.Staging> rooms) {
+      return capture();
+    }
 
     /** The size of the state if its capture pauses the state machine; else 0. */
     long pausedBytes();
@@ -415,7 +421,9 @@ public final class StatePersister {
     }
     try {
       // The frame is encoded here, because only this thread may read the sessions.
-      Iterator<Value> parts = Parts.prepend(List.of(owner.frame()), measured(owner.capture()));
+      Value frame = owner.frame();
+      Iterator<Value> state = owner.capture(archive.stageSnapshot(index, frame));
+      Iterator<Value> parts = Parts.prepend(List.of(frame), measured(state));
       archive.snapshot(index, owner.pausedBytes() == 0 ? parts : cancelling(parts));
       lacksSnapshot = false;
       snapshotRequested = false;
