@@ -18,6 +18,7 @@ import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.log.internal.UnsavableStateException;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.memory.parts.SharedChunks;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

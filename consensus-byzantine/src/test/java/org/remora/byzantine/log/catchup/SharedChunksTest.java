@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.memory.parts.SharedChunks;
 
 class SharedChunksTest {
   /** The machine makes two attempts, and a wrapper may give other bytes than the last one has. */

@@ -1,4 +1,4 @@
-package org.remora.byzantine.log.catchup;
+package org.remora.memory.parts;
 
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -17,7 +17,7 @@ import org.remora.memory.ValueWriter;
  * whose bytes are next in that file is not written again. The bytes are compared, because a wrapper
  * of the machine may change them. Thread-safe.
  */
-final class SharedChunks implements Archive.Staging {
+public final class SharedChunks implements Archive.Staging {
 
   private final Supplier<Archive.Staging> rooms;
   private final List<Supplier<Value>> chunks = new ArrayList<>();
@@ -28,12 +28,13 @@ final class SharedChunks implements Archive.Staging {
   private int copied;
   private @Nullable Encoding encoding;
 
-  SharedChunks(Supplier<Archive.Staging> rooms) {
+  /** No chunks yet. Each has a mark in its first byte, which the machine's file lacks. */
+  public SharedChunks(Supplier<Archive.Staging> rooms) {
     this.rooms = rooms;
   }
 
   /** Room for an attempt of the machine. It replaces the last one, unless a chunk needs that. */
-  synchronized Archive.Staging forMachine() {
+  public synchronized Archive.Staging forMachine() {
     if (encoding != null && encoding.shared > 0) {
       return rooms.get();
     } else if (encoding != null) {
