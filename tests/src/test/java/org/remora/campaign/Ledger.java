@@ -1,6 +1,7 @@
 package org.remora.campaign;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.remora.group.Command;
 import org.remora.group.Context;
@@ -65,8 +66,8 @@ class Ledger {
   /** Only the last event of a command has its id; the others have 0. */
   record Noted(long id, long millis, String filler) {}
 
-  /** Sets a timer unless its delay is negative, and emits so many further events. */
-  record Note(long id, long delayMillis, int events, String filler, boolean keeps)
+  /** Sets a timer unless its delay is negative, and emits and keeps so many fillers. */
+  record Note(long id, long delayMillis, int events, String filler, int keeps)
       implements Command.InContext<Ledger, Receipt> {
     @Override
     public Receipt applyTo(Ledger ledger, Context context) {
@@ -76,9 +77,7 @@ class Ledger {
       for (int event = 0; event < events; event++) {
         context.emit(new Noted(0, 0, filler));
       }
-      if (keeps) {
-        ledger.kept.add(filler);
-      }
+      ledger.kept.addAll(Collections.nCopies(keeps, filler));
       return ledger.note(id, context);
     }
   }
@@ -124,7 +123,7 @@ class Ledger {
   record Slip(long id, boolean throwsItself) implements Command.InContext<Ledger, Receipt> {
     @Override
     public Receipt applyTo(Ledger ledger, Context context) {
-      Receipt receipt = new Note(id, 0, 0, "", false).applyTo(ledger, context);
+      Receipt receipt = new Note(id, 0, 0, "", 0).applyTo(ledger, context);
       if (throwsItself) {
         throw new IllegalStateException("too late");
       }

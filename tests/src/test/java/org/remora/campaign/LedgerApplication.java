@@ -40,6 +40,9 @@ import org.remora.sim.cluster.SimMachine;
 final class LedgerApplication extends Application {
   private static final long TIMER_MILLIS_MAX = 20_000;
 
+  /** A state with so many elements is large, however few bytes it has. */
+  private static final int LARGE_ITEMS = 33_000;
+
   /** So many events of a command nearly fill the kept ones, or overflow them. */
   private static final int OVERFLOW = 2_100;
 
@@ -86,6 +89,13 @@ final class LedgerApplication extends Application {
   /** A full state would make each undo slow. */
   private boolean undoes() {
     return plan.has(Feature.UNDO) && !plan.has(Feature.STATE_LIMIT);
+  }
+
+  /** In half of the runs with large commands, one of them makes members pause for snapshots. */
+  private int ballast(long id, String filler) {
+    boolean grows =
+        plan.has(Feature.LARGE_COMMANDS) && plan.seed() % 2 == 0 && databases == null && !undoes();
+    return grows && id == 10 && filler.isEmpty() ? LARGE_ITEMS : 0;
   }
 
   private Service<Ledger> program(int version) {
@@ -210,7 +220,7 @@ final class LedgerApplication extends Application {
         delays.put(id, delay);
       }
       return service
-          .submit(new Ledger.Note(id, delay, burst, filler, fills))
+          .submit(new Ledger.Note(id, delay, burst, filler, fills ? 1 : ballast(id, filler)))
           .thenAccept(
               receipt -> {
                 receipts.put(id, receipt);

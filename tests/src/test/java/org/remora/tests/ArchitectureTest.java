@@ -183,6 +183,7 @@ class ArchitectureTest {
           "org.remora.group.member",
           "org.remora.group.service",
           "org.remora.log.internal",
+          "org.remora.memory.parts",
           "org.remora.memory.platform",
           "org.remora.memory.release",
           "org.remora.socket.journal");
