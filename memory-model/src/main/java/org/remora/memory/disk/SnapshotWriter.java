@@ -48,8 +48,19 @@ final class SnapshotWriter {
   /** When the worker began its current snapshot. */
   private long begunAt;
 
+  /** Whether the worker's last file began as a draft. */
+  private boolean usedDraft;
+
   /** A snapshot that waits to be written. */
-  private record Job(long number, Iterator<Value> parts, AtomicReference<StagedQueue> draft) {}
+  private record Job(long number, Iterator<Value> parts, AtomicReference<StagedQueue> draft) {
+    /** The application frees an unread draft only after a garbage collection. */
+    void freeDraft() {
+      StagedQueue room = draft.get();
+      if (room != null) {
+        room.close();
+      }
+    }
+  }
 
   // Guarded by this object's lock.
   private @Nullable Job next;
@@ -104,6 +115,9 @@ final class SnapshotWriter {
   /** Writes a snapshot. One that is still being written is abandoned. */
   synchronized void write(long number, Iterator<Value> parts, AtomicReference<StagedQueue> draft) {
     unsaved = true;
+    if (next != null) {
+      next.freeDraft();
+    }
     next = new Job(number, parts, draft);
     worker.wake();
   }
@@ -214,6 +228,7 @@ final class SnapshotWriter {
     if (!isWritten || !why.isEmpty()) {
       delete(unfinished);
     }
+    job.freeDraft();
     trouble = isCancelled ? trouble : why;
     ended(!why.isEmpty());
     return 0;
@@ -241,10 +256,12 @@ final class SnapshotWriter {
     }
     Iterator<Value> parts = Parts.prepend(first, job.parts);
     first.clear(); // These parts may be large.
-    // After a failure only the reserve may have room.
-    StagedQueue draft = trouble.isEmpty() && !isObsolete() ? job.draft.get() : null;
+    // Failed attempts alternate. Only the reserve may have room for the end of the file, or the
+    // disk may have room for the draft, but not for a copy beside it.
+    StagedQueue draft = (trouble.isEmpty() || !usedDraft) && !isObsolete() ? job.draft.get() : null;
     disk.begin();
-    try (ForcedInSteps out = new ForcedInSteps(file, draft != null && draft.moveTo(file))) {
+    usedDraft = draft != null && draft.moveTo(file);
+    try (ForcedInSteps out = new ForcedInSteps(file, usedDraft)) {
       disk.end();
       boolean done =
           ArchiveFiles.writeState(
