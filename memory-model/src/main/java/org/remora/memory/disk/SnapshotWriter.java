@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.MappedByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -318,9 +319,7 @@ final class SnapshotWriter {
         if (unforced == STEP_BYTES) {
           unforced = 0;
           long began = System.nanoTime();
-          if (drafted <= 0 || !forceRange()) {
-            channel.force(false);
-          }
+          forceStep();
           LargeFiles.giveWay(began);
         }
         disk.end();
@@ -351,16 +350,26 @@ final class SnapshotWriter {
       return 0;
     }
 
-    /** Forces only the last step of a draft; false if the file cannot be mapped for that. */
-    private boolean forceRange() throws IOException {
-      long from = channel.position() - STEP_BYTES;
+    /** Forces the last step. Only a mapping can do that without the rest of a draft. */
+    private void forceStep() throws IOException {
+      MappedByteBuffer step = drafted > 0 ? mapStep() : null;
+      if (step == null) {
+        channel.force(false);
+        return;
+      }
       try {
-        channel.map(FileChannel.MapMode.READ_WRITE, from, STEP_BYTES).force();
-        return true;
+        step.force();
       } catch (UncheckedIOException e) {
         throw e.getCause(); // The system may report a failed write only once.
+      }
+    }
+
+    private @Nullable MappedByteBuffer mapStep() {
+      try {
+        return channel.map(
+            FileChannel.MapMode.READ_WRITE, channel.position() - STEP_BYTES, STEP_BYTES);
       } catch (IOException | UnsupportedOperationException noMapping) {
-        return false;
+        return null;
       }
     }
 

@@ -23,7 +23,8 @@ import org.remora.tests.support.Search;
  * sources, so a new force fails this test until a scenario needs it.
  *
  * <p>Four forces only spread the disk's work: those of snapshots, compactions, and a journal's new
- * room and reserve. Their scenarios count forces.
+ * room and reserve. Their scenarios count forces. A fifth one is left out: it forces a step of a
+ * snapshot through a mapping, which the simulated disk lacks.
  */
 @Search
 final class ForcedWritesTest {
@@ -125,6 +126,7 @@ final class ForcedWritesTest {
         for (int i = 0; i < lines.size(); i++) {
           String line = lines.get(i);
           if ((FORCE.matcher(line).find() || (opens && OPTION.matcher(line).find()))
+              && !(type.endsWith(".SnapshotWriter") && line.strip().equals("step.force();"))
               && !line.matches("\\s*(import |[/*]).*")) {
             sites.add(type + ":" + (i + 1));
           }
