@@ -1,5 +1,6 @@
 package org.remora.campaign;
 
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -14,7 +15,7 @@ import org.remora.group.Service;
  * Runs a service through random lives of a group, as Remora tests itself. Each seed draws a layout
  * of {@code remora init}, callers, the operator's commands, and faults that overlap: of machines,
  * links, disks, files, clocks and threads. On the Byzantine log it also draws liars. Time is
- * simulated, and a run takes about a second. Immutable, and it runs on the calling thread.
+ * simulated, and a run takes a few seconds. Immutable, and it runs on the calling thread.
  *
  * <pre>{@code
  * Campaign.of(BANK, random -> new Transfer(random.nextInt(5), random.nextInt(5), 10))
@@ -72,20 +73,36 @@ public final class Campaign<S> {
   }
 
   /**
-   * Plays so many seeds, from the given one on.
+   * Plays so many seeds, from the given one on, and prints one line with what they have met.
    *
    * @throws AssertionError for the first run that fails, after leaving out what it does not need.
-   *     The message has its story, and the call of {@link #repeat}
+   *     The message has its story, and the call of {@link #repeat}. Also if the service has refused
+   *     all commands, because nothing was tested then
    * @throws IllegalArgumentException if the number of runs is not positive
    */
   public void run(long firstSeed, int runs) {
     if (runs < 1) {
       throw new IllegalArgumentException("a campaign needs at least one run, not " + runs);
     }
+    long applied = 0;
+    long results = 0;
+    String example = "";
+    Set<Feature> steps = EnumSet.noneOf(Feature.class);
     for (int i = 0; i < runs; i++) {
       Plan plan = plan(firstSeed + i);
-      check(plan, plan.parts());
+      var played = (TypedApplication<?>) check(plan, plan.parts()).application;
+      applied += played.generated().count();
+      results += played.results;
+      example = played.generated().findFirst().map(played::describe).orElse(example);
+      plan.steps().forEach(step -> steps.add(step.kind()));
     }
+    if (results == 0) {
+      throw new AssertionError(
+          "nothing was tested: the service has refused all commands, such as " + example);
+    }
+    System.out.println(
+        "The campaign has passed. Runs: %s; commands: %s, of which %s returned a result; steps: %s"
+            .formatted(runs, applied, results, steps));
   }
 
   /**
@@ -101,7 +118,7 @@ public final class Campaign<S> {
       throw new IllegalArgumentException(
           "seed " + seed + " has the parts " + plan.parts() + ", not " + parts);
     }
-    check(plan, named);
+    var unused = check(plan, named);
   }
 
   Subject subject() {
@@ -116,9 +133,8 @@ public final class Campaign<S> {
     return Plan.draw(seed, List.of(subject()), layouts);
   }
 
-  private static void check(Plan plan, List<String> parts) {
-    var unused =
-        new Shrinker(CampaignRun::play)
-            .check(plan, parts, needed -> "repeat(%d, \"%s\")".formatted(plan.seed(), needed));
+  private static CampaignRun check(Plan plan, List<String> parts) {
+    return new Shrinker(CampaignRun::play)
+        .check(plan, parts, needed -> "repeat(%d, \"%s\")".formatted(plan.seed(), needed));
   }
 }

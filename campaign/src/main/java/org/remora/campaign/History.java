@@ -2,6 +2,7 @@ package org.remora.campaign;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,10 @@ final class History {
 
   final List<Applied> applied = new ArrayList<>();
   private final CampaignRun run;
+  private final Function<Applied, String> describe;
+
+  /** The results that stand for an exception. */
+  final Set<Value> exceptions = new HashSet<>();
 
   /** By command, how often callers have sent it. */
   private final Map<Value, Integer> sent = new HashMap<>();
@@ -42,8 +48,9 @@ final class History {
   /** The result of a command that threw is the name of the exception's class. */
   record Applied(Origin origin, long index, Value command, Value result) {}
 
-  History(CampaignRun run) {
+  History(CampaignRun run, Function<Applied, String> describe) {
     this.run = run;
+    this.describe = describe;
   }
 
   void send(Value command) {
@@ -60,12 +67,11 @@ final class History {
     return position != null && open.remove(position) ? position : 0;
   }
 
-  private void record(int position, Applied mine) {
+  private void record(Machine machine, int position, Applied mine) {
     if (position <= applied.size()) {
+      Applied first = applied.get(position - 1);
       run.require(
-          applied.get(position - 1).equals(mine),
-          Oracle.ONE_HISTORY,
-          () -> "two histories at position " + position);
+          first.equals(mine), Oracle.ONE_HISTORY, () -> difference(machine, position, first, mine));
       return;
     }
     applied.add(mine);
@@ -81,6 +87,20 @@ final class History {
           Oracle.ONE_HISTORY,
           () -> "the command at position " + position + " has run twice");
     }
+  }
+
+  private String difference(Machine machine, int position, Applied first, Applied mine) {
+    boolean isSameCommand =
+        first.equals(new Applied(mine.origin, mine.index, mine.command, first.result));
+    return "two histories at position %d: first %s, and now at replica %s %s%s"
+        .formatted(
+            position,
+            describe.apply(first),
+            machine,
+            describe.apply(mine),
+            isSameCommand
+                ? ". Look for clocks, random numbers, and static or transient fields"
+                : "");
   }
 
   /** Forgets the commands after a position. Nobody has had their answers. */
@@ -158,6 +178,7 @@ final class History {
       try {
         result = service.apply(origin, index, command);
       } catch (RuntimeException refused) {
+        exceptions.add(resultOf(refused));
         applied(new Applied(origin, index, command, resultOf(refused)));
         throw refused;
       }
@@ -176,7 +197,7 @@ final class History {
                   .orElse(position());
           restored = null;
         }
-        record(++position, mine);
+        record(machine, ++position, mine);
         afterCommand.accept(this);
       }
     }

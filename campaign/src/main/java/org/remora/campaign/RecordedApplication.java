@@ -43,11 +43,16 @@ abstract class RecordedApplication extends Application {
 
   RecordedApplication(CampaignRun run) {
     super(run);
-    history = new History(run);
+    history = new History(run, this::describe);
   }
 
   /** A state machine in its initial state. */
   abstract StateMachine machine();
+
+  /** Names a command and its result in a message. */
+  String describe(History.Applied applied) {
+    return "a command of " + applied.origin() + " in entry " + applied.index();
+  }
 
   /** Runs at a correct replica. */
   void afterCommand(History.Replica replica) {}

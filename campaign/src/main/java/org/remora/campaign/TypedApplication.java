@@ -9,6 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Command;
 import org.remora.group.Group;
@@ -24,6 +26,10 @@ final class TypedApplication<S> extends RecordedApplication {
   private final Service<S> service;
   private final Function<Random, ? extends Command<S, ?>> commands;
   private final Predicate<? super S> invariant;
+  private final Map<Value, Command<S, ?>> sent = new HashMap<>();
+
+  /** How many commands have given their caller a result. */
+  long results;
 
   TypedApplication(
       CampaignRun run,
@@ -63,17 +69,31 @@ final class TypedApplication<S> extends RecordedApplication {
         () ->
             "the invariant "
                 + what
-                + " after the command at position "
+                + " at position "
                 + replica.position()
-                + describe(replica.position()));
+                + ", after "
+                + describe(history.applied.get(replica.position() - 1)));
   }
 
-  private String describe(int position) {
-    Command<S, ?> last = sent.get(history.applied.get(position - 1).command());
-    return last == null ? "" : ", " + last;
+  @Override
+  String describe(History.Applied applied) {
+    Command<S, ?> command = sent.get(applied.command());
+    if (command == null) {
+      return machine().feature(CheckedMachine.class).orElseThrow().describe(applied.command());
+    } else if (history.exceptions.contains(applied.result())) {
+      return command + " with the exception " + applied.result().asText();
+    }
+    try {
+      return command + " with the result " + service.result(command, applied.result());
+    } catch (RuntimeException refusal) {
+      return command + " with the refusal " + refusal;
+    }
   }
 
-  private final Map<Value, Command<S, ?>> sent = new HashMap<>();
+  /** The generated commands that the log has applied. */
+  Stream<History.Applied> generated() {
+    return history.applied.stream().filter(each -> sent.containsKey(each.command()));
+  }
 
   @Override
   Requests at(Caller caller, Member member) {
@@ -97,7 +117,13 @@ final class TypedApplication<S> extends RecordedApplication {
         Command<S, ?> command = commands.apply(random);
         Value bytes = service.encode(command);
         sent.put(bytes, command);
-        return track(caller, bytes, () -> access.submit(command));
+        return track(
+            caller,
+            bytes,
+            () ->
+                access
+                    .submit(command)
+                    .whenComplete((result, why) -> results += why == null ? 1 : 0));
       }
 
       @Override

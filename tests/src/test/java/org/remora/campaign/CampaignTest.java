@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -66,6 +67,56 @@ class CampaignTest {
     assertThat(call.find()).isTrue();
     assertThatThrownBy(() -> TILL.repeat(Long.parseLong(call.group(1)), call.group(2)))
         .hasMessageContaining("the invariant is false");
+  }
+
+  static final class Counter {
+    static final Service<Counter> SERVICE = Service.of(Counter::new, Count.class, Refuse.class);
+    static final AtomicInteger CALLS = new AtomicInteger();
+    int count;
+
+    record Count() implements Command<Counter, Integer> {
+      @Override
+      public Integer applyTo(Counter counter) {
+        return counter.count + CALLS.incrementAndGet();
+      }
+    }
+
+    record Refuse() implements Command<Counter, Integer> {
+      @Override
+      public Integer applyTo(Counter counter) {
+        throw new ArithmeticException();
+      }
+    }
+  }
+
+  @Search
+  @Test
+  void differentResultsAreNamedWithTheirCommand() {
+    assertThatThrownBy(
+            () -> Campaign.of(Counter.SERVICE, random -> new Counter.Count()).repeat(1, ""))
+        .hasMessageFindingMatch(
+            "first Count.. with the result \\d+, and now at replica \\d Count.. with the result")
+        .hasMessageContaining("static or transient fields");
+  }
+
+  @Search
+  @Test
+  void aMigrationThatBreaksTheInvariantIsNamed() {
+    Campaign<Counter> migrated =
+        Campaign.of(
+                Counter.SERVICE.version(2, counter -> counter.count++),
+                random -> new Counter.Refuse())
+            .withInvariant(counter -> counter.count == 0);
+    assertThatThrownBy(() -> migrated.repeat(1, ""))
+        .hasMessageContainingAll("the invariant is false", "after a migration");
+  }
+
+  @Search
+  @Test
+  void aCampaignOfNothingButRefusalsFails() {
+    assertThatThrownBy(() -> Campaign.of(Counter.SERVICE, random -> new Counter.Refuse()).run(1, 1))
+        .hasMessageContainingAll(
+            "nothing was tested", "Refuse[] with the exception java.lang.ArithmeticException");
   }
 
   @Test
