@@ -26,14 +26,20 @@ find_java() {
   [ "${major:-0}" -ge 17 ] || fail "needs Java 17 or later, but $java is ${version:-of unknown version}"
 }
 
+checksum() {
+  local sum
+  sum=$(cksum <"$1") && echo "${sum%%[!0-9]*}"
+}
+
 # Sets $classes to this JDK's class data archive for the jar, or to nothing: find_classes JAR
 # Its classes are parsed and verified already, which makes the start quicker. Everything works without it too.
 find_classes() {
   local file name=${1%.jar}-$version
   classes=
   for file in "$name-"*.jsa; do
-    # The size is part of the name because the JVM crashes on an archive that was cut off.
-    if [ -r "$file" ] && [ "$file" = "$name-$(($(wc -c <"$file"))).jsa" ]; then classes=$file; fi
+    # The checksum is part of the name because the JVM crashes on a damaged archive. Its own check would keep the whole
+    # file in its memory.
+    if [ -r "$file" ] && [ "$file" = "$name-$(checksum "$file").jsa" ]; then classes=$file; fi
   done
 }
 
@@ -61,7 +67,7 @@ write_classes() (
   # Java 17 fails on the lambdas of classes that it cannot archive: those that use picocli, and signed ones.
   grep -vE '^@lambda-proxy .*(picocli|org/remora/apps|com/amazon|org/bouncycastle)' "$new/loaded" >"$new/list" &&
     "${jvm[@]}" -Xshare:dump -XX:SharedClassListFile="$new/list" -XX:SharedArchiveFile="$new/archive" &&
-    sync "$new/archive" && rm -f "$name-"*.jsa && mv -f "$new/archive" "$name-$(($(wc -c <"$new/archive"))).jsa"
+    sync "$new/archive" && rm -f "$name-"*.jsa && mv -f "$new/archive" "$name-$(checksum "$new/archive").jsa"
 )
 
 # Adds the options in these files to $options, such that those of the user take precedence: add_options FILE..

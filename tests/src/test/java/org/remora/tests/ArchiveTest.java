@@ -65,7 +65,8 @@ class ArchiveTest {
     home = into.resolve(name);
     tools = Files.createDirectory(installed.resolve("tools"));
     for (String tool :
-        List.of("bash", "dirname", "readlink", "sed", "grep", "mktemp", "mv", "rm", "sync", "wc")) {
+        List.of(
+            "bash", "dirname", "readlink", "sed", "grep", "mktemp", "mv", "rm", "sync", "cksum")) {
       Files.createSymbolicLink(
           tools.resolve(tool),
           Stream.of(System.getenv("PATH").split(":"))
@@ -255,6 +256,9 @@ class ArchiveTest {
       byte[] whole = Files.readAllBytes(classes);
       Files.delete(classes);
       Files.write(classes, Arrays.copyOf(whole, whole.length / 2));
+      assertThat(output(loaded)).doesNotContain(shared);
+      Arrays.fill(whole, whole.length / 8, whole.length / 2, (byte) 0);
+      Files.write(classes, whole);
       assertThat(output(loaded)).doesNotContain(shared);
     }
   }
