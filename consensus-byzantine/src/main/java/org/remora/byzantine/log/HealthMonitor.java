@@ -403,7 +403,10 @@ final class HealthMonitor extends ReplicaPart {
     List<Integer> back = memories.wentBack();
     if (!back.isEmpty()) {
       all.add(
-          "memories " + back + " went back to an older copy: restart them without their stores");
+          "memories "
+              + back
+              + " went back to an older copy, unless this replica lies: if their machines were"
+              + " restored or lose writes, restart them without their stores");
     }
     List<Integer> emptied = new ArrayList<>(memories.emptied());
     emptied.removeAll(back);

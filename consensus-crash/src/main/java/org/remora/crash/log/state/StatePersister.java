@@ -347,7 +347,8 @@ public final class StatePersister {
     if (!place.isEmpty()) {
       LOG.warn(
           "replica {} has fetched a state, and could not confirm that it includes its own entries"
-              + " up to {}. Their files are kept as {}. If members have lost or damaged files, these"
+              + " up to {}. That is usual after a long absence. Their files are kept as {}."
+              + " If members have lost or damaged files, these"
               + " may be the only copy of answered commands: copy them to a safe place",
           core.process().self(),
           last,
