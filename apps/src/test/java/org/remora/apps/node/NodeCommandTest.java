@@ -166,7 +166,8 @@ class NodeCommandTest {
     Files.move(folder.resolve("ring.started"), folder.resolve("forgotten"));
     assertThat(node("--number 3-5 --propose blue --linger 0").lines())
         .contains("node 4 decided: blue");
-    Ran all = node("--number 1-5 --linger 100");
+    // Node 3 stays away, because its witnesses could stop it before the two values meet.
+    Ran all = node("--number 1-2,4-5 --linger 100");
     assertThat(all.code()).isEqualTo(1);
     assertThat(all.err()).contains("instance 1 has two values");
     assertThat(all.lines()).doesNotContain("node 1 decided: blue", "node 4 decided: red");

@@ -23,9 +23,13 @@ import org.slf4j.LoggerFactory;
  * cannot decide. A machine that refuses the connection counts as reached, because the first node of
  * a new cluster finds no other one running.
  *
- * <p>Limit. The loss stays unnoticed if none of the reached witnesses both runs and knows the node.
- * The node then has the same files and gets the same answers as at a first start, where it must
- * vote.
+ * <p>The start misses the loss if none of the reached witnesses both runs and knows the node. The
+ * node then has the same files and gets the same answers as at a first start, where it must vote.
+ * So the witnesses also keep the incarnation of its memory, and name it in each greeting ({@link
+ * Peers}). A node that hears of another incarnation than its own is barred: it stops with its
+ * memory, and does not start again.
+ *
+ * <p>Limit. The empty memory counts until that greeting arrives, because votes name no incarnation.
  */
 final class FirstStart {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(5);
@@ -109,6 +113,12 @@ final class FirstStart {
   /** The file by which the operator calls a node new. It holds for one start. */
   static Path request(Path parent, int number) {
     return parent.resolve("node-" + number + ".new");
+  }
+
+  static GroupException barred(int number, NodeDirectory directory) {
+    return new GroupException(
+        "node %s has run with another directory, as %s shows. It could vote twice. Move this directory away, and %s"
+            .formatted(number, directory.barFile(), replacement(number)));
   }
 
   static String replacement(int number) {

@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -33,7 +35,9 @@ import org.remora.memory.files.KeptNotes;
  *   <li>{@code decisions}: the {@link DecisionFile}.
  *   <li>{@code plan}: the plan that the node follows, unless that is the first. {@code plan-ID}:
  *       each plan that was proposed.
- *   <li>{@code known-nodes}: the number and the generation of each machine that the node has met.
+ *   <li>{@code known-nodes}: the number and the generation of each machine that the node has met. A
+ *       second line for a machine adds the first incarnation that it has reported, and a CRC32C.
+ *   <li>{@code barred}: exists once a witness has reported another incarnation of this machine.
  *   <li>{@code instance-K.started}: exists once the process has joined instance K. {@code
  *       instance-K.joined} comes before it, from a release that notes its proposal.
  *   <li>{@code instance-K.proposed}, {@code instance-K.decided}: a value and its CRC32C, in
@@ -47,6 +51,11 @@ final class NodeDirectory {
   private static final Pattern INSTANCE =
       Pattern.compile("instance-([1-9][0-9]{0,2})[.](started|decided)");
 
+  private static final Pattern INCARNATION =
+      Pattern.compile("remora incarnation 1 ([0-9a-f]{1,16})\n");
+  private static final Pattern KNOWN_INCARNATION =
+      Pattern.compile("[0-9]+ [0-9]+ ([0-9a-f]{1,16}) [0-9a-f]+");
+
   /** The names of the small files, other than {@code owner}. */
   private static final Pattern NOTE =
       Pattern.compile(
@@ -58,7 +67,7 @@ final class NodeDirectory {
   private final Path path;
 
   /** The lines of {@code known-nodes}, and how many of them are on the disk. */
-  private final Set<String> known = new ConcurrentSkipListSet<>();
+  private final NavigableSet<String> known = new ConcurrentSkipListSet<>();
 
   private int knownOnDisk;
 
@@ -238,6 +247,35 @@ final class NodeDirectory {
     return known.contains(number + " " + since);
   }
 
+  /** Notes the incarnation of a machine's memory, unless it is 0 or one is known. */
+  void knowIncarnation(int number, int since, long incarnation) {
+    if (incarnation != 0 && knownIncarnation(number, since) == 0) {
+      known.add(knownLine(number, since, incarnation));
+    }
+  }
+
+  /** Returns 0 for none. A damaged line is ignored, because it would bar an intact node. */
+  long knownIncarnation(int number, int since) {
+    String machine = number + " " + since + " ";
+    for (String line : known.subSet(machine, machine + Character.MAX_VALUE)) {
+      long incarnation = incarnationIn(KNOWN_INCARNATION, line);
+      if (line.equals(knownLine(number, since, incarnation))) {
+        return incarnation;
+      }
+    }
+    return 0;
+  }
+
+  private static String knownLine(int number, int since, long incarnation) {
+    String text = number + " " + since + " " + Long.toHexString(incarnation);
+    return text + " " + Long.toHexString(SparseCluster.checksum(Value.of(text)));
+  }
+
+  private static long incarnationIn(Pattern form, String text) {
+    Matcher found = form.matcher(text);
+    return found.matches() ? HexFormat.fromHexDigitsToLong(found.group(1)) : 0;
+  }
+
   /** Writes the known machines, if there are new ones. */
   synchronized void keepKnown() throws IOException {
     List<String> lines = List.copyOf(known);
@@ -252,6 +290,24 @@ final class NodeDirectory {
 
   Path incarnation() {
     return path.resolve("memory.incarnation");
+  }
+
+  /** The incarnation of this node's memory; 0 while it has no intact record. */
+  long ownIncarnation() throws IOException {
+    try {
+      return incarnationIn(INCARNATION, Files.readString(incarnation(), ISO_8859_1));
+    } catch (NoSuchFileException notStarted) {
+      return 0;
+    }
+  }
+
+  /** Notes that no part of the node may run with this directory again. */
+  void bar(int witness) throws IOException {
+    write(barFile(), "node " + witness + " has met this node with another directory");
+  }
+
+  Path barFile() {
+    return path.resolve("barred");
   }
 
   Path journal() {

@@ -93,12 +93,12 @@ final class NodeProcess {
   }
 
   private void tick() {
-    peers().tick();
     if (sequence.waiting() == 0 || decisions.last() > decidedBefore) {
       decidedBefore = decisions.last();
       progressAt = node.clock().now();
     }
     try {
+      peers().tick();
       directory.keepKnown();
       Optional<SparseCluster> next =
           nextPlan().or(() -> Optional.of(cluster).filter(same -> usesReplacedMemory()));

@@ -24,6 +24,12 @@ final class Peers implements PlanOffers.Local {
   private static final int PLAN = 3;
   private static final int WANT_PLAN = 4;
 
+  /**
+   * The generation and incarnation of the sender's machine, then those that it knows of the
+   * receiver. It precedes each {@link #HELLO} and {@link #REPORT}. Release 0.4 ignores it.
+   */
+  private static final int INCARNATIONS = 7;
+
   /** A part of a plan is asked for again after so many ticks. */
   private static final int PART_TICKS = 10;
 
@@ -41,6 +47,10 @@ final class Peers implements PlanOffers.Local {
   final PlanOffers offers;
 
   private ProcessSet ungreeted;
+
+  /** Of this node's memory; 0 before its first start. */
+  private long incarnation;
+
   private long ticks;
   private long fetchAt;
   private int partner;
@@ -59,10 +69,36 @@ final class Peers implements PlanOffers.Local {
     links.onReceive(this::received);
   }
 
-  void tick() {
+  void tick() throws IOException {
     offers.tick();
-    if (ticks++ % GREETING_TICKS == 0) {
-      ungreeted.stream().forEach(witness -> links.send(witness, report(HELLO)));
+    boolean greets = ticks++ % GREETING_TICKS == 0;
+    if (incarnation == 0) {
+      incarnation = directory.ownIncarnation();
+      if (incarnation != 0) { // A memory that runs apart may start after the first greetings.
+        ungreeted = cluster.witnesses(process.self());
+        greets = true;
+      }
+    }
+    if (greets) {
+      ungreeted.stream().forEach(witness -> greet(witness, cluster.since(witness), HELLO));
+    }
+  }
+
+  private void greet(int to, int since, int kind) {
+    ValueWriter out = new ValueWriter().putByte(INCARNATIONS);
+    out.putInt(cluster.since(process.self())).putLong(incarnation);
+    out.putInt(since).putLong(directory.knownIncarnation(to, since));
+    links.send(to, out.toValue());
+    links.send(to, report(kind));
+  }
+
+  /** Safety: stops this process if a witness has met its machine with another memory. */
+  private void checkIncarnation(int witness, int since, long known) throws IOException {
+    // A witness with an earlier plan may mean the machine that this one has replaced.
+    boolean meansThisMachine = since == cluster.since(process.self());
+    if (meansThisMachine && known != 0 && incarnation != 0 && known != incarnation) {
+      directory.bar(witness);
+      throw FirstStart.barred(process.self(), directory);
     }
   }
 
@@ -138,8 +174,12 @@ final class Peers implements PlanOffers.Local {
     int kind = in.takeByte();
     try {
       if (kind == HELLO) {
-        directory.know(from, in.takeInt());
-        links.send(from, report(REPORT));
+        int since = in.takeInt();
+        directory.know(from, since);
+        greet(from, since, REPORT);
+      } else if (kind == INCARNATIONS) {
+        directory.knowIncarnation(from, in.takeInt(), in.takeLong());
+        checkIncarnation(from, in.takeInt(), in.takeLong());
       } else if (kind == REPORT) {
         directory.know(from, in.takeInt());
         ungreeted = ungreeted.without(ProcessSet.of(from));

@@ -31,9 +31,10 @@ import org.slf4j.LoggerFactory;
  * decision survives the loss of any minority of the machines. {@link HybridSequence} states when
  * the sequence goes on.
  *
- * <p>A node with its directory may restart at any time. One that has lost it is refused, until a
- * {@linkplain #change change of plan} replaces its machine. A process that hears of a decision that
- * differs from its own stops with a {@link #failure}.
+ * <p>A node with its directory may restart at any time. One that has lost it is refused, or stops
+ * when it meets a node that knew the lost one, until a {@linkplain #change change of plan} replaces
+ * its machine. A process that hears of a decision that differs from its own stops with a {@link
+ * #failure}.
  *
  * <p>Futures complete on the process's event loop, so do not block there. They fail when the
  * process stops. The methods that return one throw an {@link IllegalStateException} at a node that
@@ -41,6 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class SparseNode implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SparseNode.class);
+  private static final long BAR_CHECK_NANOS = 200_000_000;
 
   private final int number;
   private final NodeDirectory directory;
@@ -59,6 +61,11 @@ public final class SparseNode implements AutoCloseable {
   private final Object changing = new Object();
 
   private boolean isStopped;
+
+  /** Guards the stop of the memory. */
+  private final Object closing = new Object();
+
+  private volatile boolean isMemoryClosed;
 
   /** The parts of the process that outlive a change of plan. */
   private record Parts(
@@ -251,9 +258,34 @@ public final class SparseNode implements AutoCloseable {
         why -> {
           if (!started.isReplaced) {
             end(own, node.failure().orElse(why));
+            watchBar();
           }
         });
     return started;
+  }
+
+  /** Safety: neighbours vote at a memory without its process, so a bar must stop the memory too. */
+  private void watchBar() {
+    if (memory != null) {
+      Platform.current().start("remora-bar of node " + number, this::checkBar);
+    }
+  }
+
+  private long checkBar() {
+    if (!isMemoryClosed && Files.exists(directory.barFile())) {
+      failure = FirstStart.barred(number, directory);
+      closeMemory();
+    }
+    return isMemoryClosed ? Worker.END : BAR_CHECK_NANOS;
+  }
+
+  private void closeMemory() {
+    synchronized (closing) {
+      if (!isMemoryClosed) {
+        isMemoryClosed = true;
+        memory().ifPresent(Host::close);
+      }
+    }
   }
 
   private static void end(Parts own, Throwable why) {
@@ -323,7 +355,7 @@ public final class SparseNode implements AutoCloseable {
   @Override
   public void close() {
     stopProcess();
-    memory().ifPresent(Host::close);
+    closeMemory();
   }
 
   /** The settings of a node. Not thread-safe. */
@@ -373,12 +405,15 @@ public final class SparseNode implements AutoCloseable {
      * for the empty file {@code node-N.new} in the directory of the nodes.
      *
      * @throws IOException if it cannot listen at its addresses, or cannot use its directory
-     * @throws GroupException if the directory is lost or that of another node or cluster, or if the
-     *     memory has lost its contents
+     * @throws GroupException if the directory is lost, barred, or that of another node or cluster,
+     *     or if the memory has lost its contents
      */
     public SparseNode start() throws IOException {
       FirstStart.refuseLostDirectory(cluster, number, directory, firstStartTimeout);
       NodeDirectory files = NodeDirectory.open(directory, cluster, number);
+      if (Files.exists(files.barFile())) {
+        throw FirstStart.barred(number, files);
+      }
       Files.deleteIfExists(FirstStart.request(directory, number));
       SparseCluster newest = files.planAtStart(cluster, number);
       FirstStart.record(newest, number);
@@ -396,6 +431,8 @@ public final class SparseNode implements AutoCloseable {
         if (process != null) {
           files.notes.keep(files.incarnation()); // It is new after a first start.
           process.start(node.backend, node.parts().commands);
+        } else {
+          node.watchBar();
         }
         return node;
       } catch (IOException | RuntimeException e) {

@@ -8,6 +8,7 @@ import static org.remora.tests.support.Await.await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,10 +23,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.apps.plan.GraphOption;
 import org.remora.group.sparse.Deployment;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.group.sparse.SparseNode;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.tests.support.Integration;
@@ -94,6 +98,90 @@ class UnreachableWitnessesTest {
     Files.createFile(folder.resolve("node-5.new"));
     assertThatThrownBy(() -> start(cluster, 5)).hasMessageContaining("has run before");
     assertThat(folder.resolve("node-5")).doesNotExist();
+  }
+
+  /** Node 1 meets node 5. Then both stop, and node 5 loses its directory. */
+  private SparseCluster afterALoss() throws IOException {
+    SparseCluster cluster = cluster(5);
+    start(cluster, 1);
+    start(cluster, 5);
+    awaitRecordOfNode5(0);
+    nodes.forEach(SparseNode::close);
+    Files.move(folder.resolve("node-5"), folder.resolve("lost"));
+    return cluster;
+  }
+
+  private void awaitRecordOfNode5(int since) {
+    Path file = folder.resolve("node-1/known-nodes");
+    await("node 1 knows the memory of node 5")
+        .until(() -> Files.exists(file) && Files.readString(file).contains("\n5 " + since + " "));
+  }
+
+  private static void awaitBar(SparseNode node) {
+    await("the stop of node 5").until(() -> node.failure().isPresent());
+    assertThat(node.failure().orElseThrow())
+        .hasMessageContainingAll("node 5 has run with another directory", "--replace 5");
+    await("the stop of memory 5").until(() -> !listens(node.cluster().memories().get(4)));
+  }
+
+  private static boolean listens(Endpoint address) {
+    try (Socket socket = new Socket(address.host(), address.port())) {
+      return socket.isConnected();
+    } catch (IOException refused) {
+      return false;
+    }
+  }
+
+  @Test
+  void aReinstalledNodeThatStartsFirstIsBarredUntilItIsReplaced() throws Exception {
+    SparseCluster cluster = afterALoss();
+    SparseNode emptied = start(cluster, 5);
+    start(cluster, 1);
+    awaitBar(emptied);
+    nodes.forEach(SparseNode::close);
+    assertThatThrownBy(() -> start(cluster, 5)).hasMessageContaining("another directory");
+
+    SparseNode first = start(cluster, 1);
+    start(cluster, 2);
+    start(cluster, 3);
+    SparseCluster next =
+        cluster.next(cluster.graph(), cluster.processes(), cluster.memories(), ProcessSet.of(5));
+    first.change(next).get();
+    Files.move(folder.resolve("node-5"), folder.resolve("emptied"));
+    SparseNode replaced = start(next, 5);
+    awaitRecordOfNode5(1);
+    assertThat(replaced.propose(Value.of("red")).get().index()).isEqualTo(2);
+  }
+
+  @Test
+  void aMemoryThatStartsApartAndLateIsBarredToo() throws Exception {
+    SparseCluster cluster = afterALoss();
+    try (SparseNode process = cluster.node(5, folder).onlyProcess().start()) {
+      start(cluster, 1);
+      await("node 5 has met node 1")
+          .until(() -> Files.exists(folder.resolve("node-5/known-nodes")));
+      try (SparseNode memory = cluster.node(5, folder).onlyMemory().start()) {
+        awaitBar(process);
+        awaitBar(memory);
+      }
+    }
+  }
+
+  /** The first record has the form of release 0.4. The second one is damaged. */
+  @ParameterizedTest
+  @ValueSource(strings = {"5 0\n", "5 0\n5 0 1234 5678\n"})
+  void aNodeWithItsDirectoryIsNotBarred(String record) throws Exception {
+    SparseCluster cluster = afterALoss();
+    Files.move(folder.resolve("lost"), folder.resolve("node-5"));
+    Files.delete(folder.resolve("node-5/memory.incarnation"));
+    Path file = folder.resolve("node-1/known-nodes");
+    List<String> intact = Files.readAllLines(file);
+    Files.writeString(file, record);
+    SparseNode fifth = start(cluster, 5);
+    start(cluster, 1);
+    start(cluster, 2);
+    await("the same record").until(() -> Files.readAllLines(file).containsAll(intact));
+    assertThat(fifth.propose(Value.of("red")).get().index()).isOne();
   }
 
   @Test
