@@ -142,6 +142,7 @@ class ClusterCommandTest {
     assertThat(succeed("change --replace 3"))
         .contains("decision 2 changes to plan 1", "for N in 3");
     Files.delete(files.current());
+    assertThatThrownBy(() -> start(3)).hasMessageContaining("copy the plan's newest .current file");
     assertThat(succeed("change --replace 3")).contains("decision 2 changes to plan 1");
     Files.move(folder.resolve("old"), own);
     assertThatThrownBy(() -> start(3))

@@ -122,7 +122,9 @@ final class FirstStart {
   }
 
   static String replacement(int number) {
-    return "give it a new machine by 'remora cluster change --replace " + number + "'";
+    return "give it a new machine by 'remora cluster change --replace "
+        + number
+        + "'. If that is done already, copy the plan's newest .current file to this machine";
   }
 
   /** Notes beside the plan that a node has its directory. */
