@@ -425,12 +425,12 @@ public final class SparseNode implements AutoCloseable {
         if (withProcess) {
           node.openParts();
         }
-        // Both addresses first: a start that fails must not have voted.
-        NodeProcess process = withProcess ? node.connect() : null;
+        // The memory first, or the process would warn that it is unreachable. If the start fails
+        // afterwards, the journal has all votes that neighbours have cast there.
         node.memory = withMemory ? node.backend.memory(newest, number, files) : null;
-        if (process != null) {
+        if (withProcess) {
           files.notes.keep(files.incarnation()); // It is new after a first start.
-          process.start(node.backend, node.parts().commands);
+          node.connect().start(node.backend, node.parts().commands);
         } else {
           node.watchBar();
         }
