@@ -133,7 +133,8 @@ public final class NodeCommand extends Subcommand {
   @Option(
       names = "--timeout",
       paramLabel = "SECONDS",
-      description = "Ends after so many seconds without a decision. By default it waits for ever.")
+      description =
+          "Ends after so many seconds without a decision in the numbered instance; those of 'remora cluster' do not count. It also limits the wait of a first start. Leave it out for a node that is to keep running.")
   private @Nullable Integer timeout;
 
   @Option(
@@ -329,16 +330,21 @@ public final class NodeCommand extends Subcommand {
     SparseNode.Reach reach = node.reach().exceptionally(ended -> new SparseNode.Reach(0, 0)).join();
     say(
         String.format(
-            "node %d has no decision after %d s. It reaches %d of %d processes, and %d of its %d"
-                + " memories. A decision needs a proposal, and %d nodes with a live memory and a"
-                + " voting process of their own or at a neighbour",
+            "node %d has no decision after %d s in numbered instance %d. It reaches %d of %d processes,"
+                + " and %d of its %d memories. %s. Decisions of 'remora cluster' do not count here: for"
+                + " those, leave out --propose, --instance, --timeout and --linger",
             node.number(),
             seconds,
+            instance(),
             reach.processes(),
             cluster.nodes(),
             reach.memories(),
             cluster.graph().size(node.number()),
-            cluster.nodes() / 2 + 1));
+            cluster.hasInstances()
+                ? "A decision needs a proposal, and "
+                    + (cluster.nodes() / 2 + 1)
+                    + " nodes with a live memory and a voting process of their own or at a neighbour"
+                : "After a change of plan, an instance only reports its earlier decision"));
   }
 
   private void printStart(SparseCluster cluster, int number) {

@@ -87,7 +87,12 @@ class NodeCommandTest {
   void aRestartedProcessVotesAgainWithItsFirstProposal() {
     Ran few = node("--number 1-2 --propose red --timeout 1");
     assertThat(few.code()).isEqualTo(1);
-    assertThat(few.err()).contains("node 1 has no decision after", " of 5 processes");
+    assertThat(few.err())
+        .contains(
+            "node 1 has no decision after",
+            " of 5 processes",
+            "in numbered instance 1",
+            "'remora cluster' do not count");
     assertThat(node("--number 1-2 --propose blue --timeout 1").code()).isEqualTo(1);
     assertThat(node("--number 1-3 --linger 0").lines()).contains("node 3 decided: red");
   }
