@@ -46,7 +46,7 @@ import picocli.CommandLine.Spec;
     synopsisSubcommandLabel = "ACTION",
     footer = {
       "",
-      "Exit code: 0 on success; 1 if the nodes do not answer or decide; 2 for bad usage or bad input.",
+      "Exit code: 0 on success; 1 without an answer or a decision in time; 2 for bad usage or bad input, or if a node refuses a change, for example because too few processes run.",
       "",
       "Examples:",
       "  remora cluster --plan plan.json propose red",

@@ -139,7 +139,9 @@ final class PlanText {
               + " keep their memories%s",
           zones.lossesSurvived(),
           zones.lossesFatal() > 0
-              ? ", but losing " + count(zones.lossesFatal(), "zone") + " can stop consensus"
+              ? ", but the crash of all processes in "
+                  + count(zones.lossesFatal(), "zone")
+                  + " can stop consensus"
               : "");
       if (extra != null) {
         extra.printAfterZones(out);

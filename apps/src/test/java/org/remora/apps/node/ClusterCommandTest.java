@@ -260,6 +260,8 @@ class ClusterCommandTest {
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try (HttpPort port = NodePort.start(any, List.of(nodes.get(1)))) {
       assertThat(get(port, "/health").statusCode()).isEqualTo(503);
+      await("its own memory")
+          .until(() -> nodes.get(1).status().get().detail().contains("these reach 1 memory;"));
       start(2, 3);
       awaitHealth(Health.DEGRADED, 1);
       succeed("propose red --node 1");

@@ -117,6 +117,7 @@ class PlanCommandTest {
                 file("a.svg")))
         .isZero();
     assertThat(out)
+        .contains("but the crash of all processes in ")
         .contains("links with both ends in one zone: 0", "the most links at one node: 6")
         .contains("survives   the loss of any 3 of 8 zones, with all their machines, exactly");
     assertThat(Files.readString(folder.resolve("a.svg"))).startsWith("<svg");

@@ -165,8 +165,8 @@ final class NodeProcess {
     int voters = view.voters();
     int nodes = cluster.nodes();
     String reach =
-        "it reaches %s of %s processes, and these reach %s memories"
-            .formatted(processes, nodes, voters);
+        "it reaches %s of %s processes, and these reach %s %s"
+            .formatted(processes, nodes, voters, voters == 1 ? "memory" : "memories");
     Health health = processes == nodes && voters == nodes ? Health.UP : Health.DEGRADED;
     String detail = health == Health.UP ? "" : reach;
     if (2 * voters <= nodes) {
