@@ -89,7 +89,10 @@ class ReferenceTest {
         command.getSubcommands().values().stream().map(ReferenceTest::link).toList());
     // The footer has paragraphs, and indented blocks that keep their form.
     boolean inBlock = false;
-    for (String line : format(spec.usageMessage().footer()).lines().toList()) {
+    // A line that ends within a sentence is joined with the next one.
+    String footer =
+        format(spec.usageMessage().footer()).replaceAll("(?m)^(\\S.*[^.:\\n])\\n(?=\\S)", "$1 ");
+    for (String line : footer.lines().toList()) {
       if (line.startsWith(" ") != inBlock) {
         inBlock = !inBlock;
         page.append(inBlock ? "\n```\n" : "```\n");
