@@ -9,7 +9,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.crash.Neighbourhoods;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.group.sparse.SparseNode;
-import org.remora.memory.ProcessSet;
 import org.remora.socket.Endpoint;
 import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
@@ -19,7 +18,7 @@ import org.remora.tests.support.Integration;
 class StartWarningsTest {
   @TempDir private Path directory;
 
-  /** Runs a cluster of one node under a given plan, and logs to standard output. */
+  /** Runs a cluster of one node, and logs to standard output. */
   static final class Program {
     public static void main(String[] args) throws Exception {
       System.setProperty("slf4j.provider", "org.slf4j.simple.SimpleServiceProvider");
@@ -32,11 +31,7 @@ class StartWarningsTest {
               List.of(Endpoint.unix(folder.resolve("p"))),
               List.of(Endpoint.unix(folder.resolve("m"))),
               new byte[16]);
-      while (cluster.generation() < Integer.parseInt(args[1])) {
-        cluster =
-            cluster.next(
-                cluster.graph(), cluster.processes(), cluster.memories(), ProcessSet.of(1));
-      }
+
       try (SparseNode node = cluster.node(1, folder).start()) {
         var unused = node.join(1);
         System.out.println("started node " + node.status().get().node());
@@ -44,14 +39,10 @@ class StartWarningsTest {
     }
   }
 
-  private void assertStartsSilently(int plan) throws Exception {
-    try (Jvm jvm = Jvm.start(Program.class, directory, plan)) {
-      assertThat(jvm.await("")).isEqualTo("started node 1");
-    }
-  }
-
   @Test
   void aNodeDoesNotWarnOfItsOwnMemory() throws Exception {
-    assertStartsSilently(0);
+    try (Jvm jvm = Jvm.start(Program.class, directory)) {
+      assertThat(jvm.await("")).isEqualTo("started node 1");
+    }
   }
 }
