@@ -101,6 +101,9 @@ class LargeTypedStateTest {
       String absent = MEMBERS.get((int) (leading + 1) % 3);
       Status last = order(absent, "rest");
       cluster.kill(absent);
+      if (!byzantine) {
+        exceedKeptBytes(absent);
+      }
       long gap = byzantine ? 6 * CHECKPOINT_ENTRIES : 25_000;
       Status before = awaitAt(leader, "a gap", now -> now.applied > last.applied + gap);
       assertLeaderStays(byzantine, begun, List.of(before));
@@ -119,6 +122,26 @@ class LargeTypedStateTest {
       assertThat(byzantine || cluster.log(absent).contains("has installed a snapshot")).isTrue();
       assertLeaderStays(byzantine, begun, ends);
     }
+  }
+
+  /**
+   * After a pause, members keep entries of 256 MiB, or of the state's size, however few those are.
+   */
+  private void exceedKeptBytes(String absent) {
+    List<String> others = MEMBERS.stream().filter(member -> !member.equals(absent)).toList();
+    // A command has about the bytes of an account.
+    long commands = Math.max(ACCOUNTS, 1_000_000) * 5L / 4;
+    long goal = answeredAt(others) + commands;
+    await("more commands than are kept")
+        .within(Duration.ofMinutes(10))
+        .showing(cluster::logs)
+        .until(() -> answeredAt(others) > goal);
+  }
+
+  private long answeredAt(List<String> members) {
+    return members.stream()
+        .mapToLong(member -> awaitAt(member, "a status", any -> true).answered)
+        .sum();
   }
 
   /** A Byzantine leader begins a new epoch itself to replace a signer that pauses. */
