@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -155,6 +156,35 @@ class WrongClocksTest {
       Instant called = group.simulation().machine(2).wallClock();
       group.restart(1);
       assertThat(group.member(1).submit(new Take()).get()).isBetween(called, called.plusSeconds(8));
+    }
+  }
+
+  @Search
+  @Test
+  void theLagAtAMembersStartCountsTowardsTheBound() throws Exception {
+    try (var group = start()) {
+      group.member(1).submit(new Take()).get();
+      IntStream.rangeClosed(1, 3).forEach(group::kill);
+      group.simulation().runFor(Duration.ofMillis(1300));
+      // These two clocks keep the time from catching up, as late reports would.
+      IntStream.of(2, 3)
+          .forEach(n -> group.simulation().machine(n).clockError(Duration.ofMillis(-1500)));
+      group.restartAll();
+      group.member(1).submit(new Take()).get();
+      IntStream.of(2, 3).forEach(group::isolate);
+      IntStream.of(2, 3).forEach(n -> group.simulation().machine(n).clockError(Duration.ZERO));
+      List<CompletableFuture<Duration>> lags = new ArrayList<>();
+      for (int i = 0; i < 30; i++) {
+        Instant called = group.simulation().machine(1).wallClock();
+        lags.add(
+            group.member(1).submit(new Take()).thenApply(seen -> Duration.between(seen, called)));
+        group.simulation().runFor(Duration.ofMillis(100));
+      }
+      group.heal();
+      for (CompletableFuture<Duration> lag : lags) {
+        group.await("an answer", lag::isDone);
+        assertThat(lag.get()).isLessThan(Duration.ofSeconds(3));
+      }
     }
   }
 

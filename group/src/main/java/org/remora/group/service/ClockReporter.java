@@ -50,6 +50,13 @@ final class ClockReporter {
   /** The same for the slowed time, while the agreed one is ahead of the clock. */
   private long slowOffset = NEVER;
 
+  /**
+   * This machine's time minus the monotonic time, when the agreed time was first recent. That time
+   * was up to 2 s old already, so {@link #offset} alone would allow twice the lag. It is in no
+   * report, because this clock may be wrong.
+   */
+  private long startOffset = NEVER;
+
   /** The resets of the agreed time that the offsets belong to. */
   private int resets;
 
@@ -82,9 +89,17 @@ final class ClockReporter {
     random = platform.random();
   }
 
-  /** Whether the agreed time is about that of this machine, or later. */
-  boolean isFresh() {
-    return time() - core.frame.time.now < LAG_MILLIS_MAX;
+  /**
+   * Whether the agreed time is about that of this machine, or later. If so, its lag counts for
+   * {@link #hasStalled}.
+   */
+  boolean startIfFresh() {
+    long time = time();
+    boolean isFresh = time - core.frame.time.now < LAG_MILLIS_MAX;
+    if (isFresh) {
+      startOffset = time - elapsed();
+    }
+    return isFresh;
   }
 
   /** By how much the agreed time is ahead of this machine's clock; negative if it lags. */
@@ -116,16 +131,20 @@ final class ClockReporter {
   }
 
   /**
-   * Whether the agreed time has stood still for too long. A wrong clock here has no effect on that.
+   * Whether the agreed time has stood still for too long. A wrong clock here adds at most the error
+   * that {@link #startIfFresh} has accepted.
    */
   boolean hasStalled() {
     long estimate = estimate();
     // In a quiet group no other replica keeps the time recent, so a slow clock must not hide a lag.
-    return (isQuiet ? offset + elapsed() : estimate) - core.frame.time.now >= LAG_MILLIS_MAX;
+    long seen = isQuiet ? offset + elapsed() : estimate;
+    long sinceStart = Math.min(time(), startOffset + elapsed());
+    return Math.max(seen, sinceStart) - core.frame.time.now >= LAG_MILLIS_MAX;
   }
 
   /** Measures {@link #hasStalled} from now on. */
   void acceptLag() {
+    startOffset = NEVER;
     offset = NEVER;
     slowOffset = NEVER;
   }

@@ -83,7 +83,7 @@ final class TimeDriver {
 
   /** Whether a migration or a command would get a time that has been recent in this run. */
   boolean hasTime() {
-    hasBeenRecent |= !needsTime() || clock.isFresh();
+    hasBeenRecent = hasBeenRecent || !needsTime() || clock.startIfFresh();
     return hasBeenRecent;
   }
 
