@@ -85,10 +85,7 @@ final class FinalChecks {
         Stream.of(Feature.STATE_LIMIT, Feature.EVENT_BURSTS, Feature.LARGE_COMMANDS)
             .anyMatch(run.plan::has);
     // Replicas that pause then take their last snapshots in turns.
-    int turns =
-        run.plan.has(Feature.LARGE_COMMANDS) && !group.layout.byzantine
-            ? group.replicas().size()
-            : 0;
+    int turns = mayBeLarge && !group.layout.byzantine ? group.replicas().size() : 0;
     run.pause(Duration.ofSeconds((mayBeLarge ? 40 : 10) + 8L * turns));
     // A broken link can deliver a rival's claim late. The leader renews its term when it is asked.
     var unused = run.leader();
