@@ -73,14 +73,16 @@ public final class Campaign<S> {
   }
 
   /**
-   * Plays so many seeds, from the given one on, and prints one line with what they have met.
+   * Plays so many seeds, from the given one on.
    *
+   * @return one line for people, with the counts of runs, commands and results, and the kinds of
+   *     steps
    * @throws AssertionError for the first run that fails, after leaving out what it does not need.
    *     The message has its story, and the call of {@link #repeat}. Also if the service has refused
    *     all commands, because nothing was tested then
    * @throws IllegalArgumentException if the number of runs is not positive
    */
-  public void run(long firstSeed, int runs) {
+  public String run(long firstSeed, int runs) {
     if (runs < 1) {
       throw new IllegalArgumentException("a campaign needs at least one run, not " + runs);
     }
@@ -100,9 +102,8 @@ public final class Campaign<S> {
       throw new AssertionError(
           "nothing was tested: the service has refused all commands, such as " + example);
     }
-    System.out.println(
-        "The campaign has passed. Runs: %s; commands: %s, of which %s returned a result; steps: %s"
-            .formatted(runs, applied, results, steps));
+    return "The campaign has passed. Runs: %s; commands: %s, of which %s returned a result; steps: %s"
+        .formatted(runs, applied, results, steps);
   }
 
   /**

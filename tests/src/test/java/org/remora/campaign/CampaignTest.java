@@ -54,8 +54,8 @@ class CampaignTest {
   @Test
   void aCorrectServicePassesOnBothLogs() {
     Campaign<Jobs> jobs = Campaign.of(Jobs.SERVICE, Jobs::command).withInvariant(Jobs::addsUp);
-    assertThat(catchThrowable(() -> jobs.run(Seeds.SEED, 2))).isNull();
-    assertThat(catchThrowable(() -> jobs.byzantine().run(Seeds.SEED, 1))).isNull();
+    assertThat(jobs.run(Seeds.SEED, 2)).contains("Runs: 2;");
+    assertThat(jobs.byzantine().run(Seeds.SEED, 1)).contains("Runs: 1;");
   }
 
   @Search
