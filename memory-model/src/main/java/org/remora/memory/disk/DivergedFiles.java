@@ -109,6 +109,8 @@ public final class DivergedFiles {
     }
     Files.deleteIfExists(decided);
     Files.deleteIfExists(ofReplay);
+    DirectorySync.force(
+        directory); // Or a power cut would offer the old state to the operator again.
   }
 
   void save(long index, Iterator<Value> parts, boolean replayed) throws IOException {

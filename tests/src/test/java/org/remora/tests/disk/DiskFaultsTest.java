@@ -66,6 +66,7 @@ final class DiskFaultsTest {
         new Case("tied store", 5, trial -> new StoreScenarios(trial, true).tied()),
         new Case("resolved store", 10, trial -> new StoreScenarios(trial, true).resolved()),
         new Case("saved states", 5, trial -> new StoreScenarios(trial, true).divergedTwice()),
+        new Case("won dispute", 5, trial -> new StoreScenarios(trial, true).wonDispute()),
         new Case("hanging store", 3, trial -> new StoreScenarios(trial, true).hanging()),
         new Case("large snapshot", 1, trial -> new StoreScenarios(trial, true).largeSnapshot()),
         new Case("reserve", 1, trial -> new StoreScenarios(trial, true).reserve()),

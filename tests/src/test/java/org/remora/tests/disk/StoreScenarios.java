@@ -444,6 +444,17 @@ final class StoreScenarios {
     archive.close();
   }
 
+  /** A replica that has won its dispute offers no state for a resolution. */
+  void wonDispute() throws Exception {
+    fill();
+    archive.keepDiverged(5, List.of(trial.value(1500)).iterator());
+    assertThat(archive.bar("a tie")).isEmpty();
+    settle();
+    assertThat(archive.liftBar()).isEmpty();
+    settle();
+    trial.afterCuts(disk -> assertThat(files(disk, "{barred,diverged}")).isEmpty());
+  }
+
   private void settle() {
     for (int i = 0; i < 50; i++) {
       trial.step();
