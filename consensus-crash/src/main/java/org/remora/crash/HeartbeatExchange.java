@@ -35,7 +35,7 @@ final class HeartbeatExchange {
   private final int first;
   private final List<Lane> lanes = new ArrayList<>();
 
-  /** A second lane to each memory, for the reads of an idle process. */
+  /** A second lane to each memory, for the reads. */
   private final List<Lane> readers = new ArrayList<>();
 
   private boolean[] lanesBusy = {};
@@ -176,10 +176,7 @@ final class HeartbeatExchange {
 
   /** Writes this process's counter to a region, and reads those of the others. */
   private void exchange(Lane lane, Region in, int where, long sentAt, Runnable then) {
-    if (!Heartbeat.isIdle(word)) {
-      write(lane, in, () -> read(lane, in, where, sentAt, then));
-      return;
-    }
+
     // Both share a packet, and wake the memory's host only once.
     int[] pending = {2};
     Runnable ended =
@@ -188,12 +185,8 @@ final class HeartbeatExchange {
             then.run();
           }
         };
-    write(lane, in, ended);
+    lane.write(in, process.self() - 1, Value.ofWord(word), written -> ended.run());
     read(readers.get(lane.number() - 1), in, where, sentAt, ended);
-  }
-
-  private void write(Lane lane, Region in, Runnable then) {
-    lane.write(in, process.self() - 1, Value.ofWord(word), written -> then.run());
   }
 
   private void read(Lane lane, Region in, int where, long sentAt, Runnable then) {

@@ -89,8 +89,8 @@ import org.remora.memory.Value;
  * of them may not know of the addition yet.
  *
  * <p>Cost: in each period, a process sends one write and one read to each memory for each region
- * that it uses, and one broadcast if messages are used. While a memory does not answer, one
- * operation is pending there, and no further operations are sent to it.
+ * that it uses, and one broadcast if messages are used. While a memory does not answer, these two
+ * are pending there, and no further operations are sent to it.
  */
 public final class HeartbeatOmega implements Omega {
   /** The id of the heartbeat region, and of the channel for heartbeats. */
