@@ -21,22 +21,23 @@ import java.util.Comparator;
  * reports a new incarnation number, which tells every process that the old contents are gone.
  *
  * <p><b>Choice of the epoch.</b> A process that starts takes the wall clock as its epoch. It then
- * waits until more than half of the hosts have admitted its run id, but at most for {@link
- * #SETTLING_NANOS}. During this wait it sends no operation and no message. If a host refuses the id
- * during this wait, the host replies with the epoch that it has recorded. The process then takes a
- * larger epoch, connects to all hosts again, and waits for all of them. That is safe because the
- * run has had no effect yet, so changing its id is the same as starting a new run. After the wait
- * the epoch stays fixed, and a refusal means that a run with a larger id exists. The refused run
- * then ends.
+ * waits until more than half of the hosts have admitted its run id, and briefly for the others, but
+ * at most for {@link #SETTLING_NANOS}. During this wait it sends no operation and no message. If a
+ * host refuses the id during this wait, the host replies with the epoch that it has recorded. The
+ * process then takes a larger epoch, connects to all hosts again, and waits for all of them. That
+ * is safe because the run has had no effect yet, so changing its id is the same as starting a new
+ * run. After the wait the epoch stays fixed, and a refusal means that a run with a larger id
+ * exists. The refused run then ends.
  *
  * <p>Three cases show why this works:
  *
  * <ul>
  *   <li>Suppose that the clock was set back. More than half of the hosts knew the previous run, and
  *       the new run asks more than half, so at least one host reports the previous run's epoch. (If
- *       fewer hosts can be reached in time, the new run may find out only after the wait that its
- *       epoch is the smaller one. Then the new run ends although it started later, and can be
- *       started again. The two runs never both continue.)
+ *       that host has lost its contents and the others are late, or if fewer hosts can be reached
+ *       in time, the new run may find out only after the wait that its epoch is the smaller one.
+ *       Then the new run ends although it started later, and can be started again. The two runs
+ *       never both continue.)
  *   <li>Suppose that two runs start at once. They may outbid each other's epoch several times
  *       before either begins to send. No host refuses the largest id that was ever chosen, and a
  *       run changes its id or ends only because of a larger id. So exactly one of the two runs

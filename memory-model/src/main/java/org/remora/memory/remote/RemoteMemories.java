@@ -19,11 +19,11 @@ import org.remora.memory.Run;
  * its earlier runs. The process presents this id when it connects. A memory accepts the id unless
  * it has already seen a newer one from the same process.
  *
- * <p>At first, the process holds back its operations and messages. It begins to send them when a
- * majority of the memories have accepted its id, or after a timeout. If a memory refuses the id
- * before then, the process chooses a higher id, reconnects, and waits for all memories. If a memory
- * refuses the id later, the process stops, because a newer run has replaced it. If hosts may lie,
- * both take more refusals than there are liars.
+ * <p>At first, the process holds back its operations and messages. It begins to send them when all
+ * memories have accepted its id, shortly after a majority has, or after a timeout. If a memory
+ * refuses the id before then, the process chooses a higher id, reconnects, and waits for all
+ * memories. If a memory refuses the id later, the process stops, because a newer run has replaced
+ * it. If hosts may lie, both take more refusals than there are liars.
  *
  * <p>A process may use only some memories of its group. It never connects to the others, and the
  * majority above is one of those that it uses.
@@ -39,6 +39,9 @@ public final class RemoteMemories {
 
   /** So many incarnations of a memory in quick succession get a connection at once. */
   private static final int PROMPT_INCARNATIONS = 8;
+
+  /** How long a starting run waits for the other memories after a majority has admitted it. */
+  static final long STRAGGLER_NANOS = 200_000_000;
 
   private final Transport transport;
   private final long bytesMax;
@@ -294,9 +297,21 @@ public final class RemoteMemories {
 
   /** Called when a memory has admitted this run. */
   void admitted() {
-    // A majority may include a memory that has lost its record of the previous run. That record is
-    // probably above this run's epoch too, if another one was.
-    if (wasRefused ? admitting() >= first.size() - lying : hasQuorum()) {
+    // A majority may lack the previous run: one memory has lost its record, and another never got
+    // it. So the others get some time to refuse, and all of the wait if the epoch was too low
+    // before.
+    if (begun || !(wasRefused || hasQuorum())) {
+      return;
+    }
+    if (admitting() >= first.size() - lying) {
+      begin();
+    } else {
+      var unused = transport.clock().after(STRAGGLER_NANOS, this::beginWithQuorum);
+    }
+  }
+
+  private void beginWithQuorum() {
+    if (!wasRefused && hasQuorum()) {
       begin();
     }
   }

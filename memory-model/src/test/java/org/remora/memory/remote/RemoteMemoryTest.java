@@ -430,15 +430,36 @@ final class RemoteMemoryTest {
   // Runs of the process.
 
   @Test
-  void aRunSendsOnceAMajorityHasAdmittedIt() {
+  void aRunSendsSoonAfterAMajorityHasAdmittedIt() {
     RemoteMemories memories = memories(3);
     write(memories.first(1), "early");
     transport.connections.get(0).establish(1);
     assertThat(transport.connections.get(0).posted).isEmpty();
     assertThat(transport.begun).isEmpty();
     transport.connections.get(2).establish(3);
+    transport.pass(RemoteMemories.STRAGGLER_NANOS);
     assertThat(transport.begun).containsExactly(RUN);
     assertThat(transport.connections.get(0).posted).hasSize(1);
+  }
+
+  @Test
+  void orAtOnceWhenAllHave() {
+    memories(3);
+    transport.connections.forEach(each -> each.establish(7));
+    assertThat(transport.begun).containsExactly(RUN);
+  }
+
+  /** The clock went back, one memory has lost its disk, and one has missed the previous run. */
+  @Test
+  void aRunOutbidsItsPredecessorIfOnlyTheSlowestMemoryKnowsIt() {
+    RemoteMemories memories = memories(3);
+    transport.connections.get(1).establish(2);
+    transport.connections.get(2).establish(3);
+    transport.pass(RemoteMemories.STRAGGLER_NANOS / 2);
+    memories.refused(1, 20);
+    transport.pass(Run.SETTLING_NANOS);
+    assertThat(transport.isReplaced).isFalse();
+    assertThat(transport.begun).containsExactly(RUN.above(20));
   }
 
   @Test
