@@ -109,8 +109,8 @@ public final class DivergedFiles {
     }
     Files.deleteIfExists(decided);
     Files.deleteIfExists(ofReplay);
-    DirectorySync.force(
-        directory); // Or a power cut would offer the old state to the operator again.
+    // A power cut must not undo the move: an operator could then choose the outdated state.
+    DirectorySync.force(directory);
   }
 
   void save(long index, Iterator<Value> parts, boolean replayed) throws IOException {
