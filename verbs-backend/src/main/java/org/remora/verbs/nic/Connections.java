@@ -1,6 +1,7 @@
 package org.remora.verbs.nic;
 
 import java.io.IOException;
+import java.lang.ref.Reference;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -79,14 +80,20 @@ public final class Connections extends Handle {
   public long listen(InetSocketAddress address, int backlog) throws IOException {
     long id = nic.disni()._createId(pointer(), (short) 0);
     try {
-      ByteBuffer at = ConnectionEvent.address(address);
-      nic.disni()._bindAddr(id, Natives.address(at));
+      bind(id, address);
       nic.disni()._listen(id, backlog);
       return id;
     } catch (IOException e) {
       destroy(id, null);
       throw e;
     }
+  }
+
+  private void bind(long id, InetSocketAddress address) throws IOException {
+    ByteBuffer at = ConnectionEvent.address(address);
+    nic.disni()._bindAddr(id, Natives.address(at));
+    // The call has only the buffer's address, so a collection could free the buffer during it.
+    Reference.reachabilityFence(at);
   }
 
   /** The local address of an id. */
@@ -133,11 +140,11 @@ public final class Connections extends Handle {
     long id = nic.disni()._createId(pointer(), (short) 0);
     try {
       if (from != null) {
-        ByteBuffer at = ConnectionEvent.address(new InetSocketAddress(from, 0));
-        nic.disni()._bindAddr(id, Natives.address(at));
+        bind(id, new InetSocketAddress(from, 0));
       }
       ByteBuffer to = ConnectionEvent.address(address);
       nic.disni()._resolveAddr(id, 0, Natives.address(to), milliseconds);
+      Reference.reachabilityFence(to); // as in bind
       return id;
     } catch (IOException e) {
       destroy(id, null);
@@ -153,8 +160,7 @@ public final class Connections extends Handle {
   public Card cardAt(InetAddress address) throws IOException {
     long id = nic.disni()._createId(pointer(), (short) 0);
     try {
-      ByteBuffer at = ConnectionEvent.address(new InetSocketAddress(address, 0));
-      nic.disni()._bindAddr(id, Natives.address(at));
+      bind(id, new InetSocketAddress(address, 0));
       return card(id);
     } finally {
       destroy(id, null);
