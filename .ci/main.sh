@@ -51,11 +51,13 @@ seconds_in() {
     END          { for (class in sum) printf "%6.1f %s\n", sum[class], class }' "$1"
 }
 
-# The failed tests of a report, each with the first 300 characters of its message.
+# The failed tests of a report, each with the first 300 characters of its message and its first frames in our code.
 failures_in() {
   awk '
     /<testcase /            { test = $0; gsub(/.* name="|" .*/, "", test); class = $0; gsub(/.* classname="|".*/, "", class) }
-    /<(failure|error)[ >]/  { print "failed: " class " " test ": " substr($0, 1, 300) }' "$1"
+    /<(failure|error)[ >]/  { print "failed: " class " " test ": " substr($0, 1, 300); frames = 4 }
+    /^\tat .*org\.remora\./ { if (frames-- > 0) print }
+    /<\/(failure|error)>/   { frames = 0 }' "$1"
 }
 
 # The parts that a name stands for: itself, or all that begin with it and a hyphen.

@@ -35,7 +35,10 @@ class CiPartsTest {
           <testcase name='one' classname='$1' time='1.5'>$3" | tr "'" '"' >"target/TEST-$1.xml"
       }
       part_good() { report good 0 '' && add_up 0 target/TEST-good.xml; }
-      part_bad() { report bad 1 '<failure message="it broke"/>' && add_up 0 target/TEST-bad.xml; }
+      part_bad() {
+        report bad 1 '<failure message="it broke">\n\tat java.Lock.park\n\tat org.remora.A.b\n</failure>\n\tat org.remora.Logged.c'
+        add_up 0 target/TEST-bad.xml
+      }
       part_unbuilt() { false; part_good; }
       part_empty() { true; }
       part_absent() { echo absent >>target/started && skip "no such JDK"; }
@@ -69,6 +72,8 @@ class CiPartsTest {
     assertThat(end(start("bad unbuilt empty absent good"))).isEqualTo(1);
     assertThat(output().replaceAll(" +\\d+\\.\\d +", " ").replaceAll(" +", " "))
         .contains("failed: bad one:", "it broke", "failed: no test of empty has passed")
+        .contains("\tat org.remora.A.b\n")
+        .doesNotContain("java.Lock.park", "org.remora.Logged.c")
         .endsWith(
             """
             part passed failed skipped minutes result
