@@ -1,7 +1,6 @@
 package org.remora.byzantine.log.memory;
 
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -88,13 +87,16 @@ public final class RingWriter extends ReplicaPart {
         || (rules.holds(Rule.MARKS_FIRST) && !mark.isAt(memory))) {
       return;
     }
-    Iterator<Map.Entry<Long, Value>> entries = waiting.get(memory).entrySet().iterator();
-    while (entries.hasNext() && bytes[memory] < (long) ENTRIES_IN_FLIGHT * config.entryBytes()) {
-      Map.Entry<Long, Value> entry = entries.next();
+    // No iterator: a write may end held writes of an earlier epoch, which call this method again.
+    // And an iterator's removal from a TreeMap may put the next value into the current Map.Entry.
+    TreeMap<Long, Value> entries = waiting.get(memory);
+    for (var entry = entries.firstEntry();
+        entry != null && bytes[memory] < (long) ENTRIES_IN_FLIGHT * config.entryBytes();
+        entry = entries.higherEntry(entry.getKey())) {
       long index = entry.getKey();
       int position = (int) (index % config.ring());
       if (!busy[memory][position] || !rules.holds(Rule.WRITES_ONE_BY_ONE)) {
-        entries.remove();
+        entries.remove(index);
         write(memory, position, index, entry.getValue());
       }
     }

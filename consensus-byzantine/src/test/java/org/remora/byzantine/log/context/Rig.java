@@ -44,7 +44,12 @@ public final class Rig {
 
   /** A new context for a process. */
   public Context context(int process) {
-    return Context.of(CONFIG, world.process(process), ByzantineLogRules.KEPT, history, why -> {});
+    return context(process, ByzantineLogRules.KEPT);
+  }
+
+  /** As above, under other rules. */
+  public Context context(int process, ByzantineLogRules rules) {
+    return Context.of(CONFIG, world.process(process), rules, history, why -> {});
   }
 
   /** Lets time pass. */
