@@ -475,6 +475,10 @@ final class ModelCheck {
           RingEntry entry = RingEntry.decode(value);
           appends(entry);
           require("an entry is written", tag == entry.epoch(), "in any epoch");
+          require(
+              "an entry is written",
+              register == config.ringRegister(self(), entry.index()),
+              "at the position of another");
           state
               .newest
               .computeIfAbsent(state.place(this), any -> new HashMap<>())
