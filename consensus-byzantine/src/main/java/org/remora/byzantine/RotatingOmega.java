@@ -72,7 +72,7 @@ public final class RotatingOmega implements Omega {
             () -> {
               if (!stopped) {
                 turns++;
-                listeners.forEach(Runnable::run);
+                List.copyOf(listeners).forEach(Runnable::run); // One may add another.
                 await();
               }
             });

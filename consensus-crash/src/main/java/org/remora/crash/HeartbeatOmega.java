@@ -710,7 +710,7 @@ public final class HeartbeatOmega implements Omega {
       }
       leader = next;
       pace.wakeAll();
-      listeners.forEach(Runnable::run);
+      List.copyOf(listeners).forEach(Runnable::run); // One may add another.
     }
   }
 }

@@ -61,7 +61,7 @@ public final class ScriptedOmega implements Omega {
   private void name(int newLeader) {
     if (leader != newLeader) {
       leader = newLeader;
-      listeners.forEach(Runnable::run);
+      List.copyOf(listeners).forEach(Runnable::run); // One may add another.
     }
   }
 }

@@ -88,6 +88,21 @@ class MemberTest {
   }
 
   @Test
+  void aListenerOfTheMachinesMayAddAnother() throws Exception {
+    Machines machines = startAll(group(3)).get(0).machines();
+    CompletableFuture<Group> changed = new CompletableFuture<>();
+    machines.watch(now -> machines.watch(same -> {}));
+    machines.watch(
+        now -> {
+          if (now.removed().contains(3)) {
+            changed.complete(now);
+          }
+        });
+    machines.remove(3).get(60, SECONDS);
+    assertThat(changed).succeedsWithin(LONG);
+  }
+
+  @Test
   void closesInTheFirstCallOfAListenerWhileAChangeWaitsForIt() throws Exception {
     Member member = group(1).member(1).start(new Sum());
     Machines machines = member.machines();

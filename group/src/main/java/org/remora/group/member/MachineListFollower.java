@@ -254,7 +254,7 @@ public final class MachineListFollower implements AddressBook.Follower {
             e.toString());
       }
     }
-    for (Consumer<Group> listener : listeners) {
+    for (Consumer<Group> listener : List.copyOf(listeners)) { // One may add another.
       try {
         listener.accept(group.with(newest));
       } catch (RuntimeException e) {
