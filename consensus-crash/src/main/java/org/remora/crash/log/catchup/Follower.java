@@ -270,6 +270,9 @@ final class Follower {
                 if (core.decided() < first && !isOwn(memory)) {
                   timeout.measured(core.process().clock().now() - now);
                 }
+                if (owner.hasSource()) {
+                  return; // It was chosen during this read; see above.
+                }
                 long before = core.decided();
                 int there = take(first, registers);
                 isFilled |= there > 0 && core.decided() > before && isOwn(memory);

@@ -445,6 +445,9 @@ final class Transfer {
       received(from, new LogMessage.Offer(message.decided(), message.first()));
       return;
     }
+    if (phase == Phase.SNAPSHOT && from != peer) {
+      return; // A snapshot's history is comparable only at the entry at which it was requested.
+    }
     long before = core.decided();
     long index = message.first();
     for (Value batch : message.batches()) {

@@ -27,6 +27,7 @@ class CatchUpPartsTest {
   class OfFollower extends LearningReplica implements Follower.Owner {
     private final CommitTracker commits = new CommitTracker(rules());
     private final Follower follower = new Follower(this, this, memories, commits);
+    private boolean hasSource;
 
     @Test
     void anEntryIsLearnedWhenALaterOneClaimsIt() {
@@ -35,6 +36,21 @@ class CatchUpPartsTest {
       assertThat(learned).isEmpty();
       store(1, 2, 4, 1, "blue");
       run(50, follower::hurry);
+      assertThat(learned).containsExactly(batch("red"));
+    }
+
+    @Test
+    void aReadThatEndsDuringATransferAppliesNothing() {
+      store(1, 1, 4, 0, "red");
+      commits.add(4, 1);
+      run(
+          50,
+          () -> {
+            follower.start();
+            hasSource = true;
+          });
+      assertThat(learned).isEmpty();
+      run(50, () -> hasSource = false);
       assertThat(learned).containsExactly(batch("red"));
     }
 
@@ -69,7 +85,7 @@ class CatchUpPartsTest {
 
     @Override
     public boolean hasSource() {
-      return false;
+      return hasSource;
     }
   }
 
@@ -96,6 +112,17 @@ class CatchUpPartsTest {
       assertThat(sent)
           .last()
           .isEqualTo(new Sent(2, new LogMessage.Fetch(1, LogMessage.Fetch.ANY_SNAPSHOT, 0)));
+    }
+
+    @Test
+    void onlyTheSourceOfASnapshotMaySendEntriesInstead() {
+      run(1, () -> transfer.begin(2, 0));
+      run(1, () -> transfer.received(2, new LogMessage.Offer(9, 5)));
+      var entries = new LogMessage.Entries(4, 9, 1, List.of(batch("red")));
+      run(1, () -> transfer.received(3, entries));
+      assertThat(learned).isEmpty();
+      run(1, () -> transfer.received(2, entries));
+      assertThat(learned).containsExactly(batch("red"));
     }
 
     @Test
