@@ -19,7 +19,8 @@ class Ledger {
     Slip.class,
     Count.class,
     Notes.class,
-    Bug.class
+    Bug.class,
+    Noise.class
   };
 
   /** Has a typed refusal where the first program throws another exception. */
@@ -31,7 +32,8 @@ class Ledger {
     Slip.class,
     Count.class,
     Notes.class,
-    Bug.class
+    Bug.class,
+    Noise.class
   };
 
   private static final List<Service<Ledger>> ON_HEAP =
@@ -152,6 +154,13 @@ class Ledger {
     @Override
     public Integer answer(Ledger ledger) {
       return ++ledger.noise;
+    }
+  }
+
+  record Noise() implements Query<Ledger, Integer> {
+    @Override
+    public Integer answer(Ledger ledger) {
+      return ledger.noise;
     }
   }
 

@@ -72,6 +72,9 @@ final class LedgerApplication extends Application {
   /** The last command that a state with a {@link Ledger.Bug} may answer. */
   private long lastNoisyId;
 
+  /** The noise of later answers. It is 0, unless all replicas have fetched a state with a bug. */
+  private int agreedNoise;
+
   private LedgerApplication(
       CampaignRun run, Map<SimMachine, Deque<StoredLedger.Commit>> databases) {
     super(run);
@@ -225,7 +228,7 @@ final class LedgerApplication extends Application {
               receipt -> {
                 receipts.put(id, receipt);
                 run.require(
-                    receipt.noise() == 0 || id <= lastNoisyId,
+                    receipt.noise() == agreedNoise || id <= lastNoisyId,
                     Oracle.ONE_HISTORY,
                     () -> "the wrong state has won at " + caller);
                 saw(caller, receipt.position(), before + 1);
@@ -373,7 +376,6 @@ final class LedgerApplication extends Application {
    * The replica's results differ from now on. It must stop, and no other one. All may wait for the
    * operator instead, but only if a fetched state leaves no majority.
    */
-  @SuppressWarnings("unchecked") // Each kind of member of this service has that type.
   private void diverge(Random own) throws IOException {
     run.losses.allowAll();
     Machine wrong = Plan.any(run.group.replicas(), own);
@@ -386,25 +388,22 @@ final class LedgerApplication extends Application {
     run.group.replicas().forEach(each -> fetched.put(each, each.fetchedStates));
     run.note("a bug changes the state at " + wrong);
     lastNoisyId = Long.MAX_VALUE;
-    Ledger.Bug bug = new Ledger.Bug();
-    Member member = wrong.member().orElseThrow();
-    run.await(
-        run.deadline(),
-        Oracle.ANSWERS,
-        "the bug",
-        member instanceof Replicated<?> typed
-            ? ((Replicated<Ledger>) typed).readStale(bug)
-            : ((DatabaseMember<StoredLedger>) member)
-                .readStale((Query<StoredLedger, Integer>) (Query<?, ?>) bug));
+    askAt(wrong, new Ledger.Bug());
     wrong.isFaulty = true;
     run.faults.badDisks.add(wrong.host);
     run.liars.numbers.add(wrong.number);
     List<Machine> all = run.group.replicas();
     run.faults.expectStop(wrong, "", () -> run.faults.held.add(wrong));
-    boolean stops = awaitVerdict(wrong);
+    awaitVerdict(wrong);
     run.faults.expectNoStop(wrong);
+    if (!isSettled(wrong)) {
+      requireEqualCopies(wrong, fetched);
+      lastNoisyId = lastId;
+      wrong.isFaulty = false;
+      return;
+    }
     lastNoisyId = lastId;
-    if (!stops) {
+    if (!run.faults.held.contains(wrong)) {
       run.require(
           all.stream().filter(each -> !each.equals(wrong) && each.fetchedStates == 0).count() < 2,
           Oracle.STOPS,
@@ -425,18 +424,47 @@ final class LedgerApplication extends Application {
     }
   }
 
-  /** True if the wrong replica has stopped; false if all have named a copy for some time. */
-  private boolean awaitVerdict(Machine wrong) throws IOException {
-    BooleanSupplier isSettled =
-        () ->
-            run.faults.held.contains(wrong)
-                || run.group.replicas().stream().allMatch(each -> each.dispute.contains(COPY));
-    await(isSettled, wrong + " differs, and goes on");
-    if (!run.faults.held.contains(wrong)) {
-      run.work(Duration.ofSeconds(3)); // A comparison of states may still decide.
-      await(isSettled, wrong + " differs, and goes on");
+  @SuppressWarnings("unchecked") // Each kind of member of this service has that type.
+  private int askAt(Machine machine, Query<Ledger, Integer> query) throws IOException {
+    Member member = machine.member().orElseThrow();
+    return run.await(
+        run.deadline(),
+        Oracle.ANSWERS,
+        query + " at " + machine,
+        member instanceof Replicated<?> typed
+            ? ((Replicated<Ledger>) typed).readStale(query)
+            : ((DatabaseMember<StoredLedger>) member)
+                .readStale((Query<StoredLedger, Integer>) (Query<?, ?>) query));
+  }
+
+  /** Whether the wrong replica has stopped, or all name a copy. */
+  private boolean isSettled(Machine wrong) {
+    return run.faults.held.contains(wrong)
+        || run.group.replicas().stream().allMatch(each -> each.dispute.contains(COPY));
+  }
+
+  private void awaitVerdict(Machine wrong) throws IOException {
+    Duration end = run.deadline();
+    while (!isSettled(wrong) && run.now().compareTo(end) <= 0) {
+      run.work(Duration.ofMillis(100));
     }
-    return run.faults.held.contains(wrong);
+    if (isSettled(wrong) && !run.faults.held.contains(wrong)) {
+      run.work(Duration.ofSeconds(3)); // A comparison of states may still decide.
+      await(() -> isSettled(wrong), wrong + " differs, and goes on");
+    }
+  }
+
+  /** All may go on only if no replica differs, because all others have fetched the wrong state. */
+  private void requireEqualCopies(Machine wrong, Map<Machine, Integer> fetched) throws IOException {
+    agreedNoise = askAt(wrong, new Ledger.Noise());
+    for (Machine each : run.group.replicas()) {
+      if (!each.equals(wrong)
+          && (each.fetchedStates == fetched.get(each)
+              || askAt(each, new Ledger.Noise()) != agreedNoise)) {
+        run.fail(Oracle.STOPS, wrong + " differs, and goes on");
+      }
+    }
+    run.note("all replicas have fetched the state of " + wrong);
   }
 
   private void await(BooleanSupplier condition, String otherwise) throws IOException {
