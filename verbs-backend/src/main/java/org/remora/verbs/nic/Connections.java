@@ -91,9 +91,12 @@ public final class Connections extends Handle {
 
   private void bind(long id, InetSocketAddress address) throws IOException {
     ByteBuffer at = ConnectionEvent.address(address);
-    nic.disni()._bindAddr(id, Natives.address(at));
-    // The call has only the buffer's address, so a collection could free the buffer during it.
-    Reference.reachabilityFence(at);
+    try {
+      nic.disni()._bindAddr(id, Natives.address(at));
+    } finally {
+      // The call has only the buffer's address, so a collection could free the buffer during it.
+      Reference.reachabilityFence(at);
+    }
   }
 
   /** The local address of an id. */
@@ -143,8 +146,11 @@ public final class Connections extends Handle {
         bind(id, new InetSocketAddress(from, 0));
       }
       ByteBuffer to = ConnectionEvent.address(address);
-      nic.disni()._resolveAddr(id, 0, Natives.address(to), milliseconds);
-      Reference.reachabilityFence(to); // as in bind
+      try {
+        nic.disni()._resolveAddr(id, 0, Natives.address(to), milliseconds);
+      } finally {
+        Reference.reachabilityFence(to); // as in bind
+      }
       return id;
     } catch (IOException e) {
       destroy(id, null);
