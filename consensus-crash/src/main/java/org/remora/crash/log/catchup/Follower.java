@@ -271,7 +271,7 @@ final class Follower {
                   timeout.measured(core.process().clock().now() - now);
                 }
                 if (owner.hasSource()) {
-                  return; // It was chosen during this read; see above.
+                  return; // A transfer began during this read, and must start from this entry.
                 }
                 long before = core.decided();
                 int there = take(first, registers);
