@@ -72,9 +72,6 @@ final class LedgerApplication extends Application {
   /** The last command that a state with a {@link Ledger.Bug} may answer. */
   private long lastNoisyId;
 
-  /** The noise of later answers. It is 0, unless all replicas have fetched a state with a bug. */
-  private int agreedNoise;
-
   private LedgerApplication(
       CampaignRun run, Map<SimMachine, Deque<StoredLedger.Commit>> databases) {
     super(run);
@@ -228,7 +225,7 @@ final class LedgerApplication extends Application {
               receipt -> {
                 receipts.put(id, receipt);
                 run.require(
-                    receipt.noise() == agreedNoise || id <= lastNoisyId,
+                    receipt.noise() == 0 || id <= lastNoisyId,
                     Oracle.ONE_HISTORY,
                     () -> "the wrong state has won at " + caller);
                 saw(caller, receipt.position(), before + 1);
@@ -397,10 +394,7 @@ final class LedgerApplication extends Application {
     awaitVerdict(wrong);
     run.faults.expectNoStop(wrong);
     if (!isSettled(wrong)) {
-      requireEqualCopies(wrong, fetched);
-      lastNoisyId = lastId;
-      wrong.isFaulty = false;
-      return;
+      run.fail(Oracle.STOPS, whyAllGoOn(wrong, fetched));
     }
     lastNoisyId = lastId;
     if (!run.faults.held.contains(wrong)) {
@@ -454,17 +448,17 @@ final class LedgerApplication extends Application {
     }
   }
 
-  /** All may go on only if no replica differs, because all others have fetched the wrong state. */
-  private void requireEqualCopies(Machine wrong, Map<Machine, Integer> fetched) throws IOException {
-    agreedNoise = askAt(wrong, new Ledger.Noise());
+  /** Tells a missed difference from a wrong state that all other replicas have fetched. */
+  private String whyAllGoOn(Machine wrong, Map<Machine, Integer> fetched) throws IOException {
+    int noise = askAt(wrong, new Ledger.Noise());
     for (Machine each : run.group.replicas()) {
       if (!each.equals(wrong)
           && (each.fetchedStates == fetched.get(each)
-              || askAt(each, new Ledger.Noise()) != agreedNoise)) {
-        run.fail(Oracle.STOPS, wrong + " differs, and goes on");
+              || askAt(each, new Ledger.Noise()) != noise)) {
+        return wrong + " differs, and goes on";
       }
     }
-    run.note("all replicas have fetched the state of " + wrong);
+    return "all replicas have fetched the wrong state of " + wrong;
   }
 
   private void await(BooleanSupplier condition, String otherwise) throws IOException {
