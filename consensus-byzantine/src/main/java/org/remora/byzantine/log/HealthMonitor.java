@@ -247,7 +247,7 @@ final class HealthMonitor extends ReplicaPart {
       CompletableFuture<Value> read = new CompletableFuture<>();
       barrier = read;
       var unused = read.thenRun(this::passed);
-      core.reads.barrier(read);
+      core.reads.probe(read);
     }
     if (core.executor.successor() != null || (isServing() && !awaitsAnswers())) {
       finish();

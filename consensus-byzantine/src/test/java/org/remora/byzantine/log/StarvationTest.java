@@ -134,20 +134,20 @@ class StarvationTest {
 
   /** Keeps an unsigned entry after the last real one. Its index is so much too high. */
   private static void plantJunk(Core liar, long excess) {
-    liar.afterEachEntry(
-        () -> {
-          long next = liar.epoch().lastSigned().index + 1;
-          Value junk =
-              new RingEntry(1, next + excess, Value.EMPTY, Value.EMPTY, Value.EMPTY).encode();
-          int register = liar.context.config().ringRegister(1, next);
-          for (int memory = 1; memory <= 3; memory++) {
-            liar.context
-                .process()
-                .memory(memory)
-                .at(1)
-                .write(liar.context.region(), register, junk, outcome -> {});
-          }
-        });
+    liar.afterEachEntry(() -> writeJunk(liar, excess));
+  }
+
+  private static void writeJunk(Core liar, long excess) {
+    long next = liar.epoch().lastSigned().index + 1;
+    Value junk = new RingEntry(1, next + excess, Value.EMPTY, Value.EMPTY, Value.EMPTY).encode();
+    int register = liar.context.config().ringRegister(1, next);
+    for (int memory = 1; memory <= 3; memory++) {
+      liar.context
+          .process()
+          .memory(memory)
+          .at(1)
+          .write(liar.context.region(), register, junk, outcome -> {});
+    }
   }
 
   private static Stream<Arguments> attacks() {
@@ -252,6 +252,31 @@ class StarvationTest {
                                 NEVER,
                                 core -> plantJunk(core, excess)))))
         .allMatch(slowdown -> slowdown <= most);
+  }
+
+  @Test
+  void healthChecksWriteNothingAfterSlowReads() {
+    ByzantineLog log =
+        ByzantineLog.of(0, 3)
+            .withClients(1)
+            .withPatienceNanos(StarvedRun.TIMEOUT * Clock.DELAY_NANOS);
+    ClientScene scene =
+        new ClientScene(log, SimWorld.of(4, 3), ByzantineLogRules.KEPT, ClientScene.HONEST);
+    Core leader = scene.replicas.get(0).core;
+    ByzantineReplica second = scene.replicas.get(1);
+    scene.await(second.append(Value.EMPTY));
+    scene.pass(100);
+    long before = leader.executor.lastApplied();
+    scene.world.process(1).execute(() -> writeJunk(leader, 0));
+    scene.pass(100);
+    scene.await(second.read(Value.EMPTY));
+    assertThat(leader.executor.lastApplied()).as("the slow read").isEqualTo(before + 1);
+    scene.pass(100);
+
+    var status = second.asLog().summary();
+    scene.pass(100);
+    assertThat(status).isCompletedWithValueMatching(now -> now.health().serves());
+    assertThat(leader.executor.lastApplied()).isEqualTo(before + 1);
   }
 
   /** Replica 3 is silent, and replica 2 answers reads from a later state than replica 1. */

@@ -94,12 +94,20 @@ public final class Reads extends ReplicaPart {
     this.failures = failures;
   }
 
-  /** A question for the state machine; null for a {@link #barrier}. */
-  private record Question(@Nullable Value question, CompletableFuture<Value> answer) {}
+  /** A question for the state machine; null for a {@link #barrier} or a {@link #probe}. */
+  private record Question(
+      @Nullable Value question, CompletableFuture<Value> answer, boolean isProbe) {}
 
   /** Takes the steps of a read without asking the state machine. The answer is empty. */
   public void barrier(CompletableFuture<Value> passed) {
-    add(new Question(null, passed));
+    add(new Question(null, passed, false));
+  }
+
+  /**
+   * A {@link #barrier} for a health check. It takes no detour, because an idle log must stay quiet.
+   */
+  public void probe(CompletableFuture<Value> passed) {
+    add(new Question(null, passed, true));
   }
 
   /** Whether the memories have answered the current round, and it waits for entries. */
@@ -109,7 +117,7 @@ public final class Reads extends ReplicaPart {
 
   /** Answers a question in the next round. The future fails if the replica or the log ends. */
   public void read(Value question, CompletableFuture<Value> answer) {
-    add(new Question(question, answer));
+    add(new Question(question, answer, false));
   }
 
   private void add(Question question) {
@@ -175,9 +183,18 @@ public final class Reads extends ReplicaPart {
           }
         });
     // A look may answer its round first, so requests could pile up while the log stands.
-    if (placing < 2 && detour.take()) {
+    if (placing < 2 && hasCaller() && detour.take()) {
       order();
     }
+  }
+
+  private boolean hasCaller() {
+    for (Question each : asked) {
+      if (!each.isProbe) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
