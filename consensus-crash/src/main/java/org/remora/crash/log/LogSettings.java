@@ -28,7 +28,9 @@ import org.remora.crash.log.format.Command;
  * @param sessions how many client sessions are kept; opening a session beyond this limit ends the
  *     least recently used session
  * @param tailBytes about how many bytes of decided entries each replica keeps for others that are
- *     behind; while another replica fetches a snapshot, this limit grows by the snapshot's size
+ *     behind; while another replica fetches a snapshot, this limit grows by the snapshot's size. A
+ *     {@link CheckedMachine} with a store also keeps up to a ring of entries whose results no other
+ *     replica has reported
  * @param chunkBytes the most bytes in one message of a state transfer; up to four messages of a
  *     snapshot are in flight at once
  * @param snapshotBytesMax the largest snapshot that a replica accepts

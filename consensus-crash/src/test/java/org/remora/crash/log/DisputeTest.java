@@ -47,6 +47,7 @@ class DisputeTest {
   private final Replica[] replicas = new Replica[4];
   private final Map<Integer, String> ended = new TreeMap<>();
   private @Nullable LogMutation mutation;
+  private LogSettings settings = SETTINGS;
 
   /** Adds its own step for each command, and throws if that is 0. */
   private static final class Counter implements CheckedMachine {
@@ -109,8 +110,8 @@ class DisputeTest {
     Configuration all = ReplicatedLog.everybody(3, 3);
     replicas[p] =
         mutation == null
-            ? ReplicatedLog.join(world.process(p), omega, counter, SETTINGS, all, listener, disk)
-            : mutation.join(world.process(p), omega, counter, SETTINGS, all, listener, disk);
+            ? ReplicatedLog.join(world.process(p), omega, counter, settings, all, listener, disk)
+            : mutation.join(world.process(p), omega, counter, settings, all, listener, disk);
     return counter;
   }
 
@@ -155,6 +156,29 @@ class DisputeTest {
     run();
     assertThat(read.isDone()).isEqualTo(wins);
     assertThat(List.copyOf(ended.keySet())).isEqualTo(wins ? List.of(2) : List.of());
+  }
+
+  /** The cache has no room, as with large entries. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplicaKeepsItsEntriesUntilAnotherHasComparedTheirResults(boolean isCompared) {
+    settings = SETTINGS.withTransfer(0, SETTINGS.chunkBytes());
+    Messenger third = new Messenger(world.process(3), SETTINGS);
+    List<LogMessage> answers = new ArrayList<>();
+    third.onReceive((from, value) -> answers.add(LogMessage.decode(value)));
+    join(1, 1, disk(null));
+    if (isCompared) {
+      join(2, 1, disk(null));
+    }
+    append();
+    var inquiry = new LogMessage.Fetch(1, LogMessage.Fetch.ANY_SNAPSHOT, LogMessage.Fetch.INQUIRY);
+    world.process(3).execute(() -> third.send(1, inquiry));
+    run();
+    assertThat(answers.stream().anyMatch(LogMessage.Offer.class::isInstance)).isEqualTo(isCompared);
+    assertThat(
+            answers.stream()
+                .anyMatch(each -> each instanceof LogMessage.Entries got && got.first() == 1))
+        .isEqualTo(!isCompared);
   }
 
   @ParameterizedTest

@@ -52,13 +52,18 @@ public final class DivergenceDetector implements HashVotes.Owner {
 
   /** The parts for a checked machine. */
   private record Checks(
-      CheckedMachine machine, Outcomes outcomes, StateChecks states, EntryCache entries) {}
+      CheckedMachine machine,
+      Outcomes outcomes,
+      StateChecks states,
+      EntryCache entries,
+      UncomparedEntries uncompared) {}
 
   DivergenceDetector(
       LogContext core,
       ReplicatedState state,
       ReplicatedState.Owner owner,
-      @Nullable CheckedMachine checked) {
+      @Nullable CheckedMachine checked,
+      int ring) {
     this.core = core;
     this.state = state;
     this.owner = owner;
@@ -72,7 +77,8 @@ public final class DivergenceDetector implements HashVotes.Owner {
                 checked,
                 new Outcomes(core, ballots),
                 new StateChecks(core, state, checked, ballots, owner::appendCompare),
-                new EntryCache(NAMED_BYTES))
+                new EntryCache(NAMED_BYTES),
+                new UncomparedEntries(state.cache(), Math.min(ring, Outcomes.KEPT)))
             : null;
   }
 
@@ -96,6 +102,20 @@ public final class DivergenceDetector implements HashVotes.Owner {
   }
 
   // ---- Entries and snapshots.
+
+  /**
+   * An entry is decided, and not yet in the cache. Without a store, it could only fill the heap.
+   */
+  void decided(long index, Value batch) {
+    if (checks == null) {
+      return;
+    }
+    if (hasStore() && core.configuration().replicas().size() > 1) {
+      checks.uncompared.add(index, batch);
+    } else {
+      checks.uncompared.compared(index);
+    }
+  }
 
   void beginEntry(Value batch) {
     compares = false;
@@ -244,6 +264,9 @@ public final class DivergenceDetector implements HashVotes.Owner {
       ballots.received(from, vote);
     } else if (message instanceof LogMessage.Results results && checks != null) {
       long equal = checks.outcomes.received(from, results);
+      if (ballots.dispute().isEmpty()) {
+        checks.uncompared.compared(index(checks.outcomes.lastOf(results)));
+      }
       // Equal results prove less than equal states, and nothing once one has differed.
       if (lineage.sourceAt(core.applied()) != 0
           && ballots.dispute().isEmpty()

@@ -29,6 +29,9 @@ public final class EntryCache {
 
   private long forPause;
 
+  /** The bytes of the {@link UncomparedEntries}. */
+  private long uncompared;
+
   /** By index, modulo the length, which is a power of 2. */
   private @Nullable Value[] batches = new Value[16];
 
@@ -53,13 +56,17 @@ public final class EntryCache {
     bytesMax = bytesUsual;
   }
 
+  static int sizeOf(Value batch) {
+    return batch.length() + OVERHEAD_BYTES;
+  }
+
   /** Keeps the next decided batch. */
   void add(Value batch) {
     if (next - first == batches.length) {
       grow();
     }
     batches[at(next++)] = batch;
-    bytes += batch.length() + OVERHEAD_BYTES;
+    bytes += sizeOf(batch);
     trim();
   }
 
@@ -77,8 +84,14 @@ public final class EntryCache {
   /** As {@link #keepMore}. The larger of the two numbers counts. */
   void keepForPause(long more) {
     forPause = more;
-    bytesMax = bytesUsual + Math.max(forTransfer, forPause);
+    bytesMax = Math.max(uncompared, bytesUsual + Math.max(forTransfer, forPause));
     trim();
+  }
+
+  /** Keeps at least so many bytes in all from now on. */
+  void keepUncompared(long least) {
+    uncompared = least;
+    keepForPause(forPause);
   }
 
   private void trim() {
@@ -87,9 +100,9 @@ public final class EntryCache {
     long slack = Math.min(bytesMax - heapMax, MORE_HEAP_BYTES);
     while (first < next && bytes > heapMax + (spilled.isBacklogged() ? slack : 0)) {
       Value batch = Objects.requireNonNull(batches[at(first)]);
-      bytes -= batch.length() + OVERHEAD_BYTES;
+      bytes -= sizeOf(batch);
       if (heapMax < bytesMax) {
-        spilled.add(first, batch, batch.length() + OVERHEAD_BYTES);
+        spilled.add(first, batch, sizeOf(batch));
       } else {
         spilled.trim(0); // The kept batches must have no gap.
       }

@@ -25,7 +25,7 @@ final class Outcomes {
   /** Earlier releases take this byte for a command in format 2, and refuse it as such. */
   private static final int RECORD = 0x20;
 
-  private static final int KEPT = 1 << 16;
+  static final int KEPT = 1 << 16;
   private static final int REPORTED_MAX = 2048;
 
   private final LogContext core;
@@ -157,6 +157,13 @@ final class Outcomes {
       }
     }
     return compared;
+  }
+
+  /** The position of the last command of a report that is known here, or else of its first. */
+  long lastOf(LogMessage.Results results) {
+    long number = find(results.position());
+    long end = Math.min(next, number + results.hashes().length() / Integer.BYTES);
+    return number < end ? positions[at(end - 1)] : results.position();
   }
 
   /** The hash of the command at a position; null if it is not kept. */
