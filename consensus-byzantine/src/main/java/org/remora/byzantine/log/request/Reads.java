@@ -128,6 +128,9 @@ public final class Reads extends ReplicaPart {
       query(question);
     } else {
       waiting.add(question);
+      if (!question.isProbe && timer != null && !hasCaller()) {
+        takeDetour(); // A caller must not wait for a probe's slow look.
+      }
       begin();
     }
   }
@@ -182,8 +185,14 @@ public final class Reads extends ReplicaPart {
             decided();
           }
         });
+    if (hasCaller()) {
+      takeDetour();
+    }
+  }
+
+  private void takeDetour() {
     // A look may answer its round first, so requests could pile up while the log stands.
-    if (placing < 2 && hasCaller() && detour.take()) {
+    if (placing < 2 && detour.take()) {
       order();
     }
   }
