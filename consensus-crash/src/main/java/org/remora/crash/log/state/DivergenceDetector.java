@@ -62,8 +62,7 @@ public final class DivergenceDetector implements HashVotes.Owner {
       LogContext core,
       ReplicatedState state,
       ReplicatedState.Owner owner,
-      @Nullable CheckedMachine checked,
-      int ring) {
+      @Nullable CheckedMachine checked) {
     this.core = core;
     this.state = state;
     this.owner = owner;
@@ -78,7 +77,7 @@ public final class DivergenceDetector implements HashVotes.Owner {
                 new Outcomes(core, ballots),
                 new StateChecks(core, state, checked, ballots, owner::appendCompare),
                 new EntryCache(NAMED_BYTES),
-                new UncomparedEntries(state.cache(), Math.min(ring, Outcomes.KEPT)))
+                new UncomparedEntries(state.cache()))
             : null;
   }
 
@@ -103,15 +102,19 @@ public final class DivergenceDetector implements HashVotes.Owner {
 
   // ---- Entries and snapshots.
 
-  /**
-   * An entry is decided, and not yet in the cache. Without a store, it could only fill the heap.
-   */
+  /** An entry is decided, and not yet in the cache. */
   void decided(long index, Value batch) {
     if (checks == null) {
       return;
     }
-    if (hasStore() && core.configuration().replicas().size() > 1) {
-      checks.uncompared.add(index, batch);
+    // Only members get reports, and none for a replay. Without a store, entries would fill the
+    // heap.
+    var members = core.configuration().replicas();
+    if (members.size() > 1
+        && members.contains(core.process().self())
+        && hasStore()
+        && !state.keeper().isRecovering()) {
+      checks.uncompared.add(index, batch, Math.min(core.settings().ring(), Outcomes.KEPT));
     } else {
       checks.uncompared.compared(index);
     }
@@ -264,7 +267,7 @@ public final class DivergenceDetector implements HashVotes.Owner {
       ballots.received(from, vote);
     } else if (message instanceof LogMessage.Results results && checks != null) {
       long equal = checks.outcomes.received(from, results);
-      if (ballots.dispute().isEmpty()) {
+      if (ballots.dispute().isEmpty() && core.configuration().replicas().contains(from)) {
         checks.uncompared.compared(index(checks.outcomes.lastOf(results)));
       }
       // Equal results prove less than equal states, and nothing once one has differed.

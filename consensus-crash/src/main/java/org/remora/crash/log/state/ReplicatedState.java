@@ -120,8 +120,7 @@ public final class ReplicatedState implements StatePersister.Owner {
     cache = new EntryCache(settings.tailBytes(), archive::stage);
     sessions = new Sessions(settings);
     keeper = new StatePersister(core, this, archive);
-    divergence =
-        new DivergenceDetector(core, this, owner, this.machine.applier.checked, settings.ring());
+    divergence = new DivergenceDetector(core, this, owner, this.machine.applier.checked);
     history = new History(settings.ring());
     backlog = new Backlog(core, this.machine, archive, this::applyDeferred, this::backlogShrank);
     this.machine.applier.allowPauses(archive, () -> core.process().execute(backlog::resume));

@@ -14,20 +14,26 @@ final class UncomparedEntries {
   private final EntryCache cache;
 
   /** The sizes of the entries from {@link #first} to before {@link #next}, modulo the length. */
-  private final int[] sizes;
+  private int[] sizes = {};
 
   private long first;
   private long next;
   private long bytes;
 
-  UncomparedEntries(EntryCache cache, int ring) {
+  UncomparedEntries(EntryCache cache) {
     this.cache = cache;
-    sizes = new int[ring];
   }
 
-  /** An entry is about to be added to the cache. */
-  void add(long index, Value batch) {
-    dropUpTo(index == next ? index - sizes.length : index);
+  /** An entry is about to be added to the cache. At most {@code ring} entries are kept. */
+  void add(long index, Value batch, int ring) {
+    dropUpTo(index == next ? index - ring : index);
+    if (ring != sizes.length) {
+      int[] resized = new int[ring];
+      for (long i = first; i < next; i++) {
+        resized[(int) (i % ring)] = sizes[at(i)];
+      }
+      sizes = resized;
+    }
     first = first == next ? index : first;
     next = index + 1;
     sizes[at(index)] = EntryCache.sizeOf(batch);
