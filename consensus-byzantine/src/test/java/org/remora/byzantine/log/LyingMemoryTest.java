@@ -359,6 +359,18 @@ class LyingMemoryTest {
   }
 
   @Test
+  void epochsThatStallForOtherReasonsDoNotPauseAnAdmission() {
+    DiskScene scene =
+        scene(KEPT, Face.of(Writes.KEPT, Reads.TRUE, Wishes.TRUE, Incarnations.OWN), List.of());
+    scene.loss = (from, to, message) -> message.kind() == Kind.START;
+    while (epoch(scene) < 15 && scene.world.delays() < 100_000) {
+      scene.pass(100);
+    }
+    assertThat(epoch(scene)).isGreaterThanOrEqualTo(15);
+    assertThat(scene.replicas.get(2).core.context.memories().disputed()).isEmpty();
+  }
+
+  @Test
   void theLeaderDecidesInOneRoundTrip() {
     Scene scene =
         new Scene(

@@ -326,9 +326,12 @@ class StarvationTest {
     check(Liar.CENSORS, 5);
   }
 
-  /** In these runs the help for a late replica or learner once paused for long, or came late. */
+  /**
+   * In these runs the help for a late replica or learner once paused for long, or came late. In 454
+   * a signer stopped the log; see {@link LateSignerTest}.
+   */
   @ParameterizedTest
-  @ValueSource(longs = {58, 339, 352, 370, 811})
+  @ValueSource(longs = {58, 339, 352, 370, 454, 811})
   void earlierFindingsStayMended(long seed) {
     check(Liar.STARVES, seed);
   }

@@ -269,13 +269,18 @@ public final class Memories {
   /**
    * This replica is about to enter another epoch. The seats pay for epochs in turn. Returns whether
    * a lying memory may have ended this one, in a log that has worked before.
+   *
+   * @param isLate whether this replica has waited for half of the timeout
    */
-  public boolean leavesEpoch() {
+  public boolean leavesEpoch(boolean isLate) {
     boolean disputed = !pursued.isEmpty() && seenIn > 0;
-    pursued.stream()
-        .mapToObj(memory -> budgets.get(memory - 1))
-        .min(Comparator.comparingLong(SeatBudget::spent))
-        .ifPresent(SeatBudget::spend);
+    // An epoch that could change no seat has stalled for another reason, such as full disks.
+    if (!isLate || status.hasBegun() || status.mayChangeRoster()) {
+      pursued.stream()
+          .mapToObj(memory -> budgets.get(memory - 1))
+          .min(Comparator.comparingLong(SeatBudget::spent))
+          .ifPresent(SeatBudget::spend);
+    }
     pursued.clear();
     return disputed;
   }

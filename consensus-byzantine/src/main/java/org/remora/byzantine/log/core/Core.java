@@ -527,7 +527,7 @@ public final class Core {
       votes.blameLeader(); // With one correct vote, liars could end the epoch before all others.
     }
     // Without the excuse, a lying memory would double the timeout again and again.
-    timer.leaves(context.memories().leavesEpoch());
+    timer.leaves(context.memories().leavesEpoch(timer.isLate()));
     speed.leaves();
     status.enter(number);
     epoch = new Epoch(context, parts);
@@ -678,6 +678,7 @@ public final class Core {
         new Message(Kind.DECIDED, 0, decided.index, decided.hash, Value.EMPTY, Value.EMPTY),
         ProcessSet.none());
     timer.decided();
+    votes.decided();
   }
 
   /** Installs the snapshot of a stable checkpoint that is ahead of this process. */

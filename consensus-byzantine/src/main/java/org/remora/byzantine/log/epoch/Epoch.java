@@ -75,7 +75,7 @@ public final class Epoch extends ReplicaPart {
     signatures =
         new SignatureCollector(context, state, history, parts.mark, relay, this::signatureAdded);
     proposals =
-        new Proposals(context, state, history, signatures, this::accepted, parts.votes::leave);
+        new Proposals(context, state, history, signatures, this::accepted, this::equivocated);
     change = new EpochChange(context, state, parts, new Changed());
     NewEpoch newEpoch = new NewEpoch(context, history, parts.fetcher);
     watch = new SignerWatch(context, state, parts, signatures);
@@ -133,6 +133,11 @@ public final class Epoch extends ReplicaPart {
     }
   }
 
+  private void equivocated() {
+    parts.votes.blame(state.leader); // Otherwise the replicas could skip to its next epoch.
+    parts.votes.leave();
+  }
+
   private void fetched() {
     proposals.retry();
   }
@@ -157,9 +162,10 @@ public final class Epoch extends ReplicaPart {
     change.begin();
   }
 
-  /** Cancels the reads of this epoch. */
+  /** Cancels the reads of this epoch, and names the signers that may have ended it. */
   public void leave() {
     change.cancel();
+    watch.leaves();
   }
 
   /** This process has found out in which epochs it may sign. */

@@ -17,6 +17,9 @@ import org.remora.memory.ProcessSet;
  *       judged so, because then no better actives were found, and all machines may be busy.
  *   <li>The leader names the signers whose valid signatures it lacks after five eighths of the
  *       timeout. The others would soon blame the leader otherwise.
+ *   <li>When its epoch ends within two timeouts, the leader names the signers that took a quarter
+ *       of the timeout to sign the beginning. A request waits for the beginning and for its entry,
+ *       so they may have caused a follower's timeout.
  *   <li>After a failed epoch, each active names those that do not announce this one. They may have
  *       crashed long ago, while nobody needed them.
  * </ul>
@@ -31,6 +34,9 @@ final class SignerWatch extends ReplicaPart {
   private final SignatureCollector signatures;
   private final long enteredAt;
   private final boolean judges;
+
+  /** How often the roster had changed before this epoch. */
+  private final long rosters;
 
   /** The last index whose signature the leader has sent; −1 for none. */
   private long sent = -1;
@@ -52,6 +58,9 @@ final class SignerWatch extends ReplicaPart {
   private long tookBefore;
   private boolean isSet;
 
+  /** The signers that had not signed the beginning after a quarter of the timeout. */
+  private ProcessSet lateAtBeginning = ProcessSet.none();
+
   SignerWatch(Context context, EpochState epoch, Epoch.Parts parts, SignatureCollector signatures) {
     super(context);
     this.epoch = epoch;
@@ -59,6 +68,7 @@ final class SignerWatch extends ReplicaPart {
     this.signatures = signatures;
     votes = parts.votes();
     enteredAt = clock.now();
+    rosters = memories.changes();
     judges = rules.holds(Rule.JUDGES_THE_ACTIVES) && !epoch.cosigners.isEmpty();
     sentAt = new long[status.leads() ? config.ring() + 1 : 0];
     signed = new long[config.processes() + 1];
@@ -128,6 +138,19 @@ final class SignerWatch extends ReplicaPart {
     }
   }
 
+  /**
+   * This process leaves the epoch. If that has not begun, or has another roster, a lying memory may
+   * be the cause.
+   */
+  void leaves() {
+    if (!lateAtBeginning.isEmpty()
+        && status.hasBegun()
+        && memories.changes() == rosters
+        && waited(enteredAt) < 2 * parts.timer().voteNanos()) {
+      lateAtBeginning.stream().forEach(votes::blame);
+    }
+  }
+
   private long silenceNanos() {
     return Math.max(1, parts.timer().nanos() / 8);
   }
@@ -187,6 +210,10 @@ final class SignerWatch extends ReplicaPart {
 
   private void accuseLacking() {
     long first = firstUncertified();
+    if (first == epoch.beginning()
+        && waited(sentAt[place(first)]) >= parts.timer().voteNanos() / 4) {
+      lateAtBeginning = signatures.lacking(first);
+    }
     boolean counts = first == epoch.beginning() ? !status.mayChangeRoster() : isDecided(first);
     if (counts && waited(sentAt[place(first)]) >= parts.timer().voteNanos() * 5 / 8) {
       signatures.show();

@@ -64,11 +64,14 @@ final class Complaints extends ReplicaPart {
     return (clock.now() - signed.learnedAt) / TIMEOUTS < config.patienceNanos();
   }
 
-  /** Those that have not lapsed, the newest first. */
+  /** Those that have not lapsed, the newest first. In one epoch, the leader knows most. */
   private List<Signed> current() {
     return all.values().stream()
         .filter(this::counts)
-        .sorted(Comparator.comparingLong(Signed::epoch).reversed())
+        .sorted(
+            Comparator.comparingLong(Signed::epoch)
+                .thenComparing(each -> sets.leader(each.epoch) == each.complaint.accuser())
+                .reversed())
         .toList();
   }
 

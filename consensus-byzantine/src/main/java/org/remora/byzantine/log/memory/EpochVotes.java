@@ -47,6 +47,9 @@ public final class EpochVotes extends ReplicaPart {
   private int skips;
   private long enteredAt;
 
+  /** The epochs that this process has entered since its last decision. */
+  private long undecidedEpochs;
+
   /** {@link Complaints#changes} at the last wish. */
   private long sent;
 
@@ -250,6 +253,7 @@ public final class EpochVotes extends ReplicaPart {
   public void entered(long epoch) {
     heldUntil = Long.MIN_VALUE;
     enteredAt = clock.now();
+    undecidedEpochs++;
     if (skipsSuspects()) {
       return;
     }
@@ -276,7 +280,10 @@ public final class EpochVotes extends ReplicaPart {
       return false;
     }
     Suspects suspects = complaints.suspects();
-    long better = followsFailure() ? suspects.firstBest(epoch) : suspects.firstPlausible(epoch);
+    long better =
+        Math.min(
+            sets.firstUnskippable(epoch, undecidedEpochs),
+            followsFailure() ? suspects.firstBest(epoch) : suspects.firstPlausible(epoch));
     if (clock.now() - skipsSince >= config.patienceNanos()) {
       skipsSince = clock.now();
       skips = 0;
@@ -286,6 +293,11 @@ public final class EpochVotes extends ReplicaPart {
     }
     want(better);
     return true;
+  }
+
+  /** This process has decided an entry. */
+  public void decided() {
+    undecidedEpochs = 0;
   }
 
   /** Whether a replica has complained since the last epoch that has begun. */
@@ -303,6 +315,11 @@ public final class EpochVotes extends ReplicaPart {
     return complaints.accuses(process);
   }
 
+  /** Complains about another process. The next wish carries that. */
+  public void blame(int culprit) {
+    complaints.accuse(culprit);
+  }
+
   /** This process is an active, and others have failed it. All replicas leave the epoch then. */
   public void accuse(ProcessSet culprits) {
     culprits.stream().forEach(complaints::accuse);
@@ -317,7 +334,10 @@ public final class EpochVotes extends ReplicaPart {
     if (told[self] > status.epoch() + 1 || !complaints.divides(status.epoch())) {
       return false;
     }
-    long best = complaints.suspects().firstBest(status.epoch() + 1);
+    long next = status.epoch() + 1;
+    long best =
+        Math.min(
+            sets.firstUnskippable(next, undecidedEpochs), complaints.suspects().firstBest(next));
     boolean isNews = best > told[self] || sent < complaints.changes();
     if (isNews) {
       want(best);
@@ -394,7 +414,11 @@ public final class EpochVotes extends ReplicaPart {
         && epoch >= status.epoch()
         && told[self] == epoch
         && (sets.actives(epoch).contains(from) || !rules.holds(Rule.LETS_ONLY_ACTIVES_RESIGN))) {
-      want(sets.next(epoch, process -> process != from));
+      long next = sets.next(epoch, process -> process != from);
+      if (complaints.suspects().firstBest(next) != next) {
+        blame(from); // Otherwise the replicas could skip to its next epoch, again and again.
+      }
+      want(next);
     }
   }
 

@@ -65,6 +65,18 @@ public final class ActiveSets {
     return Math.max(1, Math.min(cycle(), (long) faults * processes));
   }
 
+  /**
+   * The first epoch from this one on that no complaint may skip; {@link Long#MAX_VALUE} for none.
+   * After four rounds without a decision the complaints may be wrong. These epochs go through all
+   * sets, so one has only correct actives. They follow from their numbers, because one correct
+   * replica and the liars could skip any other choice.
+   *
+   * @param undecided the epochs that a replica has entered since its last decision
+   */
+  public long firstUnskippable(long from, long undecided) {
+    return undecided <= 4 * round() ? Long.MAX_VALUE : from + Math.floorMod(-from, cycle() + 1);
+  }
+
   /** The leader of an epoch, from epoch 1 on. */
   public int leader(long epoch) {
     return epoch < 1 ? 0 : numbers[(int) ((epoch - 1) % processes)];
