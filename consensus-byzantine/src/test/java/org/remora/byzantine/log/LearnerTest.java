@@ -425,4 +425,26 @@ class LearnerTest {
     }
     assertThat(journal.applied).containsExactly("a", "b");
   }
+
+  /** Without memories, the replicas may be the ones that have the wrong log. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyAWorkingLogRefusesTheLearnerOfAnother(boolean works) {
+    ClientScene other = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
+    for (int memory = 1; memory <= 3 && !works; memory++) {
+      other.world.crashMemory(memory);
+    }
+    var process = other.world.process(4);
+    var stranger =
+        new ByzantineLearner(
+            other.log.withRing(2 * other.log.ring()),
+            1,
+            process,
+            1,
+            new ClientLinks(process),
+            new StarvedRun.Counter(),
+            ByzantineLogRules.KEPT);
+    other.pass(1_000);
+    assertThat(stranger.failure().isPresent()).isEqualTo(works);
+  }
 }

@@ -130,7 +130,9 @@ public final class LearnerFeed extends ReplicaPart {
     if (!isChecked && !proofs.isProven(ticket)) {
       String why = "the signature is not for this log. The log may have a successor";
       // If this log has ended, the learner may be one of the successor, which is about to run here.
-      reply.complete(executor.successor() == null ? Reply.refused(why).encode() : LATER);
+      // A replica with an old or foreign disk knows of no end, but its epoch does not begin.
+      boolean isCurrent = executor.successor() == null && status.hasBegun();
+      reply.complete(isCurrent ? Reply.refused(why).encode() : LATER);
     } else if (!mayLearn(ticket)) {
       strangers.received(ticket, reply);
     } else if (known != null
