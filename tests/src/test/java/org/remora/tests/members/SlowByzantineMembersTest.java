@@ -167,7 +167,7 @@ class SlowByzantineMembersTest {
   /** The missing entries include a checkpoint. */
   @Search
   @ParameterizedTest
-  @ValueSource(ints = 2_500_000)
+  @ValueSource(ints = {125_000, 2_500_000})
   void aLaggingMemberFetchesOnlyTheEntries(int bytesPerSecond) throws Exception {
     try (Members members = new Members()) {
       members.write(1, 150, LARGE);
@@ -175,6 +175,7 @@ class SlowByzantineMembersTest {
       members.group.kill(3);
       members.write(1, 250, LARGE);
       members.catchUp(3, bytesPerSecond, 250 * LARGE);
+      assertThat(members.write(3, 1, 100)).as("its first write").isLessThan(Duration.ofSeconds(3));
       assertThat(members.restores).isZero();
       assertThat(members.longestWrite).isLessThan(Duration.ofSeconds(5));
     }
@@ -240,7 +241,7 @@ class SlowByzantineMembersTest {
   @Test
   void furtherSpeedsAndFaults() throws Exception {
     anEmptiedMemberCatchesUp(2_500_000, 0);
-    aLaggingMemberFetchesOnlyTheEntries(125_000);
+
     aLearnerCatchesUp(2_500_000, MANY);
     aLearnerCatchesUp(125_000, MANY);
     burstsOnThinLinksDoNotCollapse(2);

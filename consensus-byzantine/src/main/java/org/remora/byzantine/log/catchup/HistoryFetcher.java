@@ -146,6 +146,11 @@ public final class HistoryFetcher extends ReplicaPart {
     }
   }
 
+  /** Whether entries keep arriving, while a further call of {@link #follow} already waits. */
+  public boolean isBusyFollowing() {
+    return followsNext != null && wants.stream().anyMatch(Want::isArriving);
+  }
+
   /**
    * Passes on a history as soon as it is held, immediately if it already is. If nobody has it, the
    * attempts continue until {@link #clear}.
@@ -398,6 +403,11 @@ public final class HistoryFetcher extends ReplicaPart {
       long stateBytes = newest.chunks() * (config.chunkBytes() + 1L);
       return left() <= newest.index() - config.entriesMax()
           || coveredBytes > 2 * Math.max(config.checkpointBytes(), stateBytes);
+    }
+
+    /** An overdue or useless answer causes a second request, which ends this condition. */
+    boolean isArriving() {
+      return !entries.isEmpty() && turns == 1 && needsMore();
     }
 
     private boolean needsMore() {

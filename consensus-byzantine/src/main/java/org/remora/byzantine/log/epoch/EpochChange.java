@@ -93,7 +93,8 @@ final class EpochChange extends ReplicaPart {
    * Reads the marks again, and adopts the highest certificate in them: all actives have signed it.
    */
   void catchUp() {
-    if (!reading && epoch.number > 0) {
+    // A newer certificate would only wait. On a thin link the reads would slow the entries.
+    if (!reading && epoch.number > 0 && !fetcher.isBusyFollowing()) {
       readMarks(
           marks -> {
             if (marks.head().epoch() == epoch.number

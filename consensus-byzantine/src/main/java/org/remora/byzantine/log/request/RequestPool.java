@@ -286,7 +286,13 @@ public final class RequestPool extends ReplicaPart {
       if (waiting.sent) {
         sentBytes -= waiting.bytes;
         window = Math.min(window + waiting.bytes, config.waitingBytes() / 2);
-        send();
+        if (!unsent.isEmpty() && unsent.iterator().next().spreads > 0) {
+          // A replica that catches up would otherwise spread each request just before it applies
+          // it.
+          process.execute(this::send);
+        } else {
+          send();
+        }
       } else if (!unsent.isEmpty()) {
         unsent.remove(waiting);
       }
