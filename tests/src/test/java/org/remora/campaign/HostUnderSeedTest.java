@@ -301,6 +301,39 @@ class HostUnderSeedTest {
     assertThat(run.story).filteredOn(line -> line.contains("has a new program")).hasSize(warnings);
   }
 
+  /** A killed member replays what the former program has refused before the feature. */
+  @Search
+  @ParameterizedTest
+  @EnumSource(names = {"BRISK", "SMALL_RING"})
+  void aNewProgramMayThrowOtherExceptionsOnceTheRulesAreOn(Feature feature) throws IOException {
+    var run =
+        new CampaignRun(
+            Subjects.fixed(
+                Seeds.SEED,
+                Subjects.LEDGER,
+                Layout.BYZANTINE_FOUR,
+                Feature.NEW_RELEASE,
+                Feature.REFUSALS,
+                feature),
+            file -> file);
+    Deployment.Edit steps =
+        () -> {
+          run.work(Duration.ofSeconds(10));
+          run.operator.installRelease(run.random);
+          run.await(
+              run.deadline(),
+              Oracle.RECOVERS,
+              "the features",
+              () -> run.group.replicas().stream().allMatch(ProgramsApplication::hasRules));
+          for (Machine each : run.group.replicas()) {
+            each.version = 2;
+            run.faults.inject(Feature.KILL, each, Duration.ZERO, run.random);
+            run.recover();
+          }
+        };
+    assertThat(run.play(steps)).isEmpty();
+  }
+
   @Test
   void aReplicaThatLagsInTheFormerLogIsNotTakenForALiar() throws IOException {
     CampaignRun run = begin(Layout.BYZANTINE_TRUSTED_MEMORIES);

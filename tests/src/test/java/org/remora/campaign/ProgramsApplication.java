@@ -202,7 +202,7 @@ final class ProgramsApplication extends Application {
     requireVersion(pair.isRight() ? pair.version() : 1);
   }
 
-  private static boolean hasRules(Machine machine) {
+  static boolean hasRules(Machine machine) {
     return machine
         .member()
         .flatMap(member -> member.log().feature(ReleaseExchange.class))

@@ -38,12 +38,9 @@ public interface CoreMachine
    * Senders must be able to tell a full state from their own mistakes. Never change these texts.
    */
   @Override
-  default String storedName(Throwable thrown) {
-    if (!core().frame.hasRules) {
-      return thrown.getClass().getName();
-    }
-    return thrown instanceof StateLimit.FullException
-        ? "org.remora.group.StateLimit$FullException"
+  default String storedName(String thrownClass) {
+    return !core().frame.hasRules || thrownClass.equals("org.remora.group.StateLimit$FullException")
+        ? thrownClass
         : "java.lang.Throwable";
   }
 

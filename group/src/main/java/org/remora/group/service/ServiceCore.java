@@ -243,6 +243,8 @@ public final class ServiceCore {
     if (does && !frame.hasRules) {
       frame.hasRules = true;
       agreed = Agreed.of(program, frame, voters);
+      // The next program may throw other exceptions, so it must not compute older checkpoints.
+      wantsSnapshot |= index > 0 && voters.storeExceptions();
     }
     if (does && index == 0 && !frame.founded) {
       // No member of this log can run an earlier release, and it has had no command.

@@ -91,6 +91,11 @@ public sealed class Voters {
     return frame.hasLimits;
   }
 
+  /** Whether the log's state has the classes of exceptions until {@code service-rules} is on. */
+  boolean storeExceptions() {
+    return false;
+  }
+
   /**
    * Whether a replica asks for a comparison after a command. The crash log compares states by
    * itself, so there this only has a full state measured again.
@@ -154,6 +159,11 @@ public sealed class Voters {
      */
     @Override
     boolean mayBeBlank(boolean claimed) {
+      return true;
+    }
+
+    @Override
+    boolean storeExceptions() {
       return true;
     }
 

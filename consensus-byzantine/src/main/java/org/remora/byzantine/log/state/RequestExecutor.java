@@ -22,6 +22,7 @@ import org.remora.byzantine.log.rules.Rule;
 import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.machine.Applier;
 import org.remora.log.Origin;
+import org.remora.log.internal.FeatureTable;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Signer;
@@ -389,7 +390,7 @@ public final class RequestExecutor {
       thrown = failure;
     }
     // Only the class: the message of an exception may differ between replicas.
-    String failure = thrown == null ? "" : machine.storedName(thrown);
+    String failure = thrown == null ? "" : machine.storedName(thrown.getClass().getName());
     RequestId id = RequestId.of(request, config);
     if (thrown != null && !failure.equals(thrown.getClass().getName())) {
       thrownClasses.add(id, thrown.getClass().getName());
@@ -403,10 +404,20 @@ public final class RequestExecutor {
     return true;
   }
 
+  private boolean switchesFeatureOn(long index, Value command) {
+    FeatureTable former = features.table();
+    boolean does = features.apply(before + index, command, machine);
+    // A liar can repeat the entry, and must not cause a pass over the sessions each time.
+    if (does && !features.table().equals(former)) {
+      // A later program may apply the earlier entries, and throw other exceptions there.
+      sessions.renameFailures(machine::storedName);
+    }
+    return does;
+  }
+
   private Value result(long index, Request request) {
     if (request.client() <= config.processes()) {
-      return request.command().isBottom()
-              || features.apply(before + index, request.command(), machine)
+      return request.command().isBottom() || switchesFeatureOn(index, request.command())
           ? Value.EMPTY
           : execute(Origin.replica(request.client()), index, request.command());
     }

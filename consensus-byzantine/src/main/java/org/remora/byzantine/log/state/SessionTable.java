@@ -10,6 +10,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Request;
@@ -197,6 +198,19 @@ final class SessionTable {
     if (applied != null) {
       applied.answers.computeIfPresent(
           id.number(), (number, was) -> new Answer(was.run(), Value.BOTTOM, DISCARDED));
+    }
+  }
+
+  /** Replaces the names of all kept exceptions. */
+  void renameFailures(UnaryOperator<String> names) {
+    for (NavigableMap<Long, Applied> sessions : bySender.values()) {
+      for (Applied applied : sessions.values()) {
+        applied.answers.replaceAll(
+            (number, was) ->
+                was.failure().isEmpty() || was.failure().equals(DISCARDED)
+                    ? was
+                    : new Answer(was.run(), was.result(), names.apply(was.failure())));
+      }
     }
   }
 

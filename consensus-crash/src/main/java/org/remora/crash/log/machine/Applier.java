@@ -61,11 +61,11 @@ public final class Applier {
   }
 
   /** As {@link FailureNames#storedName}; by default the exception's class. */
-  public String storedName(Throwable thrown) {
+  public String storedName(String thrownClass) {
     return machine
         .feature(FailureNames.class)
-        .map(names -> names.storedName(thrown))
-        .orElse(thrown.getClass().getName());
+        .map(names -> names.storedName(thrownClass))
+        .orElse(thrownClass);
   }
 
   /** The hash of a result, which the replicas compare; 0 without checks. */
