@@ -3,6 +3,7 @@
 # folder in $out. Each of the two scripts sets these variables:
 #
 #   omitted           a file that lists tests to omit outside the default tier, or nothing
+#   search_jvm        the JVM options of the search tier, or nothing for those of pom.xml
 #   kazoo             pytest's expression for kazoo's tests
 #   channels          the arguments of tests/fabric/run
 #   emulated_rounds   the number of faults in a campaign over Soft-RoCE
@@ -70,7 +71,7 @@ part_proofs() {
 }
 
 part_search() {
-  tests -Psearch verify ${omitted:+"-Dremora.omitted=$omitted"}
+  tests -Psearch verify ${omitted:+"-Dremora.omitted=$omitted"} ${search_jvm:+"-Dtest.jvm=$search_jvm"}
 }
 
 # One module after another: some of these tests have time limits.

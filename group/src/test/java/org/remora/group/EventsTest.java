@@ -94,6 +94,7 @@ class EventsTest {
   private static final Service<Counter> BURSTS =
       Service.of(Counter::new, Burst.class).withEvents(Filler.class).withEventBytes(128 << 10);
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void writersWaitForASubscriberOnAThinLink(boolean byzantine) throws Exception {

@@ -112,6 +112,7 @@ class StateCopiesTest {
     members.values().forEach(Member::close);
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void savingAndLoadingMakeNoExtraCopy(boolean byzantine) throws Exception {

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** The limits of a typed service: on its state, and on the results that the crash log keeps. */
@@ -91,6 +92,7 @@ class TypedLimitTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"false,false", "false,true", "true,false", "true,true"})
   void aFullStateTakesOnlyDeletesUntilItHasRoom(boolean byzantine, boolean isShort)
@@ -110,6 +112,7 @@ class TypedLimitTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void overwritingNeverFillsTheState(boolean byzantine) throws Exception {
@@ -122,6 +125,7 @@ class TypedLimitTest {
   }
 
   /** An operator learns of the missing call only when the state is full. */
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aLaterProgramCanAllowACommandWhileTheStateIsFull(boolean byzantine) throws Exception {
@@ -161,6 +165,7 @@ class TypedLimitTest {
   }
 
   /** Each client leaves a result that it never confirms. The store's snapshot has what is kept. */
+  @Search
   @Test
   void theResultsOfClosedClientsAreBounded() throws Exception {
     long budget = Math.max(8 << 20, Runtime.getRuntime().maxMemory() / 16);

@@ -77,6 +77,7 @@ class WrongClocksTest {
     return group.member(1).log().summary().get();
   }
 
+  @Search
   @Test
   void timersGoOnAfterASlipAndTheOperatorSetsTheTimeBack() throws Exception {
     try (var group = start()) {

@@ -66,6 +66,7 @@ final class DamagedFilesTest {
     return victims.get(0).files();
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void anOlderJournalWithItsNoteIsNoticedBesideANewerStore(boolean byzantine) throws Exception {

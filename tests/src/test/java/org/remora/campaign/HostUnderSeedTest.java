@@ -124,6 +124,7 @@ class HostUnderSeedTest {
     return trace;
   }
 
+  @Search
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
@@ -334,6 +335,7 @@ class HostUnderSeedTest {
     assertThat(run.play(steps)).isEmpty();
   }
 
+  @Search
   @Test
   void aReplicaThatLagsInTheFormerLogIsNotTakenForALiar() throws IOException {
     CampaignRun run = begin(Layout.BYZANTINE_TRUSTED_MEMORIES);
@@ -347,6 +349,7 @@ class HostUnderSeedTest {
     assertThat(run.play(steps)).isEmpty();
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({
     "BYZANTINE_FOUR, 200",

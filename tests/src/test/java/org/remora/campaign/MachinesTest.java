@@ -46,6 +46,7 @@ class MachinesTest extends FixedRun {
     return groupAt(other.group.machines.get(0).host);
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("seeds")
   void allAreReplacedAndTheGroupGrowsAndShrinks(long seed) throws Exception {
@@ -167,6 +168,7 @@ class MachinesTest extends FixedRun {
     assertThat(second.addresses()).isEqualTo(first.addresses()).containsOnlyKeys("listen");
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("seeds")
   void writesDoNotWaitForAMachineThatHasLeft(long seed) throws Exception {
@@ -184,6 +186,7 @@ class MachinesTest extends FixedRun {
     install(3, 1);
   }
 
+  @Search
   @Test
   void aNewAddressCostsOneEntry() throws Exception {
     begin(Seeds.SEED, Layout.THREE);

@@ -24,6 +24,7 @@ import org.remora.sim.cluster.SimMachine;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreCommand;
 import org.remora.tests.support.OneThread;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Three new learners of four Byzantine machines, in the simulator. */
@@ -82,6 +83,7 @@ class SlowLearnersTest {
   /**
    * Every request takes longer than the four timeouts of 200 ms that a health check has at first.
    */
+  @Search
   @ParameterizedTest(name = "latency {0} ms, pauses of {1} ms, also at the replicas: {2}")
   @CsvSource({"500, 0, false", "1500, 0, false", "1, 1500, false", "1, 700, true"})
   void theyOpenOnASlowMachine(int latency, int pause, boolean everywhere) {

@@ -35,6 +35,7 @@ class LyingMachineRunsTest {
   }
 
   /** The removed machine keeps its keys, and lies beside as many others as the rest tolerates. */
+  @Search
   @ParameterizedTest(name = "{0} machines")
   @CsvSource({"5, 8", "6, 2", "8, 1"})
   void aRemovedMachineIsNoFurtherLiar(int machines, int runs) {
