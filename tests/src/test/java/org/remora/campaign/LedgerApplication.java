@@ -365,7 +365,10 @@ final class LedgerApplication extends Application {
 
   private void restart(Machine machine, int version, Random own) throws IOException {
     machine.version = version;
-    run.faults.inject(Feature.STOP, machine, plan.upTo(5_000, own), own);
+    Duration down = plan.upTo(5_000, own);
+    // After a kill, one program replays the commands of the other.
+    boolean kills = plan.has(Feature.KILL) && down.toMillis() % 2 == 1;
+    run.faults.inject(kills ? Feature.KILL : Feature.STOP, machine, down, own);
     run.work(plan.upTo(20_000, own));
   }
 
