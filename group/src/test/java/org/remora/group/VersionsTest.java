@@ -3,6 +3,7 @@ package org.remora.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -224,6 +226,25 @@ class VersionsTest {
       }
       assertThat(group.upgrade(1, noted).submit(new Noted.Note()).get())
           .isEqualTo("[first, sum 60]");
+    }
+  }
+
+  /** Release 0.4 took a new field without a version. */
+  @Test
+  void aBackupFromBeforeTheRulesMayLackAField(@TempDir Path backups) throws Exception {
+    Path backup = backups.resolve("backup");
+    var source = Tills.seeded(TestGroup.of(3, One.SERVICE), true);
+    try (var group = source.set("byzantine.features", "limits").build()) {
+      group.restart(1);
+      group.restart(2); // Without the third, service-rules stays off.
+
+      group.any().submit(new One.Add(7)).get();
+      group.any().backup(backup);
+    }
+    Service<Noted> bare =
+        Service.of(Noted::new, Noted.Add.class, Noted.Note.class, Noted.Show.class);
+    try (var group = Tills.seeded(TestGroup.of(3, bare), byzantine).restoreFrom(backup).start()) {
+      assertThat(group.any().submit(new Noted.Note()).get()).isEqualTo("[first, sum 7]");
     }
   }
 

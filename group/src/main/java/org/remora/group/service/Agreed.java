@@ -48,7 +48,9 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
     }
     // Release 0.4 took such changes, so its stores and backups must still open with them.
     Optional<String> change =
-        frame.hasRules && !isEarlier ? schema.needsVersion(shape) : Optional.empty();
+        frame.hasRules && frame.founded && !isEarlier
+            ? schema.needsVersion(shape)
+            : Optional.empty();
     if (change.isPresent()) {
       throw new LinkageError(
           "this program "

@@ -398,7 +398,8 @@ public final class ServiceCore {
     boolean isSame =
         next.version == frame.version
             && next.shape.equals(frame.shape)
-            && next.hasRules == frame.hasRules;
+            && next.hasRules == frame.hasRules
+            && next.founded == frame.founded;
     return isSame ? checkTimers(next, agreed) : readable(next, voters);
   }
 
