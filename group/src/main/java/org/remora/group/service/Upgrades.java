@@ -81,7 +81,9 @@ final class Upgrades {
   private boolean attempt(Proposal chosen, boolean isTrial) {
     return attempt(
         "the migration to version " + chosen.version() + " has failed, and changed nothing",
-        "Restart each upgraded member with a corrected or the former program",
+        "Restart each upgraded member with a corrected or the former program"
+            // A replica that lags applies the switch with its own program.
+            + (isTrial ? "" : ", after all replicas and learners have caught up with this one"),
         () -> {
           Outcome first = run(chosen, isTrial);
           if (isTrial && first.hasMigrated) {
