@@ -211,7 +211,8 @@ final class Faults {
       } else if (!host.isRunning()
           && !held.contains(machine)
           && at(host).noneMatch(Outage::keepsDown)) {
-        run.note("start " + machine + (machine.version > 1 ? " with version 2" : ""));
+        run.note(
+            "start " + machine + (machine.version > 1 ? " with version " + machine.version : ""));
         if (at(host).noneMatch(Outage::mayStopProcess)) {
           excused.remove(host);
         }

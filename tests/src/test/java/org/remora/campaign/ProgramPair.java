@@ -21,8 +21,14 @@ import javax.tools.ToolProvider;
  *
  * @param isRight whether the group must switch to it. Otherwise it must never do so
  * @param version the one that it declares
+ * @param third the second program with its removed parts deleted; null if it has none
  */
-record ProgramPair(String description, GeneratedProgram<?> second, boolean isRight, int version) {
+record ProgramPair(
+    String description,
+    GeneratedProgram<?> second,
+    boolean isRight,
+    int version,
+    GeneratedProgram<?> third) {
   private static final String SOURCE = read();
   static final GeneratedProgram<?> FIRST = compile(SOURCE);
 
@@ -43,6 +49,7 @@ record ProgramPair(String description, GeneratedProgram<?> second, boolean isRig
     boolean hasVersion =
         wantsVersion || changes.stream().anyMatch(change -> change.name().startsWith("MIGRATION"));
     String source = SOURCE;
+    String deleted = SOURCE;
     boolean isRight = true;
     // A rename changes the texts that the other edits look for.
     for (ProgramChange change :
@@ -51,6 +58,7 @@ record ProgramPair(String description, GeneratedProgram<?> second, boolean isRig
             .toList()) {
       boolean isDeclared = change != undeclared;
       source = change.applyTo(source, isDeclared);
+      deleted = change.applyTo(deleted, change.kind != ProgramChange.Kind.REMOVAL);
       isRight &=
           switch (change.kind) {
             case FREE -> true;
@@ -64,12 +72,14 @@ record ProgramPair(String description, GeneratedProgram<?> second, boolean isRig
         changes
             + (undeclared == null ? "" : ", " + undeclared + " without annotation")
             + (hasVersion ? ", version 2" : ", no version"),
-        compile(
-            hasVersion
-                ? source.replace("/*service*/", ".version(2, (Till till) -> migrate(till))")
-                : source),
+        compile(hasVersion ? withVersion(source) : source),
         isRight,
-        hasVersion ? 2 : 1);
+        hasVersion ? 2 : 1,
+        isRight && !deleted.equals(source) ? compile(withVersion(deleted)) : null);
+  }
+
+  private static String withVersion(String source) {
+    return source.replace("/*service*/", ".version(2, (Till till) -> migrate(till))");
   }
 
   private static String read() {

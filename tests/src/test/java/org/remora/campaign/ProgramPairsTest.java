@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.tests.support.Search;
@@ -13,6 +14,21 @@ import org.remora.tests.support.Seeds;
 
 /** Each change of a program by itself, in each way that it can be declared. */
 class ProgramPairsTest {
+  /** A Byzantine successor begins with a state that has the deleted field. */
+  @Search
+  @ParameterizedTest
+  @EnumSource(names = {"THREE", "BYZANTINE_FOUR"})
+  void aRemovedFieldCanBeDeletedAfterAReplacement(Layout layout) throws IOException {
+    var pair = ProgramPair.of(List.of(ProgramChange.FIELD_REMOVED), null, true);
+    var subject = new Subject("programs", 1, Set.of(), run -> new ProgramsApplication(run, pair));
+    List<Plan.Step> steps =
+        Stream.of(Feature.REPLACE, Feature.UPGRADE, Feature.LOST_DISK)
+            .map(kind -> new Plan.Step(kind, Seeds.SEED))
+            .toList();
+    var plan = new Plan(Seeds.SEED, subject, layout, Set.of(Feature.BRISK), steps);
+    assertThat(ProductCampaignTest.play(new CampaignRun(plan, file -> file))).isEmpty();
+  }
+
   @Search
   @ParameterizedTest
   @EnumSource

@@ -45,7 +45,7 @@ final class ProgramsApplication extends Application {
   }
 
   private GeneratedProgram<?> program(int version) {
-    return version == 1 ? ProgramPair.FIRST : pair.second();
+    return version == 1 ? ProgramPair.FIRST : version == 2 ? pair.second() : pair.third();
   }
 
   @Override
@@ -200,6 +200,11 @@ final class ProgramsApplication extends Application {
       run.situations.add(Coverage.MIGRATION);
     }
     requireVersion(pair.isRight() ? pair.version() : 1);
+    if (pair.third() != null) {
+      for (Machine machine : replicas) {
+        restart(machine, 3, own);
+      }
+    }
   }
 
   static boolean hasRules(Machine machine) {

@@ -471,9 +471,7 @@ public final class Core {
   /** Describes the entries that this replica misses, for an operator. */
   public String missingEntries() {
     if (status.awaitedState() > 0) {
-      return "it follows the others, and waits for a stable state from entry "
-          + status.awaitedState()
-          + " on";
+      return lifecycle.describeWait();
     }
     long applied = executor.lastApplied();
     return "it waits for other replicas to send the entries after "

@@ -46,6 +46,9 @@ public final class Lifecycle extends ReplicaPart {
   /** The state with which the log begins; null if there is none, and once it was restored. */
   private RequestExecutor.@Nullable Predecessor beginning;
 
+  /** Why the machine has refused that state; null if it has not. */
+  private @Nullable Throwable unreadable;
+
   /** Whether the disk had entries or a state at the start. */
   private boolean hasRecovered;
 
@@ -83,7 +86,7 @@ public final class Lifecycle extends ReplicaPart {
     core.executor.machine.allowPauses(archive, () -> process.execute(this::pauseEnded));
     RequestExecutor.Predecessor before = beginning;
     beginning = null;
-    if (before != null && !restores(() -> core.executor.succeed(before))) {
+    if (before != null && !restores(() -> succeed(before))) {
       return;
     }
     if (archive.resolution().isPresent()) {
@@ -91,6 +94,40 @@ public final class Lifecycle extends ReplicaPart {
     }
     disk.recover(new Recovered(), core.executor.checks.exist());
     hasRecovered = history.size() > 1 || history.decided().index > 0;
+    if (unreadable != null && status.awaitedState() > 0 && archive.resolution().isEmpty()) {
+      if (hasRecovered) {
+        cannotRestore(unreadable); // The stored entries continue that state.
+      } else {
+        LOG.warn("replica {} cannot serve yet: {}", self, describeWait());
+      }
+    }
+  }
+
+  /** Tells an operator why this replica waits for a state. */
+  String describeWait() {
+    return unreadable == null
+        ? "it follows the others, and waits for a stable state from entry "
+            + status.awaitedState()
+            + " on"
+        : "it waits for a later state of the others, because it cannot read the first: "
+            + unreadable.getMessage();
+  }
+
+  /** A later program may lack parts of the final state. It needs a later state then. */
+  private void succeed(RequestExecutor.Predecessor before) {
+    try {
+      core.executor.succeed(before);
+    } catch (IllegalArgumentException refused) {
+      if (core.executor.machine.checked == null) {
+        throw refused;
+      }
+      unreadable = refused;
+      status.awaitState(1);
+    }
+  }
+
+  private void cannotRestore(Throwable why) {
+    status.stop(new IllegalStateException("the state machine failed to restore a snapshot", why));
   }
 
   private final class Recovered implements Replay.Listener {
@@ -116,6 +153,7 @@ public final class Lifecycle extends ReplicaPart {
 
     @Override
     public void resume(OwnState own) {
+      status.awaitState(0);
       disk.resumed(own);
       core.checkpoints.resumed(own);
       restores(() -> core.executor.restore(own.state()));
@@ -142,7 +180,7 @@ public final class Lifecycle extends ReplicaPart {
         // From an earlier state, this replica would compute the entry again at which it differed.
         status.awaitState(decided.index + 1);
         disk.owe(decided.index + 1);
-      } else {
+      } else if (status.awaitedState() == 0) {
         if (core.executor.checks.exist()) {
           core.checkpoints.replayed(); // Else the replica would serve before it has compared.
         }
@@ -208,8 +246,7 @@ public final class Lifecycle extends ReplicaPart {
       restoring.run();
       return true;
     } catch (Throwable thrown) { // user code: the state is unknown after an exception
-      status.stop(
-          new IllegalStateException("the state machine failed to restore a snapshot", thrown));
+      cannotRestore(thrown);
       return false;
     }
   }
