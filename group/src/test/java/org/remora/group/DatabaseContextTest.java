@@ -20,7 +20,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.crash.log.Backups;
+import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.ClosedReplicaException;
+import org.remora.memory.disk.StateFile;
 import org.remora.tests.support.Seeds;
 
 /** Versions, time, timers, events, clients and restores of a service in a database. */
@@ -253,6 +256,46 @@ class DatabaseContextTest {
 
       group.member(1).submit(new Stock.Add(2, 1)).join();
       assertEverywhere(group, Map.of(2L, 1L));
+    }
+  }
+
+  @Test
+  void theBackupOfASurvivorWhoseDatabaseIsAheadCanBeRestored() throws Exception {
+    Path backup = directory.resolve("backup");
+    try (var group = three(LOANS, false, Seeds.SEED).productionSizes().start()) {
+      group.member(1).submit(new Lend(1, 600)).join();
+      group.stop(1);
+      group.restart(1).submit(new Lend(2, 600)).join();
+      List.of(1, 2, 3).forEach(group::kill);
+      DatabaseMember<Stock> survivor = group.restart(1);
+      group.simulation().runFor(Duration.ofSeconds(10)); // It first waits for the memories.
+
+      assertThatThrownBy(survivor.readStale(new Stock.All())::join)
+          .hasMessageContaining("not confirmed");
+      CapturedState state =
+          survivor.log().feature(Backups.class).orElseThrow().captureStale().join();
+      StateFile.save(backup, "", state.index(), state.parts());
+      group.restart(2);
+      group.restart(3);
+      assertEverywhere(group, Map.of(0L, 2L));
+    }
+    files = newFiles();
+    try (var group = three(LOANS, false, Seeds.SEED).restoreFrom(backup).start()) {
+      assertEverywhere(group, Map.of(0L, 1L));
+    }
+  }
+
+  /** A checkpoint follows the migration, as one ends a log before a change of machines. */
+  @Test
+  void wrongRowsAtThePositionOfASignedStateAreReplaced() throws Exception {
+    var service = LOANS.version(2, (Stock stock) -> stock.add(9, 1));
+    try (var group = three(service, true, Seeds.SEED).start()) {
+      assertEverywhere(group, Map.of(9L, 1L));
+      group.simulation().runFor(Duration.ofSeconds(1));
+      group.stop(3);
+      files[3].rows.put(9L, 1_000L);
+      group.restart(3);
+      assertEverywhere(group, Map.of(9L, 1L));
     }
   }
 

@@ -3,6 +3,7 @@ package org.remora.group.database;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Objects;
 import java.util.Optional;
@@ -23,6 +24,7 @@ import org.remora.group.service.Futures;
 import org.remora.group.service.Program;
 import org.remora.group.service.ServiceCore;
 import org.remora.log.Origin;
+import org.remora.log.internal.BackupListener;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
@@ -38,7 +40,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *                 database is level     database is ahead                  behind, or partial
- * restore         nothing               copy the snapshot to the backlog   load it
+ * restore         compare, among liars  copy the snapshot to the backlog   load it
  * apply           one transaction       answer from the receipt
  * capture         a view                the backlog
  * query           run it                fail
@@ -55,7 +57,7 @@ import org.slf4j.LoggerFactory;
  * <p>The machine stops its replica by a {@link LinkageError}, which neither log takes for the
  * result of a command.
  */
-public final class DatabaseMachine implements CoreMachine {
+public final class DatabaseMachine implements CoreMachine, BackupListener {
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
 
   private static final String INVALID = "its contents are incomplete, or were rejected";
@@ -549,6 +551,18 @@ public final class DatabaseMachine implements CoreMachine {
 
   // ---- Snapshots.
 
+  /** A backup cannot have commands, and a survivor's log never reaches the database. */
+  @Override
+  public void prepareBackup() {
+    runOrStop(
+        () -> {
+          history.checkLog(at);
+          if (isAhead() && backlog().hasCommands()) {
+            rewind("a backup needs the state after command " + at.count());
+          }
+        });
+  }
+
   @Override
   public Iterator<Value> capture() {
     runOrStop(
@@ -620,9 +634,38 @@ public final class DatabaseMachine implements CoreMachine {
           } else {
             history.checkedReceipt(base);
           }
-          install(base, parts, loads);
+          if (!loads && place.amongLiars && position() == base.count()) {
+            installIfOther(base, parts);
+          } else {
+            install(base, parts, loads);
+          }
           database.rollback();
         });
+  }
+
+  /**
+   * A position shows only the commands. A database whose rows were outvoted at the end of a log has
+   * the right one, and the successor's store has no bar.
+   */
+  @SuppressWarnings("try") // orStop handles every exception.
+  private void installIfOther(Position base, Iterator<Value> parts) throws Exception {
+    dropBacklog();
+    moveTo(base);
+    boolean isSame = true;
+    try (Database.View view = database.view()) {
+      while (parts.hasNext()) {
+        Value part = parts.next();
+        backlog().add(part);
+        isSame = isSame && Arrays.equals(view.next(), Part.contents(part).toBytes());
+      }
+      isSame = isSame && view.next() == null;
+    }
+    if (isSame) {
+      dropBacklog();
+    } else {
+      LOG.warn("the database differs from the group's state after command {}", base.count());
+      rewind("its rows were wrong");
+    }
   }
 
   private void install(Position base, Iterator<Value> parts, boolean loads) throws Exception {

@@ -121,6 +121,7 @@ public final class Reads {
   private void captureNow(CompletableFuture<CapturedState> answer) {
     CapturedState state;
     try {
+      machine.applier.prepareBackup();
       state = new CapturedState(core.applied(), machine.applier.capture(), log.get());
     } catch (Throwable thrown) { // goes to the caller, as in a query: nothing has changed
       answer.completeExceptionally(thrown);

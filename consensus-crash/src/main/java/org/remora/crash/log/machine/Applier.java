@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
+import org.remora.log.internal.BackupListener;
 import org.remora.log.internal.FailureNames;
 import org.remora.log.internal.FeatureListener;
 import org.remora.log.internal.FetchingMachine;
@@ -58,6 +59,11 @@ public final class Applier {
   /** As {@link FeatureListener#switchedOn}. It throws only what must stop the replica. */
   public void switchedOn(String feature, long index) {
     machine.feature(FeatureListener.class).ifPresent(each -> each.switchedOn(feature, index));
+  }
+
+  /** As {@link BackupListener#prepareBackup}. */
+  public void prepareBackup() {
+    machine.feature(BackupListener.class).ifPresent(BackupListener::prepareBackup);
   }
 
   /** As {@link FailureNames#storedName}; by default the exception's class. */
