@@ -3,9 +3,12 @@ package org.remora.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +23,7 @@ class RemovalTest {
   @Parameter boolean byzantine;
 
   static final class One {
-    static final Service<One> SERVICE = Service.of(One::new, Tip.class, Show.class);
+    static final Service<One> SERVICE = Service.of(One::new, Tip.class, Tips.class, Show.class);
 
     long sum;
     long tips;
@@ -45,6 +48,13 @@ class RemovalTest {
         till.note = new Thanks();
         context.schedule("tip", context.now().plusSeconds(3600), this);
         return ++till.tips;
+      }
+    }
+
+    record Tips() implements Query<One, Long> {
+      @Override
+      public Long answer(One till) {
+        return till.tips;
       }
     }
 
@@ -86,6 +96,14 @@ class RemovalTest {
       }
     }
 
+    @Removed
+    record Tips() implements Query<Two, Long> {
+      @Override
+      public Long answer(Two till) {
+        return till.tips;
+      }
+    }
+
     record Show() implements Query<Two, Long> {
       @Override
       public Long answer(Two till) {
@@ -93,7 +111,7 @@ class RemovalTest {
       }
     }
 
-    static final Service<Two> BARE = Service.of(Two::new, Tip.class, Show.class);
+    static final Service<Two> BARE = Service.of(Two::new, Tip.class, Tips.class, Show.class);
 
     static Service<Two> forgetting(String part) {
       return BARE.version(
@@ -141,6 +159,7 @@ class RemovalTest {
     try (var group = start()) {
       Client<One> old = group.client(One.SERVICE);
       assertThat(old.submit(new One.Tip()).get()).isEqualTo(2);
+      assertThat(old.read(new One.Tips()).get()).isEqualTo(2);
       assertThatThrownBy(group.upgrade(1, Three.SERVICE).read(new Three.Show())::get)
           .hasMessageContainingAll("lacks the group's", "@Removed");
       group.kill(1);
@@ -148,6 +167,9 @@ class RemovalTest {
 
       Replicated<Two> member = group.upgradeAll(Two.forgetting("")).any();
       assertThatThrownBy(member.submit(new Two.Tip())::get).hasMessageContaining("has no Tip");
+      assertThatThrownBy(member.read(new Two.Tips())::get).hasMessageContaining("has no Tips");
+      assertThatThrownBy(old.read(new One.Tips())::get)
+          .hasCauseInstanceOf(CommandFailedException.class);
       assertThatThrownBy(old.submit(new One.Tip())::get)
           .hasCauseInstanceOf(CommandFailedException.class);
       assertThat(old.read(new One.Show()).get()).isEqualTo(3);
@@ -155,6 +177,27 @@ class RemovalTest {
       for (int number = 1; number <= 3; number++) {
         assertThat(group.upgrade(number, Three.SERVICE).read(new Three.Show()).get()).isEqualTo(3);
       }
+    }
+  }
+
+  @Test
+  void anEmptyMemberDoesNotSkipABackupWithDeletedParts(@TempDir Path directory) throws Exception {
+    Path backup = directory.resolve("backup");
+    try (var group = start()) {
+      group.any().backup(backup);
+    }
+    var builder = Tills.seeded(TestGroup.of(3, Two.forgetting("")), byzantine).productionSizes();
+    try (var group = builder.restoreFrom(backup).start()) {
+      assertThat(group.any().read(new Two.Show()).get()).isOne();
+      group.kill(3);
+      Path data = group.simulation().machine(3).disk().path("/data/member-3");
+      Files.move(data, data.resolveSibling("lost"));
+
+      assertThatThrownBy(group.upgrade(3, Three.SERVICE).read(new Three.Show())::get)
+          .hasMessageContaining("Start the former program");
+      group.kill(3);
+      assertThat(group.upgrade(3, Two.forgetting("")).read(new Two.Show()).get()).isOne();
+      assertThat(group.upgrade(3, Three.SERVICE).read(new Three.Show()).get()).isOne();
     }
   }
 

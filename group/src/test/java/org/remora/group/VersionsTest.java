@@ -439,6 +439,35 @@ class VersionsTest {
     }
   }
 
+  record Later() implements Command.InContext<One, Boolean> {
+    @Override
+    public Boolean applyTo(One till, Context context) {
+      context.schedule("add", context.now(), new One.Add(1, null));
+      return true;
+    }
+  }
+
+  @EncodedAs("Later")
+  record TaggedLater() implements Command.InContext<One, Boolean> {
+    @Override
+    public Boolean applyTo(One till, Context context) {
+      context.schedule("add", context.now(), new Tagged(1, null, List.of()));
+      return true;
+    }
+  }
+
+  @Test
+  void aTimerMayHaveAnUnusedNewComponent() throws Exception {
+    try (var group = start(Service.of(One::new, One.Add.class, Later.class, One.Show.class))) {
+      group.advance(Duration.ofSeconds(10));
+      Replicated<One> first =
+          group.upgrade(1, Service.of(One::new, Tagged.class, TaggedLater.class, One.Show.class));
+      assertThat(first.submit(new TaggedLater()).get()).isTrue();
+      group.advance(Duration.ofSeconds(5));
+      assertThat(first.read(new One.Show()).get()).isEqualTo("sum 1");
+    }
+  }
+
   static final class Viewed {
     long sum;
     final List<One.Receipt> receipts = new ArrayList<>();

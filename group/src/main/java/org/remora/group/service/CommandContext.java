@@ -172,7 +172,9 @@ final class CommandContext implements Context {
 
   @Override
   public void schedule(String key, Instant time, Command<?, ?> command) {
-    Value bytes = agreed.schema().encode(command);
+    Value whole = agreed.schema().encode(command);
+    // The members with the group's program set this timer without its unused new components.
+    Value bytes = frame().hasRules ? agreed.narrow(whole, agreed.schema()) : whole;
     agreed.check(bytes);
     // Rounded up, so that the timer is never early.
     long due =

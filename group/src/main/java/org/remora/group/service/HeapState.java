@@ -173,7 +173,10 @@ final class HeapState implements ApplicationState {
       return Value.EMPTY;
     }
     // The copy also resets the new fields, whose values depend on when each replica was upgraded.
-    Object changed = program.restore(first == null ? before(migration) : first);
+    Object changed =
+        first == null
+            ? program.restore(before(migration))
+            : Upgrades.decode(!migration.isTrial(), () -> program.restore(first));
     Value encoded = Value.EMPTY;
     for (var steps = migration.steps().iterator(); steps.hasNext(); ) {
       steps.next().accept(changed);

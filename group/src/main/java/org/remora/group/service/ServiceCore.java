@@ -343,8 +343,10 @@ public final class ServiceCore {
       return RUNS_HIDDEN;
     }
     upgrades.runOwnVersionIfAlone();
-    // A newer query may need the migration.
-    return agreed.version() < program.version() ? queryInLog(question) : commands.answer(question);
+    // A newer query may need the migration, and a removed one may read fields that are gone.
+    return agreed.version() < program.version() || program.schema().hasRemovals()
+        ? queryInLog(question)
+        : commands.answer(question);
   }
 
   /** As {@link org.remora.crash.log.CheckedMachine#queryInLog}. */

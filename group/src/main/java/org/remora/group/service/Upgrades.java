@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.remora.group.Context;
 import org.remora.group.Service;
 import org.remora.group.codec.Codec;
@@ -142,7 +143,9 @@ final class Upgrades {
     next.version = chosen.version();
     next.shape = chosen.shape();
     Agreed then = Agreed.of(program, next, core.voters);
-    next.timers.commands().forEach(program.schema()::decode); // as in a restore
+    next.timers
+        .commands()
+        .forEach(command -> decode(replaces && !isTrial, () -> program.schema().decode(command)));
     next.events.open(then, isTrial || replaces ? null : core.subscribers);
     List<Consumer<Object>> steps = new ArrayList<>();
     if (from != next.version) {
@@ -166,6 +169,25 @@ final class Upgrades {
       core.install(next, then);
     }
     return new Outcome(next, state, !steps.isEmpty());
+  }
+
+  /**
+   * Decodes a part of a state. If the group began with it, a failure must stop the replica: it
+   * would otherwise go on without the data of the voters, which could read it.
+   */
+  static <T> T decode(boolean hasGroupBegunWithIt, Supplier<T> part) {
+    try {
+      return part.get();
+    } catch (IllegalArgumentException unreadable) {
+      if (!hasGroupBegunWithIt) {
+        throw unreadable;
+      }
+      throw new LinkageError(
+          "this program cannot read the state with which the group began: "
+              + unreadable.getMessage()
+              + ". Start the former program until this member has caught up",
+          unreadable);
+    }
   }
 
   private static void checkTimer(Agreed then, Value command) {
