@@ -398,6 +398,7 @@ public final class CoordinationCommand extends Subcommand {
     Path backup = data.backup();
     if (backup != null) {
       Backup.read(backup, copy);
+      say("the export has the data of " + backup + "; for those of the server, remove --restore");
     } else if (group != null) {
       Group file = file(group);
       try (Member member =

@@ -3,8 +3,10 @@ package org.remora.coordination.server;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -15,6 +17,7 @@ import org.remora.coordination.state.Batch;
 import org.remora.coordination.state.Command;
 import org.remora.coordination.state.Fragment;
 import org.remora.coordination.wire.Identity;
+import org.remora.coordination.wire.Ops;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.OverloadedException;
 import org.remora.log.Log;
@@ -316,8 +319,10 @@ final class Batches {
     endedAt = process.clock().now();
     wait.expect(sentWrites + waiting.size(), endedAt + Math.min(endedAt - since, gatherNanosMax));
     underWay = false;
+    List<Waiting> batch = sent;
     sent = List.of();
     if (isLost) {
+      dropRequestsAfter(batch);
       run++; // if the batch is applied after all, its answers must not count for a later one
       if (!ended) { // a stopping server always loses its last report of live clients
         LOG.warn(
@@ -331,6 +336,22 @@ final class Batches {
       room.run();
       flush(); // in case the first call had nothing to append
     }
+  }
+
+  /** A session's write must not take effect without the one before it. */
+  private void dropRequestsAfter(List<Waiting> lostBatch) {
+    Set<Long> sessions = new HashSet<>();
+    for (Waiting each : lostBatch) {
+      if (each.command instanceof Command.Request request) {
+        sessions.add(request.session());
+      }
+    }
+    waiting.removeIf(
+        each ->
+            each.command instanceof Command.Request request
+                && sessions.contains(request.session())
+                && request.op() != Ops.CLOSE_SESSION);
+    waitingBytes = waiting.stream().mapToLong(each -> OVERHEAD_BYTES + sizeOf(each.command)).sum();
   }
 
   /** Passes on the answer to an applied command of this server, if its batch is in flight. */

@@ -333,15 +333,21 @@ final class Client {
    * opening of the session yet, the first attempt fails, and a second one follows.
    */
   private void resume(long id, Value password, long seen, boolean asksReadOnly) {
+    // A client with lost changes could believe that it holds a lock which another one has by now.
+    // This server may only lag, though, so a failed attempt first brings it up to date.
+    Value verifier = seen > server.state.zxidFor(id) ? Value.EMPTY : verified(id, password);
     batches.add(
-        new Command.Resume(id, verified(id, password), timeoutMillis, seen),
+        new Command.Resume(id, verifier, timeoutMillis, seen),
         answer -> {
-          if (answer.error() == Errors.SESSION_EXPIRED
-              && phase == Phase.OPENING
-              && !verified(id, password).equals(Value.EMPTY)) {
-            resume(id, password, seen, asksReadOnly);
-          } else {
+          if (answer.error() != Errors.SESSION_EXPIRED
+              || phase != Phase.OPENING
+              || verified(id, password).equals(Value.EMPTY)) {
             connected(answer, password, seen, asksReadOnly);
+          } else if (seen > server.state.zxidFor(id)) {
+            server.refusedAhead(this, seen, server.state.zxidFor(id));
+            close();
+          } else {
+            resume(id, password, seen, asksReadOnly);
           }
         });
   }
@@ -359,7 +365,7 @@ final class Client {
   private void connectReadOnly(long id, Value password, int timeout, long seen) {
     Session known = server.state.session(id);
     boolean isTemporary = id <= 0 && known == null;
-    if (seen > server.state.zxid()
+    if (seen > server.state.zxidFor(id)
         || server.state.zxid() == 0 // this replica has applied nothing yet
         || (!isTemporary && (known == null || !known.accepts(password)))) {
       close(); // another server may be more up to date

@@ -187,6 +187,18 @@ public final class ReplicatedState implements StateLimit.Machine {
     return sessions.get(id);
   }
 
+  /**
+   * The last transaction that the client of a session can have seen in this history. For an
+   * imported session that is unused so far, it is that of the import: its former service has given
+   * the later ids to other transactions.
+   */
+  public long zxidFor(long session) {
+    Session known = sessions.get(session);
+    return known != null && known.heard == 0 && !stateImport.origin().isEmpty()
+        ? stateImport.zxid()
+        : zxid;
+  }
+
   /** The request in progress; null if there is none. */
   public @Nullable Reconfig reconfig() {
     return reconfig;

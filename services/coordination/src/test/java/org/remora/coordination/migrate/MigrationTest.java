@@ -3,6 +3,7 @@ package org.remora.coordination.migrate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationHandler;
@@ -156,6 +157,12 @@ class MigrationTest {
           WireClient.resume(service.address(), Long.parseLong(session[0]), password)) {
         assertThat(client.get("/session")).isEqualTo("alive");
         assertThat(client.create("/new", "", 0).error()).isZero();
+        // Another import lacks that change, also once it has used the same ids.
+        try (LocalCoordination second = start(directory.resolve("second"), migration());
+            WireClient other = WireClient.open(second.address())) {
+          assertThat(other.create("/new", "", 0).error()).isZero();
+          assertThatThrownBy(() -> client.again(second.address())).isInstanceOf(EOFException.class);
+        }
         assertThat(client.call(Ops.CLOSE_SESSION, new RecordWriter()).error()).isZero();
       }
       try (WireClient next = WireClient.open(service.address())) {

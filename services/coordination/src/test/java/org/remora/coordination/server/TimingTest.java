@@ -11,11 +11,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.coordination.CoordinationServer;
 import org.remora.coordination.CoordinationSettings;
+import org.remora.coordination.state.Fragment;
 import org.remora.coordination.wire.Access;
 import org.remora.coordination.wire.Errors;
 import org.remora.coordination.wire.Ops;
 import org.remora.coordination.wire.RecordWriter;
 import org.remora.coordination.wire.WireClient;
+import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
@@ -274,6 +276,23 @@ class TimingTest {
       assertThat(client.next().error()).isZero();
       ensemble.runFor(1_000);
       assertThat(client.get("/a")).isEmpty();
+    }
+  }
+
+  /** Late fragments of the server's previous run displace the first batch. */
+  @Test
+  void aWriteHasNoEffectAfterALostOneOfItsSession() throws Exception {
+    try (var ensemble = start(3, false)) {
+      WireClient client = ensemble.open(1);
+      client.ask(Ops.CREATE, WireClient.creation("/data", "x".repeat(900_000), 0, Access.OPEN));
+      client.ask(Ops.CREATE, WireClient.creation("/ready", "", 0, Access.OPEN));
+      for (int i = 0; i < 100; i++) {
+        ensemble.group.member(1).log().append(new Fragment(1, -1, 0, 1, Value.EMPTY).encode());
+        ensemble.runFor(1);
+      }
+      WireClient reader = ensemble.open(2);
+      assertThat(reader.get("/data")).isEqualTo(GONE);
+      assertThat(reader.get("/ready")).isEqualTo(GONE);
     }
   }
 }
