@@ -207,6 +207,9 @@ class StoreServerTest {
     // Once more it would be refused: the key has a value now.
     assertThat(inSession(2, session, 1, "/keys/k?absent", "v")).isEqualTo(200);
     assertThat(inSession(2, session, 2, "/keys/k?absent", "v")).isEqualTo(409);
+    // The client has confirmed no answer, so the replica that opened the session must not either.
+    assertThat(inSession(0, session, 3, "/keys/other", "v")).isEqualTo(200);
+    assertThat(inSession(0, session, 1, "/keys/k?absent", "v")).isEqualTo(200);
   }
 
   /** A restored log numbers its sessions from 1 again, while clients of the old one may go on. */

@@ -42,6 +42,9 @@ public final class LocalSession {
   /** All commands with a lower number were answered here. */
   private long answeredBelow = 1;
 
+  /** Whether a client has numbered the last command. It may be remote, and miss an answer. */
+  private boolean isNumberedByClient;
+
   private long next = 1;
   private int count;
 
@@ -111,7 +114,12 @@ public final class LocalSession {
 
   /** Adds the next command; null if too many are unanswered. */
   public @Nullable Pending add(Command.Kind kind, Value payload, CompletableFuture<Value> result) {
-    return add(next, answeredBelow, kind, payload, result);
+    if (isNumberedByClient) {
+      confirmBelow(next);
+    }
+    Pending added = add(next, answeredBelow, kind, payload, result);
+    isNumberedByClient = false;
+    return added;
   }
 
   /**
@@ -136,6 +144,9 @@ public final class LocalSession {
       }
     }
     answeredBelow = Math.max(answeredBelow, below);
+    isNumberedByClient = true;
+    confirmBelow(sequence - commandsMax + 1); // for a client that confirms nothing
+
     if (sequence < answeredBelow || sequence - answeredBelow >= commandsMax) {
       return null;
     }
@@ -166,18 +177,26 @@ public final class LocalSession {
       return;
     }
     forget(sequence);
-    // The client of an ordered session is remote, and may never get this answer. The replicas must
-    // keep the result until that client's next call confirms it.
-    while (openedAs != 0
-        && !keepsOrder
-        && answeredBelow < next
-        && pending[at(answeredBelow)] == null) {
-      answeredBelow++;
+    if (!isNumberedByClient) {
+      confirmBelow(next);
     }
     if (session == null) {
       waiting.answer(each -> each.completeExceptionally(new SessionEndedException()));
     } else {
       waiting.answer(each -> session.answer(sequence, each));
+    }
+  }
+
+  /**
+   * Lets the replicas drop the results that were answered here. Only the client of an ordered
+   * session may do that for its own.
+   */
+  private void confirmBelow(long sequence) {
+    while (openedAs != 0
+        && !keepsOrder
+        && answeredBelow < Math.min(sequence, next)
+        && pending[at(answeredBelow)] == null) {
+      answeredBelow++;
     }
   }
 
