@@ -23,6 +23,7 @@ import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.group.OfflineBackup;
 import org.remora.group.config.Credentials;
+import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
 import org.remora.socket.ClientIdentity;
@@ -222,7 +223,9 @@ final class BackupAction implements Callable<Integer> {
       try {
         return Optional.of(StoreBackup.open(backup.path()).check().keys());
       } catch (IOException notOfStore) {
-        if (!mayBeOwnProgram(parent.group())) {
+        // An incomplete store must not pass for another program, and replace a good backup.
+        if (!mayBeOwnProgram(parent.group())
+            || !(notOfStore.getCause() instanceof MalformedValueException)) {
           throw notOfStore;
         }
       }

@@ -3,6 +3,7 @@ package org.remora.apps.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -19,8 +20,10 @@ import org.remora.admin.AdminClient;
 import org.remora.apps.Ran;
 import org.remora.group.Group;
 import org.remora.group.Member;
+import org.remora.memory.Value;
 import org.remora.store.KeyValueClient;
 import org.remora.store.KeyValueStore;
+import org.remora.store.RestoreCommand;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
 import org.remora.store.StoreServer;
@@ -31,6 +34,21 @@ import org.remora.tests.support.Integration;
 /** A full store, as clients and operators see it. */
 class FullStoreTest {
   @Integration
+  @Test
+  @SuppressWarnings("try") // The server only has to be open.
+  void aHalfRestoredStoreDoesNotReplaceABackup(@TempDir Path folder) throws Exception {
+    assertThat(Ran.remora("init --members 1", folder.toString()).code()).isZero();
+    Path file = folder.resolve("group.yaml");
+    try (Member member = Group.read(file).member(1).start(new KeyValueStore());
+        StoreServer server = StoreServer.start(member)) {
+      member.log().append(new RestoreCommand(1, Value.of("id"), false, Value.EMPTY).encode()).get();
+      Path good = Files.writeString(folder.resolve("backup"), "good");
+      Ran ran = Ran.remora("client --group", file.toString(), "backup", "--force", good.toString());
+      assertThat(ran.err()).contains("still being restored");
+      assertThat(good).hasContent("good");
+    }
+  }
+
   @Test
   void clientsAreRefusedAndOperatorsSeeWhy(@TempDir Path folder) throws Exception {
     assertThat(Ran.remora("init --members 1", folder.toString()).code()).isZero();
