@@ -13,7 +13,9 @@ import org.remora.byzantine.log.SharedHistory;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.MachineList;
+import org.remora.group.database.DatabaseMachine;
 import org.remora.group.member.LongestStore;
+import org.remora.memory.Archive;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.disk.StateFile;
@@ -86,6 +88,35 @@ public record OfflineBackup(long entry, boolean hasMore, int unread, List<String
     }
     StateFile.write(out, keys.log().region().name(), result.entry(), machine.capture());
     return report(result, used, replicas, notes);
+  }
+
+  /**
+   * As the other method, for a service in a database.
+   *
+   * @param empty a new database with the service's tables, and not that of a member. It has the
+   *     rows of the backup afterwards, and stays open
+   * @throws IOException also if that database is not empty
+   */
+  @SuppressWarnings("try") // The resource only has to be closed.
+  public static <D extends Database> OfflineBackup write(
+      Group group, DatabaseService<D> service, D empty, List<Path> stores, OutputStream out)
+      throws IOException {
+    DatabaseMachine machine = service.machine(empty);
+    try (AutoCloseable views = machine::close) {
+      // No group has this name, so a member's database is refused.
+      machine.open(
+          new DatabaseMachine.Place(
+              "an offline backup", () -> "", false, Archive.NONE, null, () -> {}));
+      if (machine.position() > 0) {
+        throw new IOException("the database for a backup must be empty");
+      }
+      machine.core().join();
+      return write(group, machine, stores, out);
+    } catch (IOException | RuntimeException e) {
+      throw e;
+    } catch (Exception | LinkageError e) {
+      throw new IOException("cannot make the backup: " + e.getMessage(), e);
+    }
   }
 
   private static List<Path> storesOf(Group group, ProcessSet replicas) {

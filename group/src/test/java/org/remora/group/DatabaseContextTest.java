@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -296,6 +298,32 @@ class DatabaseContextTest {
       files[3].rows.put(9L, 1_000L);
       group.restart(3);
       assertEverywhere(group, Map.of(9L, 1L));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theStoresAloneGiveABackup(boolean byzantine) throws Exception {
+    Path backup = directory.resolve("backup");
+    try (var group = three(LOANS, byzantine, Seeds.SEED).start();
+        OutputStream out = Files.newOutputStream(backup)) {
+      group.any().submit(new Lend(1, 600)).join();
+      assertEverywhere(group, Map.of(0L, 1L));
+      Group file = group.any().group();
+      List<Path> stores = new ArrayList<>();
+      for (int member = 1; member <= 3; member++) {
+        group.stop(member);
+        stores.add(
+            group.simulation().machine(member).disk().path("/data/member-" + member + "/replica"));
+      }
+      assertThatThrownBy(() -> OfflineBackup.write(file, LOANS, open(1), stores, out))
+          .hasMessageContaining("belongs to");
+      OfflineBackup.write(file, LOANS, open(0), stores, out);
+    }
+    files = newFiles();
+    try (var group = three(LOANS, byzantine, Seeds.SEED).restoreFrom(backup).start()) {
+      group.advance(Duration.ofHours(1));
+      assertEverywhere(group, Map.of(0L, 0L, 1L, 1L));
     }
   }
 
