@@ -159,19 +159,23 @@ public final class Decisions implements AutoCloseable {
    * decision once the others have left. Wait for this member's own futures first. A learner closes
    * at once.
    *
-   * @param timeout the longest wait for members that are slow, dead or lying
+   * @param timeout the longest wait for members that are slow, dead or lying. It begins again after
+   *     a change of a Byzantine group's machines
    * @return whether all members were done; otherwise a warning names the others
    * @throws ClosedReplicaException if this member has stopped
    * @throws IllegalStateException on the event loop
    */
   public boolean closeTogether(Duration timeout) throws InterruptedException {
     LoopFuture.checkMayWait(member.node());
-    long nanos = TimeUnit.NANOSECONDS.convert(timeout);
+    long nanos = Math.max(0, Math.min(TimeUnit.NANOSECONDS.convert(timeout), WAIT_MAX.toNanos()));
     try {
       ProcessSet missing =
           isLearner()
               ? ProcessSet.none()
-              : ExitBarrier.say(member, Math.max(0, Math.min(nanos, WAIT_MAX.toNanos()))).get();
+              :
+              // The wait begins again after a change of machines, because a new member needs this
+              // one.
+              member.lifetime.query(parts -> ExitBarrier.say(new Member(parts), nanos)).get();
       if (!missing.isEmpty()) {
         LoggerFactory.getLogger(Member.class)
             .warn(

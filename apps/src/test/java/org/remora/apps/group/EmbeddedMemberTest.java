@@ -47,6 +47,7 @@ import org.remora.group.Context;
 import org.remora.group.Database;
 import org.remora.group.DatabaseMember;
 import org.remora.group.DatabaseService;
+import org.remora.group.DecisionTable;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.Query;
@@ -64,10 +65,13 @@ import org.remora.tests.support.Ports;
 class EmbeddedMemberTest {
   private static final Duration WAIT = Duration.ofSeconds(60);
   private static final Service<Counter> COUNTER =
-      Service.of(Counter::new, Count.class, Break.class, Total.class).withEvents(Counted.class);
+      Service.of(Counter::new, Count.class, Break.class, Total.class)
+          .withEvents(Counted.class)
+          .withDecisions(counter -> counter.decisions);
   private static final DatabaseService<Table> TABLE = DatabaseService.of(CountRow.class);
 
   static final class Counter {
+    final DecisionTable decisions = new DecisionTable();
     long total;
   }
 
@@ -269,6 +273,10 @@ class EmbeddedMemberTest {
   void aMachineIsAdded(String options) throws Exception {
     List<Replicated<Counter>> members = startAll(init(options));
     members.get(0).submit(new Count()).get();
+    // The new member may need the decisions of one that is done.
+    var leaving =
+        new FutureTask<>(() -> members.get(1).decisions().closeTogether(Duration.ofMinutes(5)));
+    new Thread(leaving).start();
     int number = members.size() + 1;
     String add = "client machine add 127.0.0.1 --first-port " + Ports.reserve(5);
     assertThat(Ran.remora(add + " --wait 0", "--group", file().toString()).out())
@@ -277,6 +285,8 @@ class EmbeddedMemberTest {
     client(add.substring("client ".length()));
     assertThat(added.submit(new Count()).get()).isEqualTo(2);
     assertThat(members.get(0).submit(new Count()).get()).isEqualTo(3);
+    assertThat(leaving).isNotDone();
+    leaving.cancel(true);
   }
 
   @Test

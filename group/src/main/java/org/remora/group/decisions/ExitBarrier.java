@@ -2,6 +2,7 @@ package org.remora.group.decisions;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.Reconfigurable;
 import org.remora.group.Group;
@@ -56,7 +57,8 @@ public final class ExitBarrier {
   public static CompletableFuture<ProcessSet> say(Member member, long nanosMax) {
     Node node = member.node();
     CompletableFuture<ProcessSet> missing = new LoopFuture<>(node);
-    node.onEnd(missing::completeExceptionally);
+    node.onEnd(
+        why -> missing.completeExceptionally(new ClosedReplicaException(String.valueOf(why))));
     var unused =
         member
             .log()
