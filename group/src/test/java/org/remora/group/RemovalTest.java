@@ -159,7 +159,8 @@ class RemovalTest {
     try (var group = start()) {
       Client<One> old = group.client(One.SERVICE);
       assertThat(old.submit(new One.Tip()).get()).isEqualTo(2);
-      assertThat(old.read(new One.Tips()).get()).isEqualTo(2);
+      Client<One> reader = group.client(One.SERVICE);
+      assertThat(reader.read(new One.Tips()).get()).isEqualTo(2);
       assertThatThrownBy(group.upgrade(1, Three.SERVICE).read(new Three.Show())::get)
           .hasMessageContainingAll("lacks the group's", "@Removed");
       group.kill(1);
@@ -168,7 +169,7 @@ class RemovalTest {
       Replicated<Two> member = group.upgradeAll(Two.forgetting("")).any();
       assertThatThrownBy(member.submit(new Two.Tip())::get).hasMessageContaining("has no Tip");
       assertThatThrownBy(member.read(new Two.Tips())::get).hasMessageContaining("has no Tips");
-      assertThatThrownBy(old.read(new One.Tips())::get)
+      assertThatThrownBy(reader.read(new One.Tips())::get)
           .hasCauseInstanceOf(CommandFailedException.class);
       assertThatThrownBy(old.submit(new One.Tip())::get)
           .hasCauseInstanceOf(CommandFailedException.class);
@@ -217,6 +218,14 @@ class RemovalTest {
           .hasMessageContainingAll("lacks request Tip", "Service.version");
       group.kill(1);
     }
+  }
+
+  record Paid(Two.Way way) {}
+
+  @Test
+  void aConstantInAnEventStays() {
+    assertThatThrownBy(() -> Two.forgetting("").withEvents(Paid.class).machine())
+        .hasMessageContaining("CHEQUE cannot be @Removed");
   }
 
   record Balance(long sum, @Removed long tips) {}

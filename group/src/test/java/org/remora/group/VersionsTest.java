@@ -13,6 +13,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -411,6 +414,60 @@ class VersionsTest {
       command.fee = 1;
       assertThatThrownBy(first.submit(command)::get)
           .hasMessageContaining("Add with fee is not available yet");
+    }
+  }
+
+  @EncodedAs("Add")
+  record Untagged(long amount, Map<String, One.Way> ways, @Removed List<String> tags)
+      implements Command<One, One.Receipt> {
+    Untagged {
+      tags = List.copyOf(tags);
+    }
+
+    @Override
+    public One.Receipt applyTo(One till) {
+      return new One.Add(amount).applyTo(till);
+    }
+  }
+
+  @Test
+  void aCommandWorksWithoutItsUnusedRemovedComponent() throws Exception {
+    Service<One> next = Service.of(One::new, Untagged.class).version(2);
+    Untagged add = new Untagged(1, null, List.of());
+    try (var group = start(Service.of(One::new, Tagged.class))) {
+      group.any().submit(new Tagged(0, null, List.of())).get();
+      Client<One> early = group.client(next);
+      early.submit(add).get();
+      assertThat(group.upgradeAll(next).any().submit(add).get().sum()).isEqualTo(2);
+      assertThatThrownBy(early.submit(add)::get).hasMessageContaining("IllegalArgumentException");
+      assertThat(group.client(next).submit(add).get().sum()).isEqualTo(3);
+      assertThat(early.submit(add).get().sum()).isEqualTo(4);
+    }
+  }
+
+  record Names() implements Query<One, Set<String>> {
+    @Override
+    public Set<String> answer(One till) {
+      return Set.of("a");
+    }
+  }
+
+  @EncodedAs("Names")
+  record Sorted() implements Query<One, SortedSet<String>> {
+    @Override
+    public SortedSet<String> answer(One till) {
+      return new TreeSet<>(Set.of("a"));
+    }
+  }
+
+  @Test
+  void anAnswerCannotBecomeSorted() throws Exception {
+    try (var group = start(Service.of(One::new, One.Add.class, Names.class))) {
+      group.any().submit(new One.Add(1)).get();
+      Service<One> next = Service.of(One::new, One.Add.class, Sorted.class);
+      assertThatThrownBy(group.upgrade(1, next).read(new Sorted())::get)
+          .hasMessageContaining("answer Names without an order");
+      group.kill(1);
     }
   }
 

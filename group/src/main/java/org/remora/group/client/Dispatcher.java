@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClosedReplicaException;
+import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.OverloadedException;
 import org.remora.group.Client;
 import org.remora.group.UpgradePendingException;
@@ -214,7 +215,12 @@ public final class Dispatcher implements AutoCloseable {
       var unused =
           answer.whenComplete(
               (result, thrown) -> {
-                finish(request, result, thrown == null ? null : Futures.cause(thrown));
+                Throwable why = thrown == null ? null : Futures.cause(thrown);
+                if (why instanceof CommandFailedException) {
+                  describe(); // The group may have removed a field that the next request can do
+                  // without.
+                }
+                finish(request, result, why);
                 passSoon();
               });
     }

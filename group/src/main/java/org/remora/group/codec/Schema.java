@@ -54,7 +54,7 @@ public final class Schema {
   private static final int TEXT = 0x78;
 
   /** Names of roots in a {@link Shape}. */
-  private static final String STATE = "state";
+  static final String STATE = "state";
 
   private static final String REQUEST = "request ";
   private static final String ANSWER = "answer ";
@@ -195,6 +195,11 @@ public final class Schema {
       throw new IllegalArgumentException(
           read.get()
               + " cannot be @Removed: it is part of a result, an event or a refusal, and an older client would read it as null or 0. Remove the whole request, and add one with another name");
+    }
+    Optional<String> emitted = rest.lacks(shape, root -> root.startsWith(EventCodec.ROOT));
+    if (emitted.isPresent()) {
+      throw new IllegalArgumentException(
+          emitted.get() + " cannot be @Removed: kept events may hold it");
     }
     return rest;
   }

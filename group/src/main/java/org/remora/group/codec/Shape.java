@@ -263,6 +263,14 @@ public final class Shape {
         missing.add(path);
       } else if (seen.add(List.of(own, theirs))) {
         Node mine = nodes.get(own);
+        // A reader would take the comparator's name for an element. Only a state names its
+        // containers.
+        if (mine.kind == Kind.ELEMENTS
+            && mine.parts.containsKey(COMPARATOR)
+            && !match.parts.containsKey(COMPARATOR)
+            && !path.startsWith(Schema.STATE)) {
+          missing.add(path + " without an order");
+        }
         if (mine.kind == Kind.FIELDS && mine.type != null) {
           classes.add(new Fields(mine.type, mine.parts.keySet(), match.parts.keySet()));
         }

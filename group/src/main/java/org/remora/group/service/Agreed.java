@@ -81,9 +81,12 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
     return shape != null && !Schema.isQuery(shape, request);
   }
 
-  /** A request of this program without its new fields, if decoding gives them the same values. */
+  /**
+   * A request of this program without its new or removed fields, if decoding gives them the same
+   * values.
+   */
   Value narrow(Value request, Schema own) {
-    if (isOwn || unknownIn(request) == null) {
+    if (isExact() || unknownIn(request) == null) {
       return request;
     }
     try {

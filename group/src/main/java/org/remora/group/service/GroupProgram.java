@@ -28,7 +28,7 @@ public final class GroupProgram {
     int version = in.takeInt();
     Value encoded = in.takeValue();
     // Without an agreed shape, the members check each command.
-    if (encoded.length() == 0 || encoded.equals(own.shape().encode())) {
+    if (encoded.length() == 0 || (!own.hasRemovals() && encoded.equals(own.shape().encode()))) {
       agreed = new Agreed(version, null, own, own, true);
     } else {
       Shape shape = new Shape(encoded);

@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.group.UpgradePendingException;
+import org.remora.group.codec.Schema;
 import org.remora.log.Log;
 import org.remora.log.internal.Arguments;
 import org.remora.memory.Node;
@@ -91,7 +92,7 @@ public final class RequestGates {
   /** Appends a command; {@code waitNanosMax} is the longest wait for room, or 0 for none. */
   public CompletableFuture<Value> submit(Value command, long waitNanosMax) {
     if (isTimely() && paced.isOpen() && ready.isOpen() && core.agreed.isOwn()) {
-      return append(command, waitNanosMax);
+      return append(withoutRemoved(command), waitNanosMax);
     }
     Arguments.checkCommand(command, log.commandBytes());
     int heldMax = waitNanosMax > 0 ? WAITING_MAX : COMMANDS_MAX;
@@ -106,7 +107,13 @@ public final class RequestGates {
 
   /** Reads linearizably. */
   public CompletableFuture<Value> read(Value query) {
-    return ready.pass(WAITING_MAX, () -> isNewer() ? ifKnown(query, log::read) : log.read(query));
+    return ready.pass(
+        WAITING_MAX, () -> isNewer() ? ifKnown(query, log::read) : log.read(withoutRemoved(query)));
+  }
+
+  private Value withoutRemoved(Value request) {
+    Schema own = core.program.schema();
+    return own.hasRemovals() ? core.agreed.narrow(request, own) : request;
   }
 
   private boolean isNewer() {
@@ -139,7 +146,7 @@ public final class RequestGates {
 
   /** Reads this replica's state as it is. */
   public CompletableFuture<Value> readStale(Value query) {
-    return isNewer() ? sendOrRefuse(query, log::readStale) : log.readStale(query);
+    return isNewer() ? sendOrRefuse(query, log::readStale) : log.readStale(withoutRemoved(query));
   }
 
   /** Reads linearizably, with a query that needs no narrowing. */
