@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -116,6 +117,7 @@ final class OrderingLimits {
     List<String> needs = new ArrayList<>();
     List<Integer> lacking = new ArrayList<>();
     int complete = 0;
+    boolean isLeavingComplete = false;
     for (int replica = 1; replica <= statuses.size(); replica++) {
       Map<String, Object> status = fields(statuses.get(replica - 1).orElse("{}"));
       String needed = status.get("neededOrderers") instanceof String text ? text : "";
@@ -123,6 +125,7 @@ final class OrderingLimits {
           .filter(need -> need.matches(number + ":[a-z0-9.-]{1,249}"))
           .findFirst()
           .ifPresent(need -> needs.add(need.substring(need.indexOf(':') + 1)));
+      isLeavingComplete |= replica == number && Objects.equals(status.get("hasAllBlocks"), true);
       if (replica != number && status.get("hasAllBlocks") instanceof Boolean hasAll) {
         if (hasAll) {
           complete++;
@@ -137,7 +140,10 @@ final class OrderingLimits {
                   + " changed. Update the channel first; or use 'machine move', which keeps the"
                   + " orderer's signing key")
               .formatted(String.join(" or ", new TreeSet<>(needs)), number));
-    } else if (complete < quorum && !lacking.isEmpty()) {
+    }
+    // An orderer that has removed a channel counts as complete, although it lacks those blocks.
+    if ((complete < quorum && !lacking.isEmpty())
+        || (isLeavingComplete && lacking.size() >= quorum)) {
       throw new BadInputException(
           ("the orderers %s lack blocks that perhaps only orderer %d has, so nothing was changed."
                   + " Wait until they have them, or remove that channel; 'status' says more")

@@ -48,6 +48,8 @@ class OrderingLimitsTest {
         .hasMessageStartingWith("channel demo could not sign");
     assertThatThrownBy(() -> OrderingLimits.judge(List.of(lacks, lacks, fine, fine), 4, 2))
         .hasMessageStartingWith("the orderers [1, 2] lack blocks");
+    assertThatThrownBy(() -> OrderingLimits.judge(List.of(fine, lacks, fine), 1, 1))
+        .hasMessageStartingWith("the orderers [2] lack blocks");
   }
 
   private Seat seat(int number, String host, int firstPort) {

@@ -67,6 +67,15 @@ class LostMemoriesTest {
   }
 
   @Test
+  void blocksThatNoLedgerHasStoredComeFromTheBackup() throws Exception {
+    Orderers first = founded();
+    for (int number = 1; number <= 3; number++) {
+      Files.move(directory.resolve("blocks-" + number), directory.resolve("lost-" + number));
+    }
+    extend(new Orderers(first, backUp(first)).startAll(false));
+  }
+
+  @Test
   void anOldOrWrongBackupIsRefused() throws Exception {
     Orderers first = founded();
     Path old = backUp(first);

@@ -1,18 +1,27 @@
 package org.remora.ordering.chain;
 
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.hyperledger.fabric.protos.common.Block;
 import org.remora.crash.log.StateMachine;
+import org.remora.memory.Value;
+import org.remora.memory.parts.Parts;
 import org.remora.ordering.ledger.ChannelKey;
 
-/** The state of all channels outside an orderer. It stores no block. Not thread-safe. */
+/**
+ * The state of all channels outside an orderer. It keeps the blocks since its last snapshot on the
+ * heap. Not thread-safe.
+ */
 public final class DetachedState {
   private final int self;
   private final Machine machine;
+  private final List<Value> blocks = new ArrayList<>();
   private Collection<Chain> chains = List.of();
 
   /** The initial state, as the orderer with these settings would have it. */
@@ -26,6 +35,12 @@ public final class DetachedState {
   /** It takes commands and snapshots. */
   public StateMachine machine() {
     return machine;
+  }
+
+  /** The parts of a backup, for {@link Beginning#restore}. */
+  public Iterator<Value> backup() {
+    return Parts.concat(
+        List.of(machine.capture(), List.of(Beginning.BLOCKS_FOLLOW).iterator(), blocks.iterator()));
   }
 
   /** By name, the number of blocks of each channel. */
@@ -48,6 +63,23 @@ public final class DetachedState {
   }
 
   private final class Watcher implements Machine.Observer {
+    @Override
+    public void began(Chain chain, Block first) {
+      cut(chain, first);
+    }
+
+    @Override
+    public void cut(Chain chain, Block block) {
+      blocks.add(Beginning.encode(chain.serial, block));
+    }
+
+    @Override
+    public void changed(Directory directory, boolean restored) {
+      if (restored) {
+        blocks.clear(); // A snapshot has waited for the ledgers.
+      }
+    }
+
     @Override
     public void applied(Directory now) {
       chains = now.chains();

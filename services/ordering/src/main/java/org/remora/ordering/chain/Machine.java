@@ -510,6 +510,13 @@ final class Machine implements StateMachine, FetchingMachine {
     observer.applied(directory);
   }
 
+  /** Passes on a block that the restored state includes, unless its chain has ended. */
+  void repeat(long serial, Block block) {
+    directory.chains().stream()
+        .filter(chain -> chain.serial == serial)
+        .forEach(chain -> observer.cut(chain, block));
+  }
+
   /** The state may come from a predecessor of this log, whose replicas had these keys. */
   private void forgetReplaced(Map<Integer, ByteString> keys, Map<Integer, Introduction> known) {
     Map<Integer, ByteString> now = settings.keys();

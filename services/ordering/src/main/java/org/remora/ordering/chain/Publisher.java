@@ -108,7 +108,11 @@ final class Publisher {
       Stored own = before == null || isNew ? open(chain, key) : before;
       if (isNew || restored) {
         own.channel().update(chain.config());
-        if (expectsSkip) {
+        // After most orderers have removed a channel, only dead ones may have its blocks.
+        boolean isRemoved =
+            chain.absent().size() > chain.members.size()
+                && !chain.members.contains(settings.self());
+        if (expectsSkip && !isRemoved) {
           own.ledger().requireUpTo(chain.height());
         }
         own.ledger().reach(chain.height(), chain.lastHash(), chain.config());

@@ -19,6 +19,7 @@ import org.remora.group.StoreReport;
 import org.remora.group.StoreReport.State;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.memory.Value;
+import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LockFile;
 import org.remora.ordering.OrdererSettings;
@@ -100,9 +101,10 @@ public final class Ordering implements OrderingModule {
     if (keys.backup().isPresent()) {
       Beginning.restore(keys.backup().get(), state.machine());
     }
-    OfflineBackup made;
+    OfflineBackup made =
+        OfflineBackup.write(group, state.machine(), stores, OutputStream.nullOutputStream());
     try (OutputStream out = Files.newOutputStream(file)) {
-      made = OfflineBackup.write(group, state.machine(), stores, out);
+      StateFile.write(out, keys.log().region().name(), made.entry(), state.backup());
     }
     List<String> notes = new ArrayList<>(made.notes());
     state

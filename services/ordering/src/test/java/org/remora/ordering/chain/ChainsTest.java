@@ -465,4 +465,16 @@ class ChainsTest {
         .hasCauseInstanceOf(Refusal.class)
         .hasMessageContaining(cause);
   }
+
+  @Test
+  void aNewOrdererDoesNotAwaitTheBlocksOfAChannelThatMostHaveRemoved() throws Exception {
+    clock = new TestClock();
+    TestReplica old = TestReplica.joined(false, Chains.RULES);
+    old.send(2, Commands.leave(NAME));
+    old.send(3, Commands.leave(NAME));
+    Chains fresh = start(4);
+    fresh.machine.expectSkip();
+    fresh.machine.restore(old.machine.snapshot());
+    assertThat(fresh.machine.lacksSkippedData()).isFalse();
+  }
 }
