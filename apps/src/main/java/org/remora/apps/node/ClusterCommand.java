@@ -418,6 +418,8 @@ public final class ClusterCommand implements Runnable {
                 List.of(
                     "%s of %s nodes have answered. Of the first %s decisions, %s are lost. If the other nodes had later ones, those are lost."
                         .formatted(all.size(), cluster.nodes(), entries.size(), lost),
+                    "Only the nodes of plan %s were asked. If a machine has a later plan, run this there instead."
+                        .formatted(cluster.generation()),
                     "Stop all nodes of the old cluster for good. Then, for each node of the new one:",
                     toCopy(heir),
                     "  run:  remora node --plan "

@@ -158,6 +158,9 @@ class ClusterCommandTest {
     assertThat(decision(3, 1)).isEqualTo(Value.of("red"));
     refused("change --replace 4", 2, "the plan was changed meanwhile");
     assertThat(files.read().generation()).isOne();
+    // The command computes plan 1 again, which would not replace the machine that has run since.
+    Files.delete(files.current());
+    refused("change --replace 3", 2, "the plan was changed meanwhile");
   }
 
   /** Nodes 4 and 5 have never met node 3, so they cannot tell its return from a first start. */

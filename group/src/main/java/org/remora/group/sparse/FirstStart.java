@@ -2,6 +2,7 @@ package org.remora.group.sparse;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -95,6 +96,15 @@ final class FirstStart {
             "node %s has no directory, and reaches too few machines to check that it has not run before"
                 .formatted(number));
       }
+    }
+  }
+
+  /** Whether a running witness has met this machine of a node. */
+  static boolean hasRun(SparseCluster cluster, int number) throws InterruptedException {
+    try {
+      return !ask(cluster, number, cluster.witnesses(number)).knowing().isEmpty();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -109,8 +109,25 @@ public final class SparseClient implements AutoCloseable {
     }
   }
 
-  /** As {@link SparseNode#change}. After a timeout, call it again with an equal plan. */
+  /**
+   * As {@link SparseNode#change}. After a timeout, call it again with an equal plan. It refuses to
+   * repeat a replacement whose new machine has run, because that machine may be lost too.
+   */
   public Entry change(SparseCluster next) throws InterruptedException, TimeoutException {
+    int[] replaced =
+        ProcessSet.all(Math.min(cluster.nodes(), next.nodes())).stream()
+            .filter(
+                node ->
+                    next.since(node) > cluster.since(node) && next.since(node) == next.generation())
+            .toArray();
+    if (replaced.length > 0 && cluster().generation() >= next.generation()) {
+      for (int node : replaced) {
+        if (FirstStart.hasRun(next, node)) {
+          throw new GroupException("node " + node + " has run since this replacement");
+        }
+      }
+    }
+
     for (int offset = 0; ; offset += PlanParts.BYTES_MAX) {
       // Each node that is asked offers the plan to the whole cluster, so the next one is asked
       // late.
