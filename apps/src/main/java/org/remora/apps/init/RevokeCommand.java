@@ -99,7 +99,11 @@ public final class RevokeCommand extends Subcommand {
     for (Revocations.Entry entry : entries) {
       untold.putAll(client.revoke(entry.toString()));
     }
-    boolean holds = 2 * untold.size() < group.replicas().size() - group.removed().size();
+    // This command refuses a revoked replica too, so it can never tell that one.
+    long refused =
+        untold.keySet().stream().filter(each -> holders.containsValue("process-" + each)).count();
+    boolean holds =
+        2 * (untold.size() - refused) < group.replicas().size() - group.removed().size() - refused;
     Path file = credentials.revocationFile().orElseThrow();
     try {
       // Safety: not before. Other commands overwrite the files of a credential in this list, and a

@@ -20,6 +20,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.apps.Ran;
 import org.remora.apps.group.SecuredGroup.Caller;
+import org.remora.group.Group;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.Credentials;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Revocations;
 import org.remora.log.LogStatus;
@@ -99,6 +102,29 @@ class RevocationTest {
       group.start(2);
       succeeds(admin + " status --wait-ready");
     }
+  }
+
+  @Test
+  void aRevokedMachineOfTwoGetsNewKeys() throws Exception {
+    try (SecuredGroup group = new SecuredGroup(top, "--tls --members 2", null)) {
+      succeeds("revoke " + group.home + " machine-2 --patience 30");
+      assertThat(succeeds("certificates " + group.home + " process-2 memory-2").out())
+          .contains("process-2.key");
+    }
+  }
+
+  @Test
+  void aSuccessorRefusesWhatItsPredecessorHasRevoked() throws Exception {
+    succeeds("init --byzantine --members 4 " + top);
+    String id = "ab".repeat(32);
+    Files.writeString(top.resolve("group.revoked"), "remora-revoked 1\n" + id + " shop -\n");
+    String text =
+        Files.readString(top.resolve("group.yaml"))
+            .replaceFirst("(?m)^byzantine:.*", "$0\n  succeeds: group.yaml\n  state: final.state")
+            .replaceFirst("(?m)^  features:.*", "");
+    Group next = Group.read(Files.writeString(top.resolve("next.yaml"), text));
+    ByzantineGroup.of(next);
+    assertThat(Credentials.of(next).revocations().test(id)).isTrue();
   }
 
   private static void awaitCutOff(SecuredGroup group, int number) {

@@ -2,6 +2,7 @@ package org.remora.group.config;
 
 import java.net.InetSocketAddress;
 import java.nio.file.FileSystem;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -626,7 +627,10 @@ public final class GroupFile implements Group {
                 + " files is longer than "
                 + SUCCESSIONS_MAX);
       }
-      predecessor = read(part.path("succeeds")).byzantine(successors + 1);
+      GroupFile before = read(part.path("succeeds"));
+      predecessor = before.byzantine(successors + 1);
+      // The successor may keep the authority.
+      before.credentials().revocations().entries().forEach(credentials().revocations()::add);
       if (predecessor == null) {
         throw part.mistake(
             "succeeds",
@@ -648,6 +652,7 @@ public final class GroupFile implements Group {
     if (part.has("succeeds")) {
       GroupFile before = read(part.path("succeeds"));
       files.addAll(before.byzantineFiles());
+      before.credentials().revocationFile().filter(Files::exists).ifPresent(files::add);
     }
     Successions.notes(this).keySet().forEach(note -> files.add(beside(note)));
     return files;
