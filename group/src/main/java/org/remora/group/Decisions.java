@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.Replica;
 import org.remora.group.DecisionTable.Answered;
@@ -58,6 +59,7 @@ public final class Decisions implements AutoCloseable {
    */
   private static final long RING_BYTES = 4 << 20;
 
+  private static final long SUCCESSOR_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final Duration WAIT_MAX = Duration.ofDays(365);
 
   private final Replicated<DecisionTable> member;
@@ -169,13 +171,7 @@ public final class Decisions implements AutoCloseable {
     LoopFuture.checkMayWait(member.node());
     long nanos = Math.max(0, Math.min(TimeUnit.NANOSECONDS.convert(timeout), WAIT_MAX.toNanos()));
     try {
-      ProcessSet missing =
-          isLearner()
-              ? ProcessSet.none()
-              :
-              // The wait begins again after a change of machines, because a new member needs this
-              // one.
-              member.lifetime.query(parts -> ExitBarrier.say(new Member(parts), nanos)).get();
+      ProcessSet missing = isLearner() ? ProcessSet.none() : awaitOthers(nanos);
       if (!missing.isEmpty()) {
         LoggerFactory.getLogger(Member.class)
             .warn(
@@ -189,6 +185,21 @@ public final class Decisions implements AutoCloseable {
       throw new ClosedReplicaException(member.failure().orElse(String.valueOf(e.getCause())));
     } finally {
       close();
+    }
+  }
+
+  /** The wait begins again after a change of machines, because a new member needs this one. */
+  private ProcessSet awaitOthers(long nanos) throws InterruptedException, ExecutionException {
+    var missing = member.lifetime.query(parts -> ExitBarrier.say(new Member(parts), nanos));
+    while (true) {
+      MemberParts before = member.parts();
+      try {
+        return missing.get(nanos + SUCCESSOR_NANOS, TimeUnit.NANOSECONDS);
+      } catch (TimeoutException late) {
+        if (before.equals(member.parts())) {
+          throw new ClosedReplicaException("its log has ended, and the successor has not begun");
+        }
+      }
     }
   }
 

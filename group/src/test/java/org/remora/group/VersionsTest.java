@@ -440,8 +440,8 @@ class VersionsTest {
       early.submit(add).get();
       assertThat(group.upgradeAll(next).any().submit(add).get().sum()).isEqualTo(2);
       assertThatThrownBy(early.submit(add)::get).hasMessageContaining("IllegalArgumentException");
-      assertThat(group.client(next).submit(add).get().sum()).isEqualTo(3);
-      assertThat(early.submit(add).get().sum()).isEqualTo(4);
+      assertThat(early.submit(add).get().sum()).isEqualTo(3);
+      assertThat(group.client(next).submit(add).get().sum()).isEqualTo(4);
     }
   }
 

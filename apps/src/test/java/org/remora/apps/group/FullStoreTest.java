@@ -49,6 +49,7 @@ class FullStoreTest {
     }
   }
 
+  @Integration
   @Test
   void clientsAreRefusedAndOperatorsSeeWhy(@TempDir Path folder) throws Exception {
     assertThat(Ran.remora("init --members 1", folder.toString()).code()).isZero();

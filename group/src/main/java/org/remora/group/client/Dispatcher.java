@@ -30,6 +30,10 @@ import org.remora.memory.platform.Platform;
  * until it is known to fit the group's program. The public methods are thread-safe.
  */
 public final class Dispatcher implements AutoCloseable {
+  /** The refusal of a request with an unknown part. The Byzantine log names only the class. */
+  private static final String MAY_BE_UNKNOWN =
+      "(?s).*(program has no .*|IllegalArgumentException[^:]*)";
+
   private static final int REQUESTS_MAX = 65_536;
   private static final long BYTES_MAX = 64 << 20;
 
@@ -216,9 +220,10 @@ public final class Dispatcher implements AutoCloseable {
           answer.whenComplete(
               (result, thrown) -> {
                 Throwable why = thrown == null ? null : Futures.cause(thrown);
-                if (why instanceof CommandFailedException) {
-                  describe(); // The group may have removed a field that the next request can do
-                  // without.
+                // The group may have removed a field that the next request can do without.
+                if (why instanceof CommandFailedException
+                    && String.valueOf(why.getMessage()).matches(MAY_BE_UNKNOWN)) {
+                  program = null;
                 }
                 finish(request, result, why);
                 passSoon();

@@ -295,6 +295,11 @@ public final class Schema {
         true);
   }
 
+  /** As {@link Shape#sortedUnlike}. */
+  public Optional<String> sortedUnlike(Shape other) {
+    return shape.sortedUnlike(other);
+  }
+
   private static boolean isSetting(String root) {
     return root.startsWith(WHEN_FULL) || root.startsWith(EVENT_BYTES) || root.equals(UNDO);
   }

@@ -212,6 +212,11 @@ public final class Shape {
     return new Comparison(other, roots).missing.stream().findFirst();
   }
 
+  /** A container in a message that is sorted here, but not in the other shape. */
+  Optional<String> sortedUnlike(Shape other) {
+    return new Comparison(other, root -> true).sorted.stream().findFirst();
+  }
+
   /**
    * A field that the other shape lacks, under those of its roots that are asked for.
    *
@@ -246,6 +251,9 @@ public final class Shape {
     /** The paths that only the other shape has. */
     final List<String> missing = new ArrayList<>();
 
+    /** The paths at which only this shape has a sorted container in a message. */
+    final List<String> sorted = new ArrayList<>();
+
     final List<Fields> classes = new ArrayList<>();
     private final Set<List<Integer>> seen = new HashSet<>();
 
@@ -269,7 +277,7 @@ public final class Shape {
             && mine.parts.containsKey(COMPARATOR)
             && !match.parts.containsKey(COMPARATOR)
             && !path.startsWith(Schema.STATE)) {
-          missing.add(path + " without an order");
+          sorted.add(path);
         }
         if (mine.kind == Kind.FIELDS && mine.type != null) {
           classes.add(new Fields(mine.type, mine.parts.keySet(), match.parts.keySet()));

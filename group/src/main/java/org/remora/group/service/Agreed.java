@@ -47,10 +47,16 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
               + ": upgrade this member. Or restore it, with @EncodedAs for a rename or with @Removed");
     }
     // Release 0.4 took such changes, so its stores and backups must still open with them.
+    boolean isStrict = frame.hasRules && frame.founded;
+    Optional<String> sorted = isStrict ? schema.sortedUnlike(shape) : Optional.empty();
+    if (sorted.isPresent()) {
+      throw new LinkageError(
+          "this program lacks the group's "
+              + sorted.get()
+              + " without an order: a type cannot become a sorted one");
+    }
     Optional<String> change =
-        frame.hasRules && frame.founded && !isEarlier
-            ? schema.needsVersion(shape)
-            : Optional.empty();
+        isStrict && !isEarlier ? schema.needsVersion(shape) : Optional.empty();
     if (change.isPresent()) {
       throw new LinkageError(
           "this program "

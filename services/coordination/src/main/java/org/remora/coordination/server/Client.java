@@ -517,7 +517,7 @@ final class Client {
       logIn(request);
       return;
     }
-    long zxid = server.state.zxid();
+    long zxid = shown(server.state.zxid());
     Reply reply = new Reply(RecordWriter.reply(request.xid(), zxid, Errors.OK, 128));
     int error;
     try {
@@ -537,8 +537,14 @@ final class Client {
     }
   }
 
+  /** A later id would make the read-only client of an imported session look ahead of the import. */
+  private long shown(long zxid) {
+    return phase == Phase.READ_ONLY ? Math.min(zxid, server.state.zxidFor(session)) : zxid;
+  }
+
   private void reply(int xid, long zxid, int error, Value body) {
-    connection.send(RecordWriter.reply(xid, zxid, error, body.length()).putBytes(body).toFrame());
+    connection.send(
+        RecordWriter.reply(xid, shown(zxid), error, body.length()).putBytes(body).toFrame());
   }
 
   /** Sends a watch event, ahead of any answer that reflects the change. */
