@@ -330,7 +330,9 @@ public final class ClusterCommand implements Runnable {
                 : new GroupException(
                     "the plan was changed meanwhile, and "
                         + files().current()
-                        + " has it now. Repeat the command if you still want this change");
+                        + " has it now ("
+                        + refusal.getMessage()
+                        + "). Repeat the command if you still want this change");
           }
           save(after);
           List<Integer> arriving = after.arrivals(before).stream().boxed().toList();

@@ -396,4 +396,22 @@ class ClusterCommandTest {
     start(1, 2, 3);
     assertThat(succeed("propose red")).isEqualTo("decision 2: red");
   }
+
+  @Integration
+  @Test
+  void nodesThatMissedTwoChangesHelpToDecideTheSecondAgain() throws Exception {
+    start(1, 2, 3);
+    succeed("change " + ring("first.csv", 5));
+    await("plan 1").until(() -> nodes.get(3).cluster().generation() == 1);
+    Path decisions = files.directory().resolve("node-3/decisions");
+    Path plan = decisions.resolveSibling("plan");
+    byte[] decided = Files.readAllBytes(decisions);
+    byte[] followed = Files.readAllBytes(plan);
+    succeed("change " + ring("second.csv", 5));
+    stop();
+    Files.write(decisions, decided); // As if a power cut had come before it learned of it.
+    Files.write(plan, followed);
+    start(3, 4, 5);
+    assertThat(succeed("propose red")).isEqualTo("decision 3: red");
+  }
 }

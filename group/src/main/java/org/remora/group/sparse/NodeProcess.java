@@ -48,6 +48,7 @@ final class NodeProcess {
   // Used on the event loop.
   private @Nullable Peers peers;
   private long decidedBefore;
+  private long ticks;
   private long progressAt;
 
   /** {@code successor} gets the next plan on the event loop, once that is decided. */
@@ -93,6 +94,7 @@ final class NodeProcess {
   }
 
   private void tick() {
+    ticks++;
     if (sequence.waiting() == 0 || decisions.last() > decidedBefore) {
       decidedBefore = decisions.last();
       progressAt = node.clock().now();
@@ -131,6 +133,15 @@ final class NodeProcess {
     } else if (plan.get().generation() == cluster.generation()) {
       throw new GroupException(
           "the cluster has decided another plan than the one that this node was started with");
+    }
+    // This node was started with a plan whose decision nobody tells it. That may be only in the
+    // memories, and only the previous plan can make it again. Each index belongs to one plan, so
+    // going back is as safe as a restart.
+    if (ticks > STALL_NANOS / TICK_NANOS
+        && plan.filter(cluster::follows)
+            .filter(before -> cluster.keptFrom(before).contains(node.self()))
+            .isPresent()) {
+      return plan;
     }
     // Safety: the missing decisions may be only in memories that the next plan does not read.
     boolean hasGap = decisions.complete() < decisions.last();

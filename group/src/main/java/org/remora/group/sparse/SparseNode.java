@@ -304,7 +304,8 @@ public final class SparseNode implements AutoCloseable {
         return;
       }
       try {
-        directory.follow(next);
+        directory.follow(directory.newest(next)); // A restart undoes a step back.
+
         if (!next.keptFrom(cluster).contains(number)) {
           hasLeft = true;
           throw new GroupException(
