@@ -146,7 +146,7 @@ final class OrderingLimits {
         || (isLeavingComplete && lacking.size() >= quorum)) {
       throw new BadInputException(
           ("the orderers %s lack blocks that perhaps only orderer %d has, so nothing was changed."
-                  + " Wait until they have them, or remove that channel; 'status' says more")
+                  + " Wait until they have them, or remove that channel there, if need be after a join; 'status' says more")
               .formatted(lacking, number));
     }
   }

@@ -41,7 +41,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Open connections are refused too. A replica that is down learns of it from the others.",
-      "Exit code: 0 if most replicas have stored it, 1 if not, 2 for bad usage or bad input.",
+      "Exit code: 0 if most unrevoked replicas have stored it, 1 if not, 2 for bad usage or bad input.",
       "",
       "Examples:",
       "  remora revoke shop orders",

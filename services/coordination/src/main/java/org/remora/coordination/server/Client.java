@@ -365,7 +365,8 @@ final class Client {
   private void connectReadOnly(long id, Value password, int timeout, long seen) {
     Session known = server.state.session(id);
     boolean isTemporary = id <= 0 && known == null;
-    if (seen > server.state.zxidFor(id)
+    if (seen > server.state.zxid()
+        || server.state.zxidFor(id) < server.state.zxid() // later ids would look like lost changes
         || server.state.zxid() == 0 // this replica has applied nothing yet
         || (!isTemporary && (known == null || !known.accepts(password)))) {
       close(); // another server may be more up to date
@@ -517,7 +518,7 @@ final class Client {
       logIn(request);
       return;
     }
-    long zxid = shown(server.state.zxid());
+    long zxid = server.state.zxid();
     Reply reply = new Reply(RecordWriter.reply(request.xid(), zxid, Errors.OK, 128));
     int error;
     try {
@@ -537,14 +538,8 @@ final class Client {
     }
   }
 
-  /** A later id would make the read-only client of an imported session look ahead of the import. */
-  private long shown(long zxid) {
-    return phase == Phase.READ_ONLY ? Math.min(zxid, server.state.zxidFor(session)) : zxid;
-  }
-
   private void reply(int xid, long zxid, int error, Value body) {
-    connection.send(
-        RecordWriter.reply(xid, shown(zxid), error, body.length()).putBytes(body).toFrame());
+    connection.send(RecordWriter.reply(xid, zxid, error, body.length()).putBytes(body).toFrame());
   }
 
   /** Sends a watch event, ahead of any answer that reflects the change. */
