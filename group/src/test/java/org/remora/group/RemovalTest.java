@@ -215,7 +215,7 @@ class RemovalTest {
   void aRemovalNeedsAVersion() throws Exception {
     try (var group = start()) {
       assertThatThrownBy(group.upgrade(1, Two.BARE).upgraded()::get)
-          .hasMessageContainingAll("lacks request Tip", "Service.version");
+          .hasMessageContainingAll("lacks answer Tips", "Service.version");
       group.kill(1);
     }
   }
