@@ -11,7 +11,6 @@ import java.util.TreeMap;
 import org.hyperledger.fabric.protos.common.Block;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
-import org.remora.memory.parts.Parts;
 import org.remora.ordering.ledger.ChannelKey;
 
 /**
@@ -39,8 +38,11 @@ public final class DetachedState {
 
   /** The parts of a backup, for {@link Beginning#restore}. */
   public Iterator<Value> backup() {
-    return Parts.concat(
-        List.of(machine.capture(), List.of(Beginning.BLOCKS_FOLLOW).iterator(), blocks.iterator()));
+    List<Value> parts = new ArrayList<>();
+    machine.capture().forEachRemaining(parts::add);
+    parts.add(Beginning.BLOCKS_FOLLOW);
+    parts.addAll(blocks);
+    return parts.iterator();
   }
 
   /** By name, the number of blocks of each channel. */
