@@ -166,7 +166,11 @@ public final class SimDisks {
           () -> {
             SimMemory memory = world.memory(number);
             SimMemory.Copy copy = memory.copy();
-            world.after(back.nanos() - back.copyNanos(), () -> restore(memory, copy));
+            if (back.nanos() == back.copyNanos()) {
+              restore(memory, copy); // In a later event, it would undo a write of the same instant.
+            } else {
+              world.after(back.nanos() - back.copyNanos(), () -> restore(memory, copy));
+            }
           });
     }
   }
