@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -224,6 +225,14 @@ class CrashDivergenceTest {
     assertThat(failure(wrong)).contains(cause, "agree, and this one does not", "--follow");
     assertBarred(wrong);
     Divergence.follow(store(wrong));
+    assertThatThrownBy(
+            () ->
+                OfflineBackup.write(
+                    members[wrong % 3 + 1].group(),
+                    new Bank(),
+                    List.of(store(wrong)),
+                    OutputStream.nullOutputStream()))
+        .hasMessageContaining("has rejected its state");
     start(wrong, 7);
     assertAllHave(100);
     assertThat(banks[wrong].applied).isZero();

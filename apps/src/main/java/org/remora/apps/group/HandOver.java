@@ -72,7 +72,7 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
    */
   Path run(Group group, SignedClient administrator, Duration timeout)
       throws AdminException, InterruptedException {
-    checkClients(group, timeout);
+    checkKeys(group, timeout);
     FinalState last = administrator.handOver(to.log(), to.verifier().group(), name);
     Path file = state.path().toAbsolutePath();
     try {
@@ -89,14 +89,15 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
   }
 
   /**
-   * Refuses a successor whose list of members would have no effect. It inherits every change of the
-   * table of clients, and those count more than its own list. Also refuses a new key for a client
-   * with rights in the coordination service, because those rights belong to the client's number.
+   * Refuses a successor whose list of members has a replaced key, or would have no effect. It
+   * inherits every change of the table of clients, and those count more than its own list. Also
+   * refuses a new key for a client with rights in the coordination service, because those rights
+   * belong to the client's number.
    *
    * @throws AdminException if the clients or their rights cannot be read, unless the log has ended
    *     already
    */
-  private void checkClients(Group group, Duration timeout)
+  private void checkKeys(Group group, Duration timeout)
       throws AdminException, InterruptedException {
     SortedMap<Integer, PublicKey> table;
     Map<Origin, List<String>> rights = Map.of();
@@ -114,11 +115,25 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
           "cannot check the group's clients, so this command has changed nothing: "
               + e.getMessage());
     }
+    for (int replica = 1; replica <= to.log().processes(); replica++) {
+      if (from.hasRetired(to.verifier().key(replica))) {
+        throw new BadInputException(
+            name + " lists a replaced key for replica " + replica + "; give it a new one");
+      }
+    }
     for (int client = 1; client <= to.log().clients(); client++) {
       Value first = from.verifier().key(from.log().processes() + client);
       Value listed = to.verifier().key(to.log().processes() + client);
       Value now = table.containsKey(client) ? table.get(client).toValue() : Value.EMPTY;
       boolean isNoAdministrator = client == to.log().administrator() && now.length() == 0;
+      // The members take a new administrator's key from that list.
+      if (client == to.log().administrator()
+          && client != from.log().administrator()
+          && !isNoAdministrator
+          && !now.equals(first)
+          && listed.equals(first)) {
+        throw new BadInputException(name + " must list the present key of its administrator");
+      }
       if (!now.equals(first)
           && !listed.equals(now)
           && (!listed.equals(first) || isNoAdministrator)) {

@@ -248,4 +248,17 @@ class ReplacedKeysTest {
     assertThatThrownBy(() -> NoteSignatures.sign(follower.group(), again))
         .hasMessageContaining("cannot check the administrator");
   }
+
+  @Test
+  void aHandOverBringsNoFormerKeyBack() throws Exception {
+    init("--clients 2");
+    startReplicas();
+    Path next = Files.copy(file, file.resolveSibling("next.yaml"));
+    edit(next, "byzantine:", "byzantine:\n  succeeds: group.yaml\n  state: final.state");
+    edit(next, "administrator: 1", "administrator: 2");
+    client(0, "rekey-client 2");
+    assertThat(client(2, "hand-over " + next)).contains("present key of its administrator");
+    client(0, "replace-replica 3");
+    assertThat(client(2, "hand-over " + next)).contains("replaced key for replica 3");
+  }
 }

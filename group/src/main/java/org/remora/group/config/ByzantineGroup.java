@@ -179,6 +179,17 @@ public final class ByzantineGroup {
     DurableFiles.move(draft, directory.resolve("members"));
   }
 
+  /** Whether a change of machines has ended this key of a replica. */
+  public boolean hasRetired(Value key) {
+    return predecessor != null
+        && !isReplicaKey(key)
+        && (predecessor.hasRetired(key) || (step != null && predecessor.isReplicaKey(key)));
+  }
+
+  private boolean isReplicaKey(Value key) {
+    return log.replicas().stream().anyMatch(each -> members.key(each).toValue().equals(key));
+  }
+
   /**
    * The key that has signed the last note, or else the administrator's first one; in hexadecimal.
    */

@@ -20,6 +20,7 @@ import org.remora.group.OfflineBackup;
 import org.remora.group.config.MachineList;
 import org.remora.group.config.Ownership;
 import org.remora.group.service.ServiceCore;
+import org.remora.memory.disk.DivergedFiles;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.disk.StoreCheck;
 
@@ -46,6 +47,9 @@ public final class LongestStore {
         StoreCheck check = StoreCheck.of(store);
         notes.addAll(check.damage());
         requireUsable(group, check);
+        if (new DivergedFiles(store).resolution().isPresent()) {
+          throw new IOException("'remora resolve' has rejected its state: start its member first");
+        }
         usable.put(store.toRealPath(), check);
         notes.add(store + " ends at entry " + check.last());
       } catch (IOException e) {
