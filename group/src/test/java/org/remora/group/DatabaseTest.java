@@ -205,9 +205,15 @@ class DatabaseTest {
       group.kill(3);
       files[3].before = operation -> {};
 
+      Stock.Files rejected = files[3].copy();
       Divergence.follow(Divergence.storeIn(data.resolve("member-3")));
       group.restart(3);
 
+      assertEverywhere(group, 4);
+
+      group.stop(3);
+      files[3] = rejected; // As if a power cut had undone the load.
+      group.restart(3);
       assertEverywhere(group, 4);
     }
   }

@@ -163,8 +163,11 @@ public final class DatabaseMachine implements CoreMachine, BackupListener {
   public void open(Place where) throws IOException {
     place = where;
     reads = where.amongLiars ? new ByzantineReads() : new CrashReads();
+    boolean isRejected;
     try {
       notes.open(where.group);
+      notes.resolution.open(where.directory);
+      isRejected = notes.resolution.isMissing();
       hasSize = database.bytes() >= 0;
       database.rollback();
     } catch (RefusedException e) {
@@ -174,7 +177,7 @@ public final class DatabaseMachine implements CoreMachine, BackupListener {
     }
     kept = where.directory == null ? null : new KeptViews(where.directory);
     isResolving = where.store.resolution().isPresent();
-    isValid = !notes.isPartial && !isResolving;
+    isValid = !notes.isPartial && !isResolving && !isRejected;
     reads.opened();
   }
 
@@ -673,6 +676,9 @@ public final class DatabaseMachine implements CoreMachine, BackupListener {
     moveTo(base);
     if (loads) {
       isValid = false;
+      if (isResolving) {
+        notes.resolution.renew();
+      }
       notes.beginLoad(base);
     }
     Value part = parts.hasNext() ? parts.next() : null;

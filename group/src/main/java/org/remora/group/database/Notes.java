@@ -48,6 +48,7 @@ final class Notes {
     }
   }
 
+  final ResolutionMark resolution;
   private final Database database;
   private int version = 1;
   private String group = "";
@@ -70,6 +71,7 @@ final class Notes {
 
   Notes(Database database) {
     this.database = database;
+    resolution = new ResolutionMark(database);
   }
 
   /** The database cannot be used by this member. It is unchanged. */
@@ -204,6 +206,7 @@ final class Notes {
   /** Empties the database in the open transaction. The receipts up to a position go with it. */
   void clear(Position last) throws Exception {
     database.clear();
+    resolution.put();
     oldestReceipt = last.count() + 1;
     receiptBytes = 0;
   }
