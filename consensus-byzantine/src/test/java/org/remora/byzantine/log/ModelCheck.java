@@ -153,10 +153,8 @@ final class ModelCheck {
 
     /** Whether a quorum of a roster has answered a read, by some certificate from an epoch on. */
     private boolean hasRead(long epoch, long from, int register, Predicate<Place> shows) {
-      return state.rosters.entrySet().stream()
-          .filter(each -> each.getKey() >= from && each.getKey() <= epoch)
-          .map(Map.Entry::getValue)
-          .distinct()
+      return state
+          .rostersOf(each -> each >= from && each <= epoch)
           .anyMatch(
               roster ->
                   state.atQuorum(

@@ -5,8 +5,10 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Checkpoint;
@@ -130,14 +132,27 @@ final class ModelState {
       return head != null && head.index() == 0;
     }
     Roster roster = Roster.of(certificate);
-    boolean isValid =
-        sets.actives(head.epoch()).stream()
-            .filter(liar.negate())
-            .allMatch(active -> signed.contains(new Signature(active, head, roster)));
+    boolean isValid = isSigned(head, roster);
     if (isValid) {
       rosters.put(head.epoch(), roster);
     }
     return isValid;
+  }
+
+  /** The rosters of the certificates of some epochs. A replica can hold one that is in no mark. */
+  Stream<Roster> rostersOf(LongPredicate epochs) {
+    return Stream.concat(
+            rosters.keySet().stream().filter(epochs::test).map(rosters::get),
+            signed.stream()
+                .filter(each -> epochs.test(each.head.epoch()) && isSigned(each.head, each.roster))
+                .map(Signature::roster))
+        .distinct();
+  }
+
+  private boolean isSigned(LogHead head, Roster roster) {
+    return sets.actives(head.epoch()).stream()
+        .filter(liar.negate())
+        .allMatch(active -> signed.contains(new Signature(active, head, roster)));
   }
 
   /** Whether all correct actives have signed its beginning. The liars then have a certificate. */
