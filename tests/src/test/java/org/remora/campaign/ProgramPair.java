@@ -58,7 +58,10 @@ record ProgramPair(
             .toList()) {
       boolean isDeclared = change != undeclared;
       source = change.applyTo(source, isDeclared);
-      deleted = change.applyTo(deleted, change.kind != ProgramChange.Kind.REMOVAL);
+      // While the command Legacy stays, it needs its constant and its subtype.
+      boolean isUnused =
+          change == ProgramChange.FIELD_REMOVED || changes.contains(ProgramChange.COMMAND_REMOVED);
+      deleted = change.applyTo(deleted, change.kind != ProgramChange.Kind.REMOVAL || !isUnused);
       isRight &=
           switch (change.kind) {
             case FREE -> true;
