@@ -164,7 +164,8 @@ public final class Decisions implements AutoCloseable {
    * @param timeout the longest wait for members that are slow, dead or lying. It begins again after
    *     a change of a Byzantine group's machines
    * @return whether all members were done; otherwise a warning names the others
-   * @throws ClosedReplicaException if this member has stopped
+   * @throws ClosedReplicaException if this member has stopped, or if a change of machines has not
+   *     ended a minute after the timeout
    * @throws IllegalStateException on the event loop
    */
   public boolean closeTogether(Duration timeout) throws InterruptedException {

@@ -647,8 +647,9 @@ public final class DatabaseMachine implements CoreMachine, BackupListener {
   }
 
   /**
-   * A position shows only the commands. A database whose rows were outvoted at the end of a log has
-   * the right one, and the successor's store has no bar.
+   * Compares the rows with a snapshot of the same position, and loads it if they differ. Equal
+   * positions prove only equal commands: a database with outvoted rows can reach a successor, whose
+   * new store is not barred.
    */
   @SuppressWarnings("try") // orStop handles every exception.
   private void installIfOther(Position base, Iterator<Value> parts) throws Exception {

@@ -134,9 +134,9 @@ final class NodeProcess {
       throw new GroupException(
           "the cluster has decided another plan than the one that this node was started with");
     }
-    // This node was started with a plan whose decision nobody tells it. That may be only in the
-    // memories, and only the previous plan can make it again. Each index belongs to one plan, so
-    // going back is as safe as a restart.
+    // Go back one plan if the decision for the present plan has not arrived. It may be only in
+    // the memories, and only the previous plan can make it again. This is as safe as a restart,
+    // because each index belongs to one plan.
     if (ticks > STALL_NANOS / TICK_NANOS
         && plan.filter(cluster::follows)
             .filter(before -> cluster.keptFrom(before).contains(node.self()))

@@ -338,7 +338,7 @@ final class Batches {
     }
   }
 
-  /** A session's write must not take effect without the one before it. */
+  /** Drops the queued requests of the batch's sessions, so that their writes have no gap. */
   private void dropRequestsAfter(List<Waiting> lostBatch) {
     Set<Long> sessions = new HashSet<>();
     for (Waiting each : lostBatch) {
