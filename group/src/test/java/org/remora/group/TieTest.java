@@ -277,6 +277,18 @@ class TieTest {
   }
 
   @Test
+  void aDeletedNoteOfATieIsWrittenAgain() throws Exception {
+    fork(3, 1);
+    start(1, 2);
+    assertTied(1, 2);
+    Path note = store(2).resolve(".tie");
+    String text = Files.readString(note);
+    Files.delete(note);
+    site.cluster.runFor(Duration.ofSeconds(3));
+    assertThat(Files.readString(note)).isEqualTo(text);
+  }
+
+  @Test
   void anEmptyThirdGetsNoHistoryToVoteFor() throws Exception {
     fork(3, 1);
     start(1, 2);

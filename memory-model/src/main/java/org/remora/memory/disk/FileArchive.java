@@ -500,22 +500,22 @@ public final class FileArchive implements Archive {
 
   @Override
   public String noteTie(String note) {
-    return NoteFile.TIE.write(directory, note);
+    return guard.replicaNotes.write(NoteFile.TIE, note);
   }
 
   @Override
   public String tie() {
-    return NoteFile.TIE.read(directory);
+    return guard.replicaNotes.read(NoteFile.TIE);
   }
 
   @Override
   public String noteSource(String note) {
-    return NoteFile.SOURCE.write(directory, note);
+    return guard.replicaNotes.write(NoteFile.SOURCE, note);
   }
 
   @Override
   public String source() {
-    return NoteFile.SOURCE.read(directory);
+    return guard.replicaNotes.read(NoteFile.SOURCE);
   }
 
   @Override

@@ -28,9 +28,13 @@ enum NoteFile {
     version = "remora " + word + " 1\n";
   }
 
+  Path in(Path directory) {
+    return directory.resolve(fileName);
+  }
+
   /** The note, or why it is unreadable; empty if there is none. */
   String read(Path directory) {
-    Path file = directory.resolve(fileName);
+    Path file = in(directory);
     try {
       String text = new String(Files.readAllBytes(file), UTF_8);
       return text.startsWith(version) && !text.equals(version)
@@ -45,7 +49,7 @@ enum NoteFile {
 
   /** An empty note deletes the file. Returns the reason for a failure, or else an empty text. */
   String write(Path directory, String note) {
-    Path file = directory.resolve(fileName);
+    Path file = in(directory);
     try {
       if (note.isEmpty()) {
         Files.deleteIfExists(file);

@@ -22,6 +22,8 @@ final class StoreGuard {
   /** The small files that a start reads. A member adds those with a dot. */
   private static final List<String> NOTES = List.of(IdentityFile.NAME, ".run", ".machines");
 
+  final ReplicaNotes replicaNotes;
+
   private final Path directory;
   private final Volume volume;
   private final LockFile lock;
@@ -55,6 +57,7 @@ final class StoreGuard {
     this.budget = budget;
     this.watch = watch;
     disk = watch.lane();
+    replicaNotes = new ReplicaNotes(directory);
     NOTES.forEach(name -> notes.keep(directory.resolve(name)));
     worker = Platform.current().start("remora-archive-guard", this::step);
   }
@@ -94,8 +97,10 @@ final class StoreGuard {
       try {
         claimDirectory();
         if (!hasLostLock) {
+          // First, because the identity stands for a complete directory.
+          String unwritten = replicaNotes.repair();
           notes.check();
-          trouble = notes.trouble();
+          trouble = unwritten.isEmpty() ? notes.trouble() : unwritten;
         }
       } finally {
         records.checkFiles(); // also if the directory cannot be made again
