@@ -2,6 +2,7 @@ package org.remora.socket;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,6 +17,8 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
@@ -133,10 +136,9 @@ final class JournalFilesTest {
       Await.await("a new file").until(() -> Files.exists(file));
       write(host, 2, "second");
 
-      Path away = directory.resolve("away");
-      Files.move(place, away);
+      block(host, place);
       Await.await("silence").until(() -> isSilent(host));
-      Files.createDirectory(place);
+      Files.delete(place);
       Await.await("a new file").until(() -> Files.exists(file));
       Await.await("answers").until(() -> !isSilent(host));
       write(host, 3, "third");
@@ -145,6 +147,61 @@ final class JournalFilesTest {
       assertThat(host.memory.table.peek(0, 1)).isEqualTo(Value.of("first"));
       assertThat(host.memory.table.peek(0, 2)).isEqualTo(Value.of("second"));
       assertThat(host.memory.table.peek(0, 3)).isEqualTo(Value.of("third"));
+    }
+  }
+
+  /**
+   * Puts a file in the place of the journal's directory, so that the host cannot make that again.
+   */
+  private void block(MemoryHost host, Path place) throws IOException {
+    synchronized (Objects.requireNonNull(host.memory.journal)) {
+      Files.move(place, directory.resolve("away"));
+      Files.createFile(place);
+    }
+  }
+
+  @Test
+  void noJournalIsWrittenOnAnotherVolume() throws Exception {
+    Path shared = Path.of("/dev/shm");
+    assumeThat(Files.isWritable(shared)).isTrue();
+    assumeThat(Files.getAttribute(shared, "unix:dev"))
+        .isNotEqualTo(Files.getAttribute(directory, "unix:dev"));
+    Path place = Files.createDirectory(directory.resolve("place"));
+    Path other = Files.createTempDirectory(shared, "remora");
+    try (MemoryHost host = host(place.resolve("journal"))) {
+      Journal journal = Objects.requireNonNull(host.memory.journal);
+      synchronized (journal) {
+        Files.move(place, directory.resolve("away"));
+        Files.createSymbolicLink(place, other);
+        journal.inspect();
+      }
+      assertThat(journal.hasFailed()).isTrue();
+      assertThat(other.resolve("journal")).doesNotExist();
+    } finally {
+      try (var files = Files.list(other)) {
+        for (Path each : files.toList()) {
+          Files.delete(each);
+        }
+      }
+      Files.delete(other);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aJournalThatIsLostJustBeforeAStopIsWrittenAnew(boolean isDeleted) throws Exception {
+    Path file = directory.resolve("journal");
+    try (MemoryHost host = host(file)) {
+      host.define(SLOTS);
+      write(host, 1, "first");
+      if (isDeleted) {
+        Files.delete(file);
+      } else {
+        Files.write(file, new byte[0]);
+      }
+    }
+    try (MemoryHost host = host(file)) {
+      assertThat(host.memory.table.peek(0, 1)).isEqualTo(Value.of("first"));
     }
   }
 
@@ -162,7 +219,7 @@ final class JournalFilesTest {
       synchronized (journal.forcing) {
         client.write(0, 1, Value.of("not on the disk"));
         Await.await("the write").until(() -> !host.memory.table.peek(0, 1).isBottom());
-        Files.move(place, directory.resolve("away"));
+        block(host, place);
         Await.await("the failure").until(journal::hasFailed);
       }
       assertThat(client.next()).isNull();

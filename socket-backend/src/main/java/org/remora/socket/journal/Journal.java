@@ -14,6 +14,7 @@ import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.JournalNote;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.OperatingSystem;
+import org.remora.memory.files.Volume;
 import org.remora.memory.metrics.DiskMetrics;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
@@ -119,6 +120,7 @@ public final class Journal {
 
   private final JournalLock lock;
   private final Path file;
+  private final Volume volume;
   private final Durability.Policy policy;
   private final int number;
   private volatile long incarnation;
@@ -176,6 +178,7 @@ public final class Journal {
     this.rules = rules;
     this.lock = lock;
     file = lock.file;
+    volume = Volume.around(file);
     metrics = new DiskMetrics(file);
     policy = durability.policy();
     this.number = number;
@@ -282,6 +285,10 @@ public final class Journal {
     compactor.beginIfDue();
     reserve.fit(bytes(), snapshot::bytes);
     try {
+      // New room would hide that records are missing.
+      if (current().isShortened()) {
+        throw new IOException("it was shortened");
+      }
       if (recycler != null && !compactor.isRunning() && recycler.step(forced)) {
         metrics.countCompaction();
       }
@@ -475,9 +482,7 @@ public final class Journal {
       }
       watch.writes.begin();
       try {
-        if (failure == null && !isInPlace()) {
-          fail(file + " is gone", null);
-        }
+        checkFile();
         if (failure != null) {
           replace();
           LOG.info(
@@ -493,6 +498,15 @@ public final class Journal {
         }
       }
       watch.writes.end();
+    }
+  }
+
+  /** Fails the journal if a restart would not find its records. */
+  private void checkFile() throws IOException {
+    if (failure == null && !isInPlace()) {
+      fail(file + " is gone", null);
+    } else if (failure == null && current().isShortened()) {
+      fail(file + " was shortened", null);
     }
   }
 
@@ -527,6 +541,7 @@ public final class Journal {
       synchronized (this) {
         compactor.abandon();
         try {
+          checkFile();
           leaveRecycling();
           if (failure != null) {
             replace();
@@ -594,7 +609,10 @@ public final class Journal {
   /** Writes all present contents into a new file at once. That repairs every failure. */
   public synchronized void replace() throws IOException {
     compactor.abandon();
-    isInPlace();
+    if (!isInPlace() && current != null) {
+      // Safety: on another volume, the outdated file could later hide the new one.
+      volume.restoreDirectory();
+    }
     try {
       install(beginReplacement()).release();
     } catch (IOException e) {

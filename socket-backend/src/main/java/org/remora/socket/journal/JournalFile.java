@@ -259,6 +259,11 @@ public final class JournalFile {
     return forcedLength;
   }
 
+  /** Whether another program has cut off the end of the file. */
+  boolean isShortened() throws IOException {
+    return channel.size() < filled;
+  }
+
   /** Whether the file has format 5. */
   boolean isRecycled() {
     return !map.isLinear();
