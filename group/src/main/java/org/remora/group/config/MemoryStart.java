@@ -102,8 +102,20 @@ final class MemoryStart {
         }
       }
     }
-    // A successor begins on purpose, and only from the final state of its predecessor.
-    return file.step() == null ? FoundingSigns.unwritableFolder(file, "memory-" + number) : "";
+    return mayBeginSuccessor() ? "" : FoundingSigns.unwritableFolder(file, "memory-" + number);
+  }
+
+  /**
+   * A successor begins on its new memory, and on those whose volumes have served an earlier log.
+   * Any other empty memory may have lost entries of the successor.
+   */
+  private boolean mayBeginSuccessor() throws IOException {
+    Successions.Step step = file.step();
+    return step != null
+        && (step.replacement().number(true) == number
+            || !FoundingSigns.children(
+                    record.resolveSibling(""), "memory-" + number + "-.*[.]started")
+                .isEmpty());
   }
 
   /** Copies the record of a memory that has started, so that it outlives the journal's disk. */

@@ -6,10 +6,14 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.keys.PrivateKey;
 import org.remora.memory.disk.IncarnationFile;
 import org.remora.sim.disk.SimDisk;
 import org.remora.tests.support.Seeds;
@@ -22,6 +26,8 @@ class MemoryStartTest {
 
   /** The incarnation of the journal on the present volume. */
   private long incarnation = 1L << 60;
+
+  private final List<Replacement> changes = new ArrayList<>();
 
   @BeforeEach
   void writeGroup() throws IOException {
@@ -54,7 +60,10 @@ class MemoryStartTest {
   /** Takes the steps of a host's start. */
   private boolean startsAsFirst() throws IOException {
     GroupFile file = GroupFile.read(folder.resolve("group.yaml"));
-    Path journal = member.resolve("memory");
+    for (Replacement change : changes) {
+      file = Successions.after(file, change);
+    }
+    Path journal = ByzantineGroup.of(file).storeAt(member.resolve("memory"));
     var given = new MemorySettings(List.of(new SettingSource.Options().with("store", journal)));
     MemoryStart start = MemoryStart.prepare(file, ByzantineGroup.of(file), 1, given);
     Files.writeString(journal, "");
@@ -74,6 +83,21 @@ class MemoryStartTest {
 
     Files.createFile(member.resolve("memory-1.new"));
     assertThat(startsAsFirst()).isTrue();
+    assertThat(startsAsFirst()).isTrue();
+  }
+
+  @Test
+  void aSuccessorBeginsOnNoLostVolumeButThatOfItsNewMemory() throws IOException {
+    makeFolderReadOnly();
+    assertThat(startsAsFirst()).isFalse();
+    changes.add(new Replacement(2, PrivateKey.generate().publicKey(), Map.of(), null, Set.of()));
+    assertThat(startsAsFirst()).isTrue();
+    emptyVolume();
+    assertThat(startsAsFirst()).isFalse();
+
+    emptyVolume();
+    changes.add(
+        new Replacement(0, null, Map.of(), new Replacement.Memory(1, null, null), Set.of()));
     assertThat(startsAsFirst()).isTrue();
   }
 
