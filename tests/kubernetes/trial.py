@@ -188,6 +188,7 @@ class Group:
         self.check()
         machines = self.listed("replica", "memory")
         assert len({self.pod(short).spec["nodeName"] for short in machines}) == len(machines), "machines share a node"
+        assert all(self.pod(short).spec["terminationGracePeriodSeconds"] == 900 for short in machines)
 
     def own_keys(self):
         """Reads the private keys that each container sees."""
@@ -238,7 +239,9 @@ class Group:
             for each in API("GET", f"/apis/apps/v1/namespaces/{self.namespace}/statefulsets")["items"]))
         assert not any("deletionTimestamp" in API("GET", self.pod(short).path)["metadata"] for short in before)
         assert self.runs() == before, "apply has restarted a pod"
-        self.manage("restart")
+        said = self.manage("restart")
+        first_replica = min(said.index(f"shop-{short}-0") for short in self.listed("replica"))
+        assert all(said.index(f"shop-{short}-0") < first_replica for short in self.listed("learner")), said
         for short in before:
             assert API("GET", self.pod(short).path)["metadata"]["annotations"]["changed"] == "yes"
         self.check()

@@ -22,6 +22,8 @@ x-member: &member
     context: .
     dockerfile: Containerfile
   restart: always
+  # A stop may have to save a large state.
+  stop_grace_period: 15m
   # Only the owner of the group's key, and root, can read it.
   user: "0"
 

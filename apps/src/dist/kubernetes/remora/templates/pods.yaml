@@ -30,6 +30,10 @@ spec:
         remora.org/pod: {{ quote $short }}
       annotations: {{ toJson $.Values.podAnnotations }}
     spec: {{- include "remora.pod" $ | nindent 6 }}
+      {{- if $isMachine }}
+      # A stop may have to save a large state.
+      terminationGracePeriodSeconds: 900
+      {{- end }}
       {{- if and $isMachine $.Values.topologyKey }}
       affinity:
         podAntiAffinity:
