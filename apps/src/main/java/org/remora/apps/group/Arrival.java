@@ -1,6 +1,7 @@
 package org.remora.apps.group;
 
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,6 +102,15 @@ final class Arrival {
           && !Procedures.of(group).certify(certificates, name, host, kind == Kind.MOVED)) {
         notes.println(
             "The authority is not here: issue " + file + " yourself, or give --authority.");
+      } else if (file != null
+          && kind != Kind.MOVED
+          && !group.toleratesLies()
+          && Files.notExists(file.resolveSibling(name + ".key"))) {
+        notes.println(
+            "The key of "
+                + name
+                + " is not here. If it is lost, run 'remora revoke' for"
+                + " this machine, and repeat this command.");
       }
     }
     OrderingLimits.Steps ordering = OrderingLimits.stepsFor(group, seat, keepsSigner);

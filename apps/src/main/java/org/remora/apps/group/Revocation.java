@@ -215,9 +215,8 @@ public final class Revocation implements MachineClient.Revoker {
           Files.exists(file) ? read(file).getSubjectAlternativeNames() : null;
       if (names != null
           && !isRevoked(group, file)
-          && names.stream().anyMatch(each -> each.contains(host))
-          && (keepsKey || Files.exists(key))) {
-        return true;
+          && names.stream().anyMatch(each -> each.contains(host))) {
+        return true; // Its key may be in use, and 'remora revoke' needs the certificate.
       }
       if (!keepsKey) {
         Files.deleteIfExists(key);

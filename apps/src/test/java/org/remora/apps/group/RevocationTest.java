@@ -34,6 +34,17 @@ import org.remora.tests.support.Integration;
 class RevocationTest {
   @TempDir private Path top;
 
+  @Test
+  void aRepeatedChangeKeepsACertificateWhoseKeyWasMovedAway() throws Exception {
+    succeeds("init --tls " + top);
+    Path file = top.resolve("certificates/process-2.crt");
+    String before = Files.readString(file);
+    Files.delete(file.resolveSibling("process-2.key"));
+    Group group = Group.read(top.resolve("group.yaml"));
+    assertThat(new Revocation().issueFor(group, "process-2", "127.0.0.1", false)).isTrue();
+    assertThat(file).hasContent(before);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"--members 3", "--tls", "--byzantine --members 4"})
   void aReplicaThatWasDownLearnsOfItAndKeepsIt(String options) throws Exception {
