@@ -90,11 +90,13 @@ final class KeyRoutes {
     if (!restored.isDone()) {
       throw new HttpException(503, RESTORING);
     }
+    if (request.method().equals("GET")) {
+      // A key may have any length here, because a backup of the Byzantine store can bring long
+      // ones.
+      return log.read(Value.of(key)).thenApply(KeyRoutes::found);
+    }
     if (key.getBytes(StandardCharsets.UTF_8).length > KEY_BYTES_MAX) {
       throw new HttpException(413, "a key may have at most " + KEY_BYTES_MAX + " bytes");
-    }
-    if (request.method().equals("GET")) {
-      return log.read(Value.of(key)).thenApply(KeyRoutes::found);
     }
     Value value = value(request);
     return append(request, command(request, key, value).encode())

@@ -150,13 +150,18 @@ class StoreServerTest {
 
   @Test
   void aFailedDeletionOfAKeyEndsThatOfThePrefix() throws Exception {
-    // The route for single keys refuses this one.
+    // The route for single keys refuses to delete this one.
     Value put = StoreCommand.set("a".repeat(KeyRoutes.KEY_BYTES_MAX + 1), Value.EMPTY).encode();
     replicas.get(0).append(put).join();
 
     assertThatThrownBy(() -> client(0).deletePrefix("a"))
         .isInstanceOf(StoreClient.NoAnswerException.class)
         .hasMessageContaining("a key may have at most");
+
+    String path = "/keys/" + "a".repeat(KeyRoutes.KEY_BYTES_MAX + 1);
+    assertThat(send("GET", 1, path, "").statusCode()).isEqualTo(200);
+    assertThat(send("DELETE", 1, "/keys?prefix=a", "").statusCode()).isEqualTo(200);
+    assertThat(send("GET", 1, path, "").statusCode()).isEqualTo(404);
   }
 
   @Test
