@@ -195,6 +195,15 @@ class ByzantineMembersTest {
     client(0, "cas colour red blue");
     client(0, "replace-replica 3");
     client(0, "cas colour blue green");
+
+    // A replica that still waits for the first successor's state moves on when that is deleted.
+    GroupFile middle = Successions.predecessor(GroupFile.read(group.file())).orElseThrow();
+    Files.delete(ClientKeys.administered(middle).stateFile());
+    Follower late =
+        Follower.ofMember(Successions.with(GroupFile.read(copy("late")), Successions.text(middle)));
+    assertThat(late.fetchState(1, () -> false)).isFalse();
+    assertThat(late.poll(1, null, () -> false)).isTrue();
+
     for (Process member :
         List.of(group.replica(2), group.replica(3), group.memory(2), group.memory(3))) {
       member.destroyForcibly().waitFor();

@@ -223,6 +223,9 @@ abstract class Role {
       try (HttpPort port =
           addresses.isEmpty() ? null : SignedRoutes.between(group(), self, addresses)) {
         if (follower != null && !follower.fetchState(self, () -> stops.test(0))) {
+          if (!stops.test(0)) {
+            follow(null);
+          }
           return false;
         }
         // A quorum had followed before this store was made. A program may start several members on

@@ -228,14 +228,17 @@ public final class Follower {
   /**
    * Makes sure that a replica has the state with which {@link #group} begins.
    *
-   * @return false if {@code stop} has ended the wait
+   * @return false if {@code stop} has ended the wait, or if the group has ended, which a poll then
+   *     finds
    * @throws IOException if the state cannot be kept
    */
   public boolean fetchState(int replica, BooleanSupplier stop)
       throws IOException, InterruptedException {
-    return Successions.predecessor(group).isEmpty() || fetchState(group, replica, null, stop);
+    return Successions.predecessor(group).isEmpty()
+        || (fetchState(group, replica, null, stop) && Files.exists(keys.stateFile()));
   }
 
+  /** Returns true once the state is on disk, or {@code next} has ended too. */
   private boolean fetchState(
       GroupFile next, int self, @Nullable FinalParts local, BooleanSupplier stop)
       throws IOException, InterruptedException {
@@ -270,6 +273,7 @@ public final class Follower {
           CompletableFuture.completedFuture(old.log())
               .thenComposeAsync(
                   log -> FinalState.fetch(log, old.verifier(), clock, sources), clock);
+      long askedAt = Platform.current().nanoTime();
       while (!stop.getAsBoolean()) {
         try {
           Successions.keepState(
@@ -277,7 +281,14 @@ public final class Follower {
               successor.stateFile());
           return true;
         } catch (TimeoutException notYet) {
-          // Look at the stop, and wait on.
+          if (Platform.current().nanoTime() - askedAt > fetchNanos) {
+            // Once the successor has ended too, this state may be deleted everywhere.
+            if (hasEnded(next)) {
+              fetchNanos *= 2; // Otherwise a liar with that note could interrupt every fetch.
+              return true;
+            }
+            askedAt = Platform.current().nanoTime();
+          }
         } catch (ExecutionException e) {
           throw new IOException("cannot fetch the final state: " + e.getCause(), e);
         }

@@ -53,7 +53,10 @@ public final class Follower {
     return moved.poll(replica, own, stop);
   }
 
-  /** Fetches the state with which the group begins. Returns false if {@code stop} came first. */
+  /**
+   * Fetches the state with which the group begins. Returns false if {@code stop} or the group's end
+   * came first.
+   */
   public boolean fetchState(int replica, BooleanSupplier stop)
       throws IOException, InterruptedException {
     return moved.fetchState(replica, stop);
