@@ -1,10 +1,12 @@
 package org.remora.memory.remote;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +59,9 @@ public final class RemoteMemory implements Memory {
 
   /** The newest refusal for each id of a refused region. */
   private final Map<Integer, String> reasons = new TreeMap<>();
+
+  /** The ids of the refused regions for which the present start of the host was asked. */
+  private final Set<Integer> asked = new HashSet<>();
 
   private final Map<Integer, Definition> definitions = new TreeMap<>();
   private @Nullable RemoteConnection connection;
@@ -383,6 +388,10 @@ public final class RemoteMemory implements Memory {
     if (crashed) {
       return null;
     }
+    // A restarted host may have more room. Only a region that is still in use should take it.
+    if (kind != Operation.Kind.DEFINE && refusal(region) != null && asked.add(region.id())) {
+      define(region, null);
+    }
     boolean waits =
         kind != Operation.Kind.DEFINE
             && isBeingDefined(region.id())
@@ -506,6 +515,7 @@ public final class RemoteMemory implements Memory {
       String name = definition.region.name();
       String message = "memory " + number + " refuses region " + name + ": " + reason;
       reasons.put(region, message);
+      asked.add(region);
       send();
       if (!definition.waiting.isEmpty() || transport.isWarningDue("regions of memory " + number)) {
         transport.error(
@@ -571,7 +581,10 @@ public final class RemoteMemory implements Memory {
     established = opened;
     // The same start of a host has lost nothing. A check could only take a torn register for a
     // loss.
-    connectionNumber += hostStart != 0 && hostStart == opened.hostStart() ? 0 : 1;
+    if (hostStart == 0 || hostStart != opened.hostStart()) {
+      connectionNumber++;
+      asked.clear();
+    }
     hostStart = opened.hostStart();
     establishedAt = transport.clock().now();
     // A host may drop each connection for what it is sent. So the wait grows while connections end

@@ -191,6 +191,25 @@ final class RemoteMemoryTest {
     assertThat(connection.posted.get(2).isEmpty()).isFalse();
   }
 
+  @Test
+  void aRestartedHostIsAskedAgainForARefusedRegion() {
+    RemoteMemories memories = memories(1);
+    transport.last().establish(7);
+    memories.define(1, SLOTS, new CompletableFuture<>());
+    transport.last().end(0, Outcome.NAK, "no room");
+    transport.last().close("restart");
+    transport.pass(RemoteMemory.RETRY_NANOS_MAX);
+    FakeTransport.Connection again = transport.last();
+    again.establish(7);
+    assertThat(again.posted).isEmpty();
+
+    write(memories.first(1), "later");
+    assertThat(again.posted.get(0).kind).isEqualTo(Operation.Kind.DEFINE);
+    again.end(0, Outcome.ACK);
+    again.end(1, Outcome.ACK);
+    assertThat(ended).containsExactly("later ACK");
+  }
+
   /** A host may need long for a large region, and the heartbeats must go on. */
   @Test
   void operationsOnOtherRegionsDoNotWaitForADefinition() {
