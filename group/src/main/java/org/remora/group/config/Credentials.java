@@ -211,6 +211,20 @@ public final class Credentials {
     return tls == null ? PreSharedKeys.ofGroup(key().orElseThrow()) : certificate(tls, name);
   }
 
+  /**
+   * Whether members call each other with the certificate {@link #OF_MEMBERS}. That of an
+   * application on their machine could be revoked without a restart of the member.
+   */
+  public boolean callsAsMembers() {
+    return tls != null
+        && !hasStore(tls.path("stores"), ClientIdentity.SHARED)
+        && Files.exists(clientFile(OF_MEMBERS, ".key"));
+  }
+
+  private static boolean hasStore(Path stores, String name) {
+    return Stream.of(".crt", ".p12").anyMatch(end -> Files.exists(stores.resolve(name + end)));
+  }
+
   private TlsSecurity certificate(YamlMap part, String name) {
     return certificates.computeIfAbsent(
         name,
@@ -218,12 +232,12 @@ public final class Credentials {
           String password =
               part.has("password-file") ? Secrets.password(part.path("password-file")) : "";
           Path stores = part.path("stores");
-          boolean isHere =
-              Stream.of(".crt", ".p12").anyMatch(end -> Files.exists(stores.resolve(name + end)));
-          Path own =
-              isHere || !name.equals(ClientIdentity.SHARED)
-                  ? null
-                  : onlyClient(".key").orElse(null);
+          Path own = null;
+          if (name.equals(OF_MEMBERS) && !hasStore(stores, name)) {
+            own = clientFile(name, ".key");
+          } else if (name.equals(ClientIdentity.SHARED) && !hasStore(stores, name)) {
+            own = onlyClient(".key").orElse(null);
+          }
           try {
             if (own != null) {
               Path certificate =

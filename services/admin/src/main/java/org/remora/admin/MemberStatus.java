@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.DetailedStatus;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.group.StateLimit;
+import org.remora.group.config.Credentials;
 import org.remora.group.spi.Supervision;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
@@ -78,7 +79,9 @@ final class MemberStatus {
         answer == null || stateWaitsFor == null ? Optional.empty() : stateWaitsFor.apply(answer);
     Map<String, TlsSecurity.Validity> all = new TreeMap<>(certificates.get());
     Optional<String> ending = firstWarning(all.values(), Instant.MAX);
-    all.remove(ClientIdentity.SHARED); // A replica needs that one only to call others.
+    // A replica needs these only to call others.
+    all.remove(ClientIdentity.SHARED);
+    all.remove(Credentials.OF_MEMBERS);
     // The log goes on over its open connections, but a new one is refused.
     Optional<String> expired =
         firstWarning(all.values(), Instant.ofEpochMilli(Platform.current().currentTimeMillis()));

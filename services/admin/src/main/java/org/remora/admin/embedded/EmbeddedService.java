@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.remora.admin.Access;
 import org.remora.admin.AdminServer;
 import org.remora.admin.HostedService;
 import org.remora.admin.signed.Follower;
@@ -78,7 +77,7 @@ public final class EmbeddedService implements HostedService {
     log = member.log();
     try {
       if (member.log().toleratesLies()) {
-        var unused = Access.ofClient(member.group());
+        var unused = Follower.accessOfMember(member.group());
       }
     } catch (GroupException e) {
       cannotFollow = e.getMessage();

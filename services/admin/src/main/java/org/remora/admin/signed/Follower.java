@@ -27,6 +27,7 @@ import org.remora.byzantine.log.FinalState;
 import org.remora.byzantine.log.SignedNote;
 import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.Credentials;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Replacement;
 import org.remora.group.config.Successions;
@@ -82,9 +83,24 @@ public final class Follower {
     keys = ByzantineGroup.of(this.group);
     label = Successions.label(this.group);
     ports(this.group); // a missing address is an error now
-    access = Access.ofClient(group);
+    access = access();
     exchangeMax = SignedRoutes.holdTime(keys.log()).multipliedBy(6);
     http = access.connections(group.replicas().size(), exchangeMax);
+  }
+
+  private Access access() {
+    return isMember ? accessOfMember(group) : Access.ofClient(group);
+  }
+
+  /**
+   * The credentials with which a member calls the others.
+   *
+   * @throws org.remora.group.GroupException if they cannot be read
+   */
+  public static Access accessOfMember(Group group) {
+    return Credentials.of(group).callsAsMembers() && group.tls(Credentials.OF_MEMBERS).isPresent()
+        ? Access.ofTls(peer -> group.tls(Credentials.OF_MEMBERS, peer).orElseThrow())
+        : Access.ofClient(group);
   }
 
   /**
@@ -98,7 +114,7 @@ public final class Follower {
   }
 
   /**
-   * The follower of a replica or memory. It connects as a client does.
+   * The follower of a replica or memory.
    *
    * @throws org.remora.group.GroupException as {@link #ofClient}
    */
@@ -305,7 +321,7 @@ public final class Follower {
     }
     group = found.next;
     // The successor may refuse more certificates.
-    http = Access.ofClient(group).connections(group.replicas().size(), exchangeMax);
+    http = access().connections(group.replicas().size(), exchangeMax);
     keys = ByzantineGroup.of(group);
     label = Successions.label(group);
   }
@@ -362,7 +378,7 @@ public final class Follower {
       return CompletableFuture.completedFuture(Value.EMPTY);
     }
     if (replica > http.size()) {
-      http = Access.ofClient(group).connections(among.replicas().size(), exchangeMax);
+      http = access().connections(among.replicas().size(), exchangeMax);
     }
     HttpRequest.Builder request = HttpRequest.newBuilder();
     try {
