@@ -101,7 +101,10 @@ public final class RevokeCommand extends Subcommand {
     }
     // This command refuses a revoked replica too, so it can never tell that one.
     long refused =
-        untold.keySet().stream().filter(each -> holders.containsValue("process-" + each)).count();
+        untold.keySet().stream()
+            .map(each -> "process-" + each)
+            .filter(name -> holders.containsValue(name) || wasRevoked(group, name))
+            .count();
     boolean holds =
         2 * (untold.size() - refused) < group.replicas().size() - group.removed().size() - refused;
     Path file = credentials.revocationFile().orElseThrow();
@@ -116,6 +119,13 @@ public final class RevokeCommand extends Subcommand {
     }
     report(group, entries, untold, holds, file);
     return holds ? ExitCode.HOLDS : ExitCode.FAILS;
+  }
+
+  private static boolean wasRevoked(Group group, String name) {
+    return Credentials.of(group)
+        .certificateFile(name)
+        .filter(file -> Files.exists(file) && Revocation.isRevoked(group, file))
+        .isPresent();
   }
 
   /** By id, the holders that one argument stands for. */

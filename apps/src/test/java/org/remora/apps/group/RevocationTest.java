@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.admin.signed.Follower;
 import org.remora.apps.Ran;
 import org.remora.apps.group.SecuredGroup.Caller;
 import org.remora.group.Group;
@@ -119,9 +120,19 @@ class RevocationTest {
   void aRevokedMachineOfTwoGetsNewKeys() throws Exception {
     try (SecuredGroup group = new SecuredGroup(top, "--tls --members 2", null)) {
       succeeds("revoke " + group.home + " machine-2 --patience 30");
+      succeeds("revoke " + group.home + " app --patience 30");
       assertThat(succeeds("certificates " + group.home + " process-2 memory-2").out())
           .contains("process-2.key");
     }
+  }
+
+  @Test
+  void aMemberIgnoresTheCertificatesOfApplicationsBesideIt() throws Exception {
+    succeeds("init --byzantine --members 4 " + top);
+    Files.delete(top.resolve("certificates/client.crt"));
+    Group group = Group.read(top.resolve("group.yaml"));
+    Follower.ofMember(group);
+    assertThat(Credentials.of(group).validities()).containsOnlyKeys(Credentials.OF_MEMBERS);
   }
 
   @Test
