@@ -42,6 +42,7 @@ class FullStoreTest {
     try (Member member = Group.read(file).member(1).start(new KeyValueStore());
         StoreServer server = StoreServer.start(member)) {
       member.log().append(new RestoreCommand(1, Value.of("id"), false, Value.EMPTY).encode()).get();
+      assertThat(Ran.remora("client --group", file.toString(), "status").out()).contains("WAITING");
       Path good = Files.writeString(folder.resolve("backup"), "good");
       Ran ran = Ran.remora("client --group", file.toString(), "backup", "--force", good.toString());
       assertThat(ran.err()).contains("still being restored");

@@ -87,7 +87,11 @@ public final class StoreServer implements AutoCloseable {
     new KeyRoutes(log, restored).all().forEach(admin::route);
     return admin
         .status(Value.BOTTOM, summary -> KeyValueStore.Summary.decode(summary).statusFields())
-        .waitsFor(() -> restored.isDone() ? Optional.empty() : Optional.of(KeyRoutes.RESTORING));
+        .waitsFor(() -> restored.isDone() ? Optional.empty() : Optional.of(KeyRoutes.RESTORING))
+        .stateWaitsFor(
+            store ->
+                Optional.of(KeyRoutes.RESTORING)
+                    .filter(why -> KeyValueStore.Summary.decode(store).restoring()));
   }
 
   /**
