@@ -15,6 +15,7 @@ import org.remora.memory.EarlierRuns;
 import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Memory;
+import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
@@ -197,6 +198,26 @@ class CloseTest {
     for (CompletableFuture<Value> each : all) {
       assertThatThrownBy(() -> each.getNow(RED)).hasMessageContaining("cannot decide: it is full");
     }
+  }
+
+  @Test
+  void diskPaxosCountsNoRefusedWrite() {
+    ProcessContext refused =
+        new ForwardingProcess(world.process(2)) {
+          @Override
+          public Memory memory(int number) {
+            return new ForwardingMemory(super.memory(number)) {
+              @Override
+              public void write(Region region, int register, Value value, Completion completion) {
+                execute(() -> completion.completed(Outcome.NAK));
+              }
+            };
+          }
+        };
+    CrashAlgorithm.DISK_PAXOS.region(INSTANCE, 3).ifPresent(world::defineEverywhere);
+    var red = CrashAlgorithm.DISK_PAXOS.join(refused, new Fixed(2), INSTANCE).propose(RED);
+    var unused = world.run(red::isDone, 10_000);
+    assertThat(red).isNotDone();
   }
 
   /** Process 2 acts as one of an earlier release, which asks again and again. */

@@ -175,7 +175,8 @@ public final class DiskPaxos extends SingleDecree {
             lane,
             block,
             outcome -> {
-              if (!isOver()) {
+              // Safety: a memory that lacks the region may get it before the read.
+              if (!isOver() && outcome == Outcome.ACK) {
                 if (reads) {
                   read(lane);
                 } else {
