@@ -82,6 +82,7 @@ final class LogCore
   private final ReplicaListener listener;
   private final LogRegion region;
   private final Messenger messenger;
+  private final int entryBytesMax;
   private final Memories memories;
   final ReplicatedState state;
   private final HistoryComparison comparison;
@@ -132,6 +133,7 @@ final class LogCore
     comparison = new HistoryComparison(this, this, state);
     founding = new Founding(this, state);
     messenger = new Messenger(process, settings);
+    entryBytesMax = Math.max(settings.entryBytes(), messenger.entryBytesMax());
     memories = new Memories(this);
     leadership = new Leadership(this, this, omega, state, memories);
     requests = new Requests(this, this, state, leadership);
@@ -366,6 +368,17 @@ final class LogCore
 
   @Override
   public void moved(LogSettings settings) {
+    // The log may have grown over another transport. A large command would stop this process later.
+    if (settings.entryBytes() > entryBytesMax) {
+      leave(
+          "the log has entries of "
+              + settings.entryBytes()
+              + " bytes, but this transport limits an entry to "
+              + messenger.entryBytesMax()
+              + " bytes: use the former transport",
+          null);
+      return;
+    }
     if (!state.keeper().isRecovering()) {
       membersChanged();
       process.execute(leadership::advance);

@@ -58,6 +58,8 @@ class ReplicaStarterTest {
   private final List<AutoCloseable> running = new ArrayList<>();
   private final List<Endpoint> memories = new ArrayList<>();
 
+  private int messageBytesMax = 16 << 20;
+
   @BeforeEach
   void startMemories() throws IOException {
     for (int m = 1; m <= 3; m++) {
@@ -83,6 +85,7 @@ class ReplicaStarterTest {
     SocketProcess process =
         SocketProcess.of(self, new SocketProcess.Group(processes, memories), KEY)
             .seed(seed)
+            .messageBytesMax(messageBytesMax)
             .start();
     running.add(process);
     return process;
@@ -311,6 +314,14 @@ class ReplicaStarterTest {
         .isEqualTo(Value.ofWord(503));
     assertThat(one.failure()).isEmpty();
     assertThat(again.failure()).isEmpty();
+  }
+
+  @Test
+  void aReplicaEndsIfItsMessagesCannotCarryTheGrownEntries() throws Exception {
+    Replica first = start(process(1), SETTINGS);
+    assertThat(first.resize(s -> s.withRing(8, 2).withEntryBytes(2 << 20)).get()).isTrue();
+    messageBytesMax = 1 << 20;
+    assertRefused(start(process(2), SETTINGS), "use the former transport");
   }
 
   @Test
