@@ -387,8 +387,13 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
   /** Ends a member and its memory as a crash would. Its files stay. No effect if it is killed. */
   public void kill(int number) {
     M member = running.remove(checked(number));
-    // A test that kills a stopped member expects the fault.
-    compares &= member == null || machines.hasCrashed(number) || member.failure().isEmpty();
+    String failure =
+        member == null || machines.hasCrashed(number) ? "" : member.failure().orElse("");
+    if (failure.contains("upgrade this member")) {
+      rehearsal.forget(number); // Its program was too old, which is no fault of the other runs.
+    } else if (!failure.isEmpty()) {
+      compares = false; // A test that kills a stopped member expects the fault.
+    }
     machines.kill(number);
     if (member != null) {
       member.abort();

@@ -172,6 +172,29 @@ class SlipsTest {
     }
   }
 
+  @Test
+  void aCommandAfterARestartIsCheckedForHashOrder() throws Exception {
+    var group = TestGroup.of(1, PICKS).seed(1).start();
+    for (int i = 0; i < 60; i++) {
+      group.any().submit(Pick.SORTED).get();
+    }
+    group.restartAll();
+    group.any().submit(Pick.SET_OF).get();
+    assertThatThrownBy(group::close).hasMessageContaining("order of a hash table");
+  }
+
+  @Test
+  void aLateUpgradeEndsNoCheck() throws Exception {
+    var later = Service.of(Shop::new, Pick.class, Slip.class).afterRestore(s -> s.index.clear());
+    var group = TestGroup.of(3, PICKS).productionSizes().seed(1).start();
+    group.upgrade(1, later);
+    group.upgrade(2, later).upgradeWithout(3).get();
+    group.member(1).submit(Slip.INDEX).get();
+    group.await("the stop", () -> group.member(3).failure().isPresent());
+    group.await("the answer", group.upgrade(3, later).submit(Pick.HALF)::isDone);
+    assertThatThrownBy(group::close).hasMessageContaining("has thrown after it changed");
+  }
+
   static final class Team {
     Collection<String> onCall = new ArrayList<>();
   }

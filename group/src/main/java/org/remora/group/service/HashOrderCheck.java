@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * that cannot run its commands reports nothing.
  */
 final class HashOrderCheck {
-  private static final int STEPS_MAX = 2000;
+  static final int STEPS_MAX = 2000;
 
   /** Each copy has other hash codes for its enum constants, and by chance another order. */
   private static final int COPIES_WITH_ENUMS = 16;

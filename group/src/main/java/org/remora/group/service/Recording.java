@@ -37,6 +37,11 @@ final class Recording {
       }
     }
 
+    /** Whether it is the application's command, or a report of a clock that has fired timers. */
+    boolean runsCommands() {
+      return !Control.is(command) || (result.length() > 0 && !result.equals(Value.ofWord(0)));
+    }
+
     boolean repeatsOn(ServiceMachine copy) {
       return resultOn(copy).equals(result);
     }

@@ -1,11 +1,13 @@
 package org.remora.group.service;
 
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -85,6 +87,11 @@ public final class Rehearsal {
     return machine;
   }
 
+  /** Leaves a member's newest run out of {@link #check}. */
+  public void forget(int member) {
+    runs.remove(newest.get(member));
+  }
+
   private Stream<Progress> of(List<Integer> members) {
     return members.stream().map(newest::get).filter(Objects::nonNull).map(run -> run.progress);
   }
@@ -127,7 +134,7 @@ public final class Rehearsal {
    * @throws IllegalStateException that names the command or the field
    */
   public void check(Function<Service<?>, Program> programOf) {
-    Map<Schema, Recording> longest = new LinkedHashMap<>();
+
     Map<Long, Recording> byPosition = new HashMap<>();
     for (Run run : runs) {
       for (Recording recording : run.recordings) {
@@ -149,14 +156,29 @@ public final class Rehearsal {
         if (fault != null) {
           throw new IllegalStateException("member " + run.member + ": " + fault);
         }
-        longest.merge(
-            run.core.program.schema(),
-            recording,
-            (one, two) -> two.steps.size() > one.steps.size() ? two : one);
       }
     }
-    for (Recording recording : longest.values()) {
-      String fault = new HashOrderCheck(recording, programOf).run();
+    checkHashOrder(programOf);
+  }
+
+  /**
+   * Each restart begins a recording. The longest come first, so most others have no new command.
+   */
+  private void checkHashOrder(Function<Service<?>, Program> programOf) {
+    Map<Schema, Set<Recording.Step>> checked = new HashMap<>();
+    for (Recording recording :
+        runs.stream()
+            .flatMap(run -> run.recordings.stream())
+            .sorted(Comparator.comparingInt(each -> -each.steps.size()))
+            .toList()) {
+      Schema schema = recording.machine.core.program.schema();
+      boolean isFirst = !checked.containsKey(schema);
+      Set<Recording.Step> known = checked.computeIfAbsent(schema, any -> new HashSet<>());
+      boolean hasNew =
+          known.size() < HashOrderCheck.STEPS_MAX
+              && known.addAll(
+                  recording.steps.stream().filter(Recording.Step::runsCommands).toList());
+      String fault = isFirst || hasNew ? new HashOrderCheck(recording, programOf).run() : null;
       if (fault != null) {
         throw new IllegalStateException(fault);
       }
