@@ -60,6 +60,13 @@ abstract class Application {
   /** Whether the members append entries without a caller. */
   abstract boolean hasClock();
 
+  /**
+   * Whether the service may go on working without a caller, for a time that the run cannot know.
+   */
+  boolean mayNeverRest() {
+    return false;
+  }
+
   /** Compares the states with all answers, once the group is whole. */
   abstract void checkState() throws IOException;
 

@@ -106,7 +106,8 @@ final class FinalChecks {
     }
     if (!group.layout.byzantine) {
       run.readAtAll();
-    } else if (run.application.hasClock()) {
+    }
+    if (run.application.mayNeverRest() || (group.layout.byzantine && run.application.hasClock())) {
       return; // The members append their clocks.
     }
     run.require(

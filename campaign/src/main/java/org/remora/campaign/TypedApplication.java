@@ -19,6 +19,7 @@ import org.remora.group.Replicated;
 import org.remora.group.Service;
 import org.remora.group.ServiceAccess;
 import org.remora.group.service.ServiceCore;
+import org.remora.group.spi.Supervision;
 import org.remora.memory.Value;
 
 /** An application's own service, with its generator of commands and its invariant. */
@@ -50,6 +51,15 @@ final class TypedApplication<S> extends RecordedApplication {
   @Override
   boolean hasClock() {
     return true;
+  }
+
+  /** A service with an agreed time may have timers, or a clock period. */
+  @Override
+  boolean mayNeverRest() {
+    return run.group.machines.stream()
+        .flatMap(machine -> machine.member().stream())
+        .flatMap(member -> Supervision.of(member).service().stream())
+        .anyMatch(status -> status.timeMillis() > 0);
   }
 
   @Override
@@ -123,7 +133,9 @@ final class TypedApplication<S> extends RecordedApplication {
             () ->
                 access
                     .submit(command)
-                    .whenComplete((result, why) -> results += why == null ? 1 : 0));
+                    .whenComplete((result, why) -> results += why == null ? 1 : 0)
+                    // A decoded Value must not be taken for the bytes of the answer.
+                    .thenApply(result -> true));
       }
 
       @Override

@@ -1,6 +1,7 @@
 package org.remora.campaign;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -9,6 +10,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -23,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.apps.Main;
 import org.remora.group.Command;
 import org.remora.group.Service;
+import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
@@ -87,6 +90,24 @@ class CampaignTest {
         throw new ArithmeticException();
       }
     }
+  }
+
+  record Echo() implements Command<Counter, Value> {
+    @Override
+    public Value applyTo(Counter counter) {
+      return Value.of("a");
+    }
+  }
+
+  @Search
+  @Test
+  void aRunningClockAndARawResultAreNoFaults() {
+    Service<Counter> timed =
+        Service.of(Counter::new, Echo.class)
+            .version(2, (counter, context) -> {})
+            .withClockPeriod(Duration.ofSeconds(1));
+    assertThatNoException()
+        .isThrownBy(() -> Campaign.of(timed, random -> new Echo()).repeat(3, "IDLE"));
   }
 
   @Search
