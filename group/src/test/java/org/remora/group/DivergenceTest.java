@@ -148,4 +148,21 @@ class DivergenceTest {
       assertThat(archive.trouble()).contains("could not be captured");
     }
   }
+
+  @Test
+  void aNewBarDoesNotNameAResolvedState() throws IOException {
+    Path store = diverged("a");
+    Divergence.follow(store);
+    CompletableFuture<Boolean> resume = new CompletableFuture<>();
+    try (FileArchive archive = FileArchive.open(store, false)) {
+      archive.offload(resume::join);
+      try {
+        archive.keepDiverged(2, state("new"));
+        archive.bar("it differs");
+        assertThat(Divergence.savedState(store)).doesNotExist();
+      } finally {
+        resume.complete(true);
+      }
+    }
+  }
 }

@@ -103,6 +103,13 @@ public final class DivergedFiles {
     delete(bar);
   }
 
+  /** After a crash, a new bar must not name the state of an earlier resolution or replay. */
+  void setAsideIfOutdated() throws IOException {
+    if (Files.exists(decided) || Files.exists(ofReplay)) {
+      setAside();
+    }
+  }
+
   void setAside() throws IOException {
     if (Files.exists(saved)) {
       Files.move(saved, directory.resolve(EARLIER + (highest(EARLIER) + 1)), ATOMIC_MOVE);

@@ -549,6 +549,7 @@ public final class FileArchive implements Archive {
       return ""; // The directory may belong to the next run by now.
     }
     hasDiverged = true;
+    changeSaved(diverged::setAsideIfOutdated);
     // An earlier bar becomes one that a resolution lifts.
     divergedTrouble = barredFor.isEmpty() ? "" : bar(barredFor);
     jobs.add(() -> FinalWrites.run(() -> changeSaved(() -> diverged.save(index, parts, replayed))));
