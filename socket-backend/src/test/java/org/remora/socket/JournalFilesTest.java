@@ -136,9 +136,10 @@ final class JournalFilesTest {
       Await.await("a new file").until(() -> Files.exists(file));
       write(host, 2, "second");
 
-      block(host, place);
+      Path away = directory.resolve("away");
+      Files.move(place, away);
       Await.await("silence").until(() -> isSilent(host));
-      Files.delete(place);
+      Files.createDirectory(place);
       Await.await("a new file").until(() -> Files.exists(file));
       Await.await("answers").until(() -> !isSilent(host));
       write(host, 3, "third");
@@ -147,16 +148,6 @@ final class JournalFilesTest {
       assertThat(host.memory.table.peek(0, 1)).isEqualTo(Value.of("first"));
       assertThat(host.memory.table.peek(0, 2)).isEqualTo(Value.of("second"));
       assertThat(host.memory.table.peek(0, 3)).isEqualTo(Value.of("third"));
-    }
-  }
-
-  /**
-   * Puts a file in the place of the journal's directory, so that the host cannot make that again.
-   */
-  private void block(MemoryHost host, Path place) throws IOException {
-    synchronized (Objects.requireNonNull(host.memory.journal)) {
-      Files.move(place, directory.resolve("away"));
-      Files.createFile(place);
     }
   }
 
@@ -219,7 +210,7 @@ final class JournalFilesTest {
       synchronized (journal.forcing) {
         client.write(0, 1, Value.of("not on the disk"));
         Await.await("the write").until(() -> !host.memory.table.peek(0, 1).isBottom());
-        block(host, place);
+        Files.move(place, directory.resolve("away"));
         Await.await("the failure").until(journal::hasFailed);
       }
       assertThat(client.next()).isNull();

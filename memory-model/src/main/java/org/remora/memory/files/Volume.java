@@ -30,10 +30,18 @@ public final class Volume {
   /**
    * Makes the directory again if it was deleted.
    *
-   * @throws IOException also if its path now leads to another file system. Files that are written
-   *     there would be hidden by older ones, once the volume is mounted again
+   * @throws IOException also as {@link #checkMounted}
    */
   public void restoreDirectory() throws IOException {
+    checkMounted();
+    DurableFiles.createPrivateDirectories(directory);
+  }
+
+  /**
+   * Throws if the directory's path now leads to another file system. Files that are written there
+   * would be hidden by older ones, once the volume is mounted again.
+   */
+  public void checkMounted() throws IOException {
     Path existing = directory;
     while (Files.notExists(existing)) {
       existing = Objects.requireNonNull(existing.getParent());
@@ -41,6 +49,5 @@ public final class Volume {
     if (!Objects.equals(device, deviceOf(existing))) {
       throw new IOException("the volume of " + directory + " is no longer mounted there");
     }
-    DurableFiles.createPrivateDirectories(directory);
   }
 }

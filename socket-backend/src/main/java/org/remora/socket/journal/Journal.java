@@ -609,10 +609,7 @@ public final class Journal {
   /** Writes all present contents into a new file at once. That repairs every failure. */
   public synchronized void replace() throws IOException {
     compactor.abandon();
-    if (!isInPlace() && current != null) {
-      // Safety: on another volume, the outdated file could later hide the new one.
-      volume.restoreDirectory();
-    }
+    isInPlace();
     try {
       install(beginReplacement()).release();
     } catch (IOException e) {
@@ -629,6 +626,8 @@ public final class Journal {
   }
 
   private Replacement beginReplacement(@Nullable Reserve room) throws IOException {
+    // Safety: no directory is made here. If it was only moved, its journal must stay complete.
+    volume.checkMounted();
     if (recycler != null) {
       recycler.abandon(); // The snapshot serves one copy at a time.
     }
