@@ -370,13 +370,13 @@ final class LogCore
   public void moved(LogSettings settings) {
     // The log may have grown over another transport. A large command would stop this process later.
     if (settings.entryBytes() > entryBytesMax) {
-      leave(
+      refuse(
           "the log has entries of "
               + settings.entryBytes()
               + " bytes, but this transport limits an entry to "
               + messenger.entryBytesMax()
-              + " bytes: use the former transport",
-          null);
+              + " bytes",
+          "Start all members with the former transport");
       return;
     }
     if (!state.keeper().isRecovering()) {

@@ -321,7 +321,7 @@ class ReplicaStarterTest {
     Replica first = start(process(1), SETTINGS);
     assertThat(first.resize(s -> s.withRing(8, 2).withEntryBytes(2 << 20)).get()).isTrue();
     messageBytesMax = 1 << 20;
-    assertRefused(start(process(2), SETTINGS), "use the former transport");
+    assertRefused(start(process(2), SETTINGS), "this transport limits an entry");
   }
 
   @Test
