@@ -182,6 +182,7 @@ class ArchitectureTest {
           "org.remora.group.config",
           "org.remora.group.member",
           "org.remora.group.service",
+          "org.remora.group.spi",
           "org.remora.log.internal",
           "org.remora.memory.parts",
           "org.remora.memory.platform",
