@@ -122,17 +122,30 @@ final class Caller {
   /** Counts a request as open, and checks its failure. */
   <T> CompletableFuture<T> watch(CompletableFuture<T> answer, String what) {
     var health = member == null ? new CompletableFuture<LogStatus>() : member.log().summary();
-    var unused =
-        health.thenAccept(
-            status -> {
-              run.situations.add(status.health().name());
-              run.require(
-                  status.health() == LogStatus.Health.UP || !status.detail().isEmpty(),
-                  Oracle.HEALTH,
-                  () -> name + " is " + status.health() + " without a cause");
-            });
+    boolean isCalm = run.calmSince != null;
+    var unused = health.thenAccept(status -> checkCause(status, isCalm && run.calmSince != null));
     open.add(new Call(run.now(), answer, health));
     return answer.whenComplete((result, why) -> check(why, what));
+  }
+
+  /** Any health but UP must name a cause, and one that the run has given. */
+  private void checkCause(LogStatus status, boolean isCalm) {
+    LogStatus.Health health = status.health();
+    run.situations.add(health.name());
+    run.require(
+        health == LogStatus.Health.UP || !status.detail().isEmpty(),
+        Oracle.HEALTH,
+        () -> name + " is " + health + " without a cause");
+    if (machine != null) {
+      boolean hasCause =
+          health == LogStatus.Health.DISK_FAILS
+              ? run.faults.hasDisturbedDisk(machine.host)
+              : health.serves() || !isCalm;
+      run.require(
+          hasCause,
+          Oracle.HEALTH,
+          () -> name + " is " + health + " without such a fault: " + status.detail());
+    }
   }
 
   void check(@Nullable Throwable thrown, String what) {

@@ -78,6 +78,9 @@ final class CampaignRun {
   /** The first violation, which ends the run. */
   Oracle.@Nullable Violation violation;
 
+  /** Since when the group is whole, before the first step or after the last; else null. */
+  @Nullable Instant calmSince;
+
   /** When the group was last whole. */
   private Duration wholeAt = Duration.ofNanos(-1);
 
@@ -120,6 +123,9 @@ final class CampaignRun {
     if (plan.has(Feature.NEW_RELEASE) && !plan.has(Feature.EARLY_LIAR)) {
       limited = limited.replace(Layout.FEATURES, "");
     }
+    if (plan.has(Feature.KEPT_BY_LEADER)) {
+      limited = limited.replace("kept-by: majority", "kept-by: leader");
+    }
     return plan.has(Feature.SMALL_RING)
         ? plan.layout().log().withRing(limited, ring, window)
         : limited;
@@ -153,8 +159,10 @@ final class CampaignRun {
   Optional<Oracle.Violation> play(Deployment.Edit steps) {
     try (group) {
       begin();
+      calmSince = null;
       steps.run();
       recover();
+      calmSince = trueTime();
       application.checkState();
       if (plan.has(Feature.IDLE)) {
         new FinalChecks(this).checkIdle();
@@ -184,6 +192,7 @@ final class CampaignRun {
     }
     if (!plan.has(Feature.EARLY_START)) {
       recover();
+      calmSince = trueTime();
     }
     for (int key = 2; key <= 3 && plan.has(Feature.CLIENTS); key++) {
       callers.add(new Caller(this, key, false));
@@ -321,13 +330,13 @@ final class CampaignRun {
   }
 
   /** Sends requests for a while. Those of the correct callers must be answered within a bound. */
-  void serveBeside(Machine faulty, Duration time, Duration bound) throws IOException {
+  void serveBeside(List<Machine> faulty, Duration time, Duration bound) throws IOException {
     for (Duration end = now().plus(time); now().compareTo(end) < 0; ) {
       work(Duration.ofNanos(1));
       for (Caller caller : callers) {
         // A client or learner may have called the faulty machine, and must first give up on it.
         Duration own = caller.machine == null && SERVED.compareTo(bound) > 0 ? SERVED : bound;
-        if (!faulty.equals(caller.machine)
+        if ((caller.machine == null || !faulty.contains(caller.machine))
             && caller.runs()
             && caller.open.stream().anyMatch(call -> isLate(call, own))) {
           fail(Oracle.SERVES, caller + " is not served beside " + faulty + describe());

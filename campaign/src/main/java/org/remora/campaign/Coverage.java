@@ -24,6 +24,9 @@ final class Coverage {
   static final String LATE_FEATURE = "COMMANDS_BEFORE_A_FEATURE";
   static final String REVOCATION = "REVOCATION";
   static final String MISSED_REVOCATION = "REVOCATION_THAT_A_REPLICA_MISSED";
+  static final String TWO_LASTING_FAULTS = "TWO_LASTING_FAULTS";
+  static final String LIAR_BESIDE_AN_OUTAGE = "LIAR_BESIDE_AN_OUTAGE";
+  static final String ONE_REPLICA_LEFT = "ONE_REPLICA_LEFT";
   static final String NO_FAULT_AT_ALL = "NO_FAULT_AT_ALL";
 
   /** Each state between two entries of a change of a crash log's machines. */
@@ -51,6 +54,9 @@ final class Coverage {
                 LATE_FEATURE,
                 REVOCATION,
                 MISSED_REVOCATION,
+                TWO_LASTING_FAULTS,
+                LIAR_BESIDE_AN_OUTAGE,
+                ONE_REPLICA_LEFT,
                 NO_FAULT_AT_ALL),
             Stream.of("DEGRADED", "BEHIND", "NO_LEADER", "CUT_OFF", "DISK_FAILS"),
             Stream.of(CHANGES.split(",", -1)).map(Coverage::interrupted),
@@ -88,7 +94,9 @@ final class Coverage {
                 first ->
                     Stream.concat(
                             Stream.of(subject.name(), layout),
-                            features.stream().filter(other -> other.compareTo(first) > 0))
+                            features.stream()
+                                .filter(
+                                    other -> other.compareTo(first) > 0 && other.goesWith(first)))
                         .map(second -> first + PAIR + second));
     return Stream.concat(Stream.of(subject.name() + PAIR + layout), ofFeatures);
   }

@@ -39,6 +39,9 @@ final class Faults {
   /** The hosts whose process may stop, because its disk has failed since its start. */
   private final Set<SimMachine> excused = new HashSet<>();
 
+  /** The hosts whose disk, or a thread that uses it, has been held up. */
+  private final Set<SimMachine> delayed = new HashSet<>();
+
   private final Map<Machine, Expected> expected = new HashMap<>();
 
   /** By host, when its store works again. */
@@ -69,6 +72,10 @@ final class Faults {
     return outages.stream().map(Outage::end).max(Duration::compareTo).orElse(Duration.ZERO);
   }
 
+  boolean hasDisturbedDisk(SimMachine host) {
+    return badDisks.contains(host) || delayed.contains(host);
+  }
+
   /** Lets a machine stop with these words, until {@link #expectNoStop}. */
   void expectStop(Machine machine, String words, Deployment.Edit remedy) {
     expected.put(machine, new Expected(words, remedy));
@@ -91,6 +98,9 @@ final class Faults {
     Outage outage =
         new Outage(host, kind, changedAt.plus(time), begin(kind, machine, time, random));
     outages.add(outage);
+    if (kind == Feature.SLOW_SNAPSHOT || kind.isAmong(Feature.SLOW_DISK, Feature.NO_THREADS)) {
+      delayed.add(host);
+    }
     if (outage.mayStopProcess()) {
       excused.add(host);
       badDisks.add(host);

@@ -34,6 +34,8 @@ enum Feature {
   STATE_LIMIT,
   /** A replica of a Byzantine log gives the very first command, and is silent for a minute. */
   EARLY_LIAR,
+  /** The ring waits only for the leader's store, as in the groups of release 0.4. */
+  KEPT_BY_LEADER,
 
   // Steps that need that support too.
   /** All clocks are a day ahead for some seconds. */
@@ -119,7 +121,7 @@ enum Feature {
     return switch (this) {
       case SLOW_LEADER, SHORT_OF_DISK -> 1;
       case EARLY_LIAR, CLOCK_SLIP, RESTORED_MACHINE, STATE_LIMIT -> 2;
-      case UNDO -> 4;
+      case UNDO, KEPT_BY_LEADER -> 4;
       case IDLE, COUNTED_COPIES, LASTING_FAULT, SWAPPED_VOLUMES, NEW_ADDRESS -> 6;
       case BRISK -> 20;
       case FREQUENT_SNAPSHOTS -> 16;
@@ -127,9 +129,25 @@ enum Feature {
     };
   }
 
+  /**
+   * Whether one run may have both. {@code kept-by: leader} does not tolerate the loss of any disk.
+   */
+  boolean goesWith(Feature other) {
+    return !(this == KEPT_BY_LEADER && other.needsCopies())
+        && !(other == KEPT_BY_LEADER && needsCopies());
+  }
+
+  private boolean needsCopies() {
+    return this == COUNTED_COPIES
+        || this == DIVERGENCE
+        || this == REPLACE
+        || isAmong(LOST_DISK, RESTORED_MACHINE);
+  }
+
   boolean fits(Layout layout) {
     return switch (this) {
       case EARLY_LIAR, LEARNER, LIAR, LOST_MEMORIES -> layout.byzantine;
+      case KEPT_BY_LEADER -> !layout.byzantine && layout.tolerated() > 0;
       case RESTORED_MACHINE -> layout == Layout.THREE;
       case SLOW_LEADER -> layout == Layout.BYZANTINE_FOUR || layout == Layout.BYZANTINE_SEVEN;
       case DIVERGENCE -> layout.tolerated() > 0;

@@ -32,7 +32,15 @@ final class Liars {
     run.note(liar + " lies: " + liar.lie);
     run.situations.add(Coverage.lie(liar.lie));
     run.faults.inject(Feature.KILL, liar, Duration.ZERO, own);
-    run.serveBeside(liar, run.plan.upTo(60_000, own), CampaignRun.SERVED);
+    Duration time = run.plan.upTo(60_000, own);
+    List<Machine> faulty = run.losses.withSecond(liar, own);
+    if (faulty.size() > 1) {
+      run.situations.add(Coverage.LIAR_BESIDE_AN_OUTAGE);
+      time =
+          time.plus(CampaignRun.SERVED); // Otherwise the outage could end before a request is late.
+      run.faults.inject(Feature.POWER_CUT, faulty.get(1), time, own);
+    }
+    run.serveBeside(faulty, time, CampaignRun.SERVED);
   }
 
   /** Begins to replace a liar, which goes on meanwhile. Returns false if there is none. */

@@ -60,6 +60,25 @@ final class Losses {
     count = group.layout.tolerated();
   }
 
+  /**
+   * A machine, and in half of the cases a second one, if the layout serves beside faults of both.
+   */
+  List<Machine> withSecond(Machine first, Random own) {
+    boolean takesAny = group.layout.tolerated() > 1 || group.layout == Layout.BYZANTINE_SIX;
+    List<Machine> others =
+        group.machines.stream()
+            .filter(
+                each ->
+                    group.layout.isApart()
+                        ? each.seat.hasReplica() != first.seat.hasReplica()
+                            && !(each.seat.hasMemory() && first.seat.hasMemory())
+                        : takesAny && !each.equals(first))
+            .toList();
+    return others.isEmpty() || own.nextBoolean()
+        ? List.of(first)
+        : List.of(first, Plan.any(others, own));
+  }
+
   void loseDisk(Random own) throws IOException {
     allow(1);
     Machine machine = Plan.any(group.machines, own);
@@ -239,18 +258,22 @@ final class Losses {
   /** The members' heaps may have the only copies for a while. */
   void deleteFiles(Random own) throws IOException {
     allowAll();
-    String names = Plan.any(List.of("snapshot", "records-", "/"), own);
-    List<Machine> machines =
-        own.nextBoolean() ? group.replicas() : List.of(Plan.any(group.replicas(), own));
+    String names =
+        Plan.any(
+            List.of(
+                "replica.*snapshot.*", "replica.*records-.*", "replica.*/.*", "memory(-[0-9]+)?"),
+            own);
+    List<Machine> owners = names.startsWith("replica") ? group.replicas() : group.machines;
+    List<Machine> machines = own.nextBoolean() ? owners : List.of(Plan.any(owners, own));
     for (Machine machine : machines) {
-      run.note("a cleaner deletes the files with '" + names + "' in the store of " + machine);
+      run.note("a cleaner deletes the files '" + names + "' of " + machine);
       faults.badDisks.add(machine.host);
       faults.changedAt = run.now();
       group.byHand(
           machine.host,
           () -> {
             for (String name : machine.files()) {
-              if (name.startsWith("replica") && name.contains(names)) {
+              if (name.matches(names)) {
                 Files.delete(machine.data().resolve(name));
               }
             }

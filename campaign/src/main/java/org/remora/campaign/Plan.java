@@ -29,6 +29,9 @@ record Plan(long seed, Subject subject, Layout layout, Set<Feature> features, Li
         on.add(feature);
       }
     }
+    if (on.contains(Feature.KEPT_BY_LEADER)) {
+      on.removeIf(each -> !each.goesWith(Feature.KEPT_BY_LEADER));
+    }
     List<Feature> kinds = on.stream().filter(Feature::isStep).toList();
     List<Step> steps = new ArrayList<>();
     for (int left = kinds.isEmpty() ? 0 : random.nextInt(12); left > 0; left--) {

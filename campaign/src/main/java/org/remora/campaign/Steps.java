@@ -77,25 +77,47 @@ final class Steps {
   private void lastingFault(Random own) throws IOException {
     run.recover();
 
-    Machine faulty = leaderOrAny(own.nextBoolean(), own);
+    if (run.plan.has(Feature.KEPT_BY_LEADER) && group.layout.isApart() && own.nextBoolean()) {
+      leaveOneReplica(own);
+      return;
+    }
+    List<Machine> faulty = run.losses.withSecond(leaderOrAny(own.nextBoolean(), own), own);
+    if (faulty.size() > 1) {
+      run.situations.add(Coverage.TWO_LASTING_FAULTS);
+    }
     // A group without host names cannot follow a new address.
     List<Feature> kinds =
         Feature.FAULTS.stream()
             .filter(each -> run.plan.subject().fits(each, group.layout))
             .filter(each -> each != Feature.NEW_ADDRESS || run.plan.has(each))
             .toList();
-    Feature kind = Plan.any(kinds, own);
-    Duration bound = kind == Feature.FIREWALL ? SERVED_BESIDE_FIREWALL : SERVED_BESIDE_FAULT;
+    List<Feature> drawn = faulty.stream().map(each -> Plan.any(kinds, own)).toList();
+    // The faulty machines may lead one after the other.
+    Duration bound =
+        drawn.stream()
+            .map(kind -> kind == Feature.FIREWALL ? SERVED_BESIDE_FIREWALL : SERVED_BESIDE_FAULT)
+            .reduce(Duration.ZERO, Duration::plus);
     long least = bound.toSeconds() + 2;
     long seconds =
         run.plan.has(Feature.BRISK) ? least : own.nextInt(5) == 0 ? 600 : Math.max(40, 2 * least);
-    run.faults.inject(kind, faulty, Duration.ofSeconds(seconds), own);
+    for (int i = 0; i < faulty.size(); i++) {
+      run.faults.inject(drawn.get(i), faulty.get(i), Duration.ofSeconds(seconds), own);
+    }
     long half = seconds * 500;
     run.serveBeside(faulty, Duration.ofMillis(half), bound);
     if (own.nextInt(3) == 0) {
-      run.faults.inject(Feature.KILL, faulty, Duration.ZERO, own);
+      run.faults.inject(Feature.KILL, faulty.get(0), Duration.ZERO, own);
     }
     run.serveBeside(faulty, Duration.ofMillis(half), bound);
+  }
+
+  private void leaveOneReplica(Random own) throws IOException {
+    run.situations.add(Coverage.ONE_REPLICA_LEFT);
+    Machine left = Plan.any(group.replicas(), own);
+    List<Machine> others = group.replicas().stream().filter(each -> !each.equals(left)).toList();
+    Duration bound = SERVED_BESIDE_FAULT.multipliedBy(others.size());
+    others.forEach(each -> run.faults.inject(Feature.POWER_CUT, each, bound.multipliedBy(2), own));
+    run.serveBeside(others, bound.multipliedBy(2), bound);
   }
 
   /** A backup that succeeds must have all that was answered before. Faults may make it fail. */

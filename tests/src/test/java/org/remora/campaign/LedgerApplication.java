@@ -335,7 +335,7 @@ final class LedgerApplication extends Application {
         run.group.cluster.runUntil(
             any.member().orElseThrow().log().append(command)::isDone, CampaignRun.SERVED);
         run.faults.inject(Feature.KILL, any, Duration.ofMinutes(1), own);
-        run.serveBeside(any, Duration.ofMinutes(1), CampaignRun.SERVED);
+        run.serveBeside(List.of(any), Duration.ofMinutes(1), CampaignRun.SERVED);
       }
       case UPGRADE -> {
         awaitFounding();
@@ -505,7 +505,7 @@ final class LedgerApplication extends Application {
     Duration end = run.now().plus(CampaignRun.SERVED.multipliedBy(2));
     Caller first = run.callers.get(0);
     while (true) {
-      Set<Long> noted = Set.copyOf(contents(first, end.plus(CampaignRun.SERVED)).notes());
+      Set<Long> noted = new HashSet<>(contents(first, end.plus(CampaignRun.SERVED)).notes());
       List<Long> timers =
           delays.keySet().stream()
               .filter(id -> noted.contains(id) && !noted.contains(-id))
@@ -533,7 +533,9 @@ final class LedgerApplication extends Application {
   private void check(Ledger.Contents contents) {
     List<Long> notes = contents.notes();
     run.require(
-        Set.copyOf(notes).size() == notes.size(), Oracle.ONE_HISTORY, () -> "a command ran twice");
+        new HashSet<>(notes).size() == notes.size(),
+        Oracle.ONE_HISTORY,
+        () -> "a command ran twice");
     run.require(
         notes.stream().map(Math::abs).noneMatch(refused::contains),
         Oracle.ONE_HISTORY,
@@ -559,6 +561,15 @@ final class LedgerApplication extends Application {
               || event.millis() >= set.millis() + delays.get(-event.id()),
           Oracle.TIMERS,
           () -> "the timer of command " + -event.id() + " has fired early");
+      // A timer waits for the log, so its bound holds only after the last fault.
+      long due = set == null ? 0 : set.millis() + delays.get(-event.id());
+      run.require(
+          !run.faults.areClocksRight
+              || due < run.calmSince.toEpochMilli()
+              || event.millis() - due <= TIME_LAG_MILLIS,
+          Oracle.TIMERS,
+          () ->
+              "the timer of command " + -event.id() + " is " + (event.millis() - due) + " ms late");
     }
   }
 

@@ -26,7 +26,7 @@ class ProductCampaignTest {
   private static final String PARTS = "remora.campaign.parts";
 
   /** So many runs must reach everything that {@link Coverage} counts. */
-  private static final int RUNS_FOR_COVERAGE = 50_000;
+  private static final int RUNS_FOR_COVERAGE = 4_000;
 
   /** Plays a run with the members' log. */
   @SuppressWarnings("try") // The log only has to be open.

@@ -1,6 +1,7 @@
 package org.remora.campaign;
 
 import static org.remora.campaign.Feature.BACKUP;
+import static org.remora.campaign.Feature.KEPT_BY_LEADER;
 import static org.remora.campaign.Feature.NEW_RELEASE;
 import static org.remora.campaign.Feature.SHORT_OF_DISK;
 import static org.remora.campaign.Feature.SLOW_SNAPSHOT;
@@ -17,7 +18,7 @@ final class Subjects {
       new Subject(
           "ledger",
           6,
-          ofLedger(BACKUP, Feature.EARLY_LIAR, Feature.LEARNER, NEW_RELEASE),
+          ofLedger(BACKUP, Feature.EARLY_LIAR, Feature.LEARNER, KEPT_BY_LEADER, NEW_RELEASE),
           LedgerApplication::onHeap);
   static final Subject DATABASE =
       new Subject("database", 3, ofLedger(), LedgerApplication::inDatabase);
@@ -26,7 +27,7 @@ final class Subjects {
       new Subject(
           "store",
           5,
-          Set.of(BACKUP, NEW_RELEASE, SLOW_SNAPSHOT, STATE_LIMIT, SHORT_OF_DISK),
+          Set.of(BACKUP, KEPT_BY_LEADER, NEW_RELEASE, SLOW_SNAPSHOT, STATE_LIMIT, SHORT_OF_DISK),
           run -> new WorkloadApplication(run, new StoreWorkload(run.plan.has(STATE_LIMIT))));
 
   /** Ordering is rare, because it checks signatures. */
