@@ -7,6 +7,7 @@ module org.remora.memory {
   exports org.remora.memory.disk;
   exports org.remora.memory.metrics;
   exports org.remora.memory.files to
+      org.remora.admin,
       org.remora.apps,
       org.remora.group,
       org.remora.coordination,

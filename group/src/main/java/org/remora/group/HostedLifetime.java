@@ -31,7 +31,9 @@ sealed class HostedLifetime implements Lifetime, HostProvider.Listener permits S
   /** Guarded by this object, so that each task runs once in each log. */
   private final List<LeaderTask> tasks = new ArrayList<>();
 
-  private final CompletableFuture<Run> first = new CompletableFuture<>();
+  /** It must not hold the first run, which leads to the logs of all later ones. */
+  private final CompletableFuture<@Nullable Void> first = new CompletableFuture<>();
+
   private volatile @Nullable Run newest;
   private volatile HostProvider.@Nullable Host host;
   private volatile @Nullable String failure;
@@ -129,7 +131,11 @@ sealed class HostedLifetime implements Lifetime, HostProvider.Listener permits S
       newest = run;
       tasks.forEach(task -> lead(run.parts, task));
     }
-    (former == null ? first : former.next).complete(run);
+    if (former == null) {
+      first.complete(null);
+    } else {
+      former.next.complete(run);
+    }
   }
 
   @Override

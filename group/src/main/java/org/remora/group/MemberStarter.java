@@ -272,7 +272,9 @@ public final class MemberStarter {
    * @throws IllegalArgumentException as {@link Service#machine}, before anything is started
    */
   public <S> Replicated<S> start(Service<S> service) throws IOException {
-    return new Replicated<>(new Member(launch(service::machine, () -> {})), service);
+    // One machine serves all logs, because the heap may have no room for two states.
+    StateMachine machine = service.machine();
+    return new Replicated<>(new Member(launch(() -> machine, () -> {})), service);
   }
 
   /**

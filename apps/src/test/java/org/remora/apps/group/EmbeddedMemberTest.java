@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -56,6 +58,7 @@ import org.remora.group.Service;
 import org.remora.memory.Value;
 import org.remora.store.KeyValueStore;
 import org.remora.subjects.DigestMachine;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 
@@ -114,6 +117,9 @@ class EmbeddedMemberTest {
     private long committed;
     private volatile int closes;
 
+    /** The MiB that a view has beside the total. */
+    private int ballast;
+
     @Override
     public byte @Nullable [] note(long key) {
       assertThat(closes).isZero();
@@ -147,6 +153,7 @@ class EmbeddedMemberTest {
       Deque<byte[]> parts = new ArrayDeque<>();
       if (committed > 0) {
         parts.add(Long.toString(committed).getBytes(UTF_8));
+        parts.addAll(Collections.nCopies(ballast, new byte[1 << 20]));
       }
       return new View() {
         @Override
@@ -167,7 +174,9 @@ class EmbeddedMemberTest {
 
     @Override
     public void load(byte[] part) {
-      total = Long.parseLong(new String(part, UTF_8));
+      if (part[0] != 0) {
+        total = Long.parseLong(new String(part, UTF_8));
+      }
     }
 
     @Override
@@ -378,9 +387,25 @@ class EmbeddedMemberTest {
   }
 
   @Test
+  void aFormerLogIsFreed() throws Exception {
+    Replicated<Counter> member = startAll(init("--byzantine --members 4")).get(0);
+    var former = new WeakReference<>(member.log());
+    replace(4);
+    assertThat(member.submit(new Count()).get()).isEqualTo(1);
+    Await.await("the collection")
+        .until(
+            () -> {
+              System.gc();
+              return former.get() == null;
+            });
+  }
+
+  @Test
   void aDatabaseStaysOpenThroughAReplacement() throws Exception {
     Group group = init("--byzantine --members 4");
     List<Table> tables = Stream.generate(Table::new).limit(4).toList();
+    // The final state goes through files. With 128, and -Xmx400m, the heap could not hold it.
+    tables.forEach(table -> table.ballast = Integer.getInteger("remora.ballast", 3));
     List<DatabaseMember<Table>> members = new ArrayList<>();
     for (int number = 1; number <= 4; number++) {
       members.add(own(group.member(number).start(TABLE, tables.get(number - 1))));

@@ -8,6 +8,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.client.Call;
 import org.remora.byzantine.log.client.Exchanges;
@@ -360,6 +361,35 @@ public final class ByzantineClient {
    * @throws IllegalStateException if this client has called this method before
    */
   public CompletableFuture<FinalState> end(ByzantineLog successor, Value group, Value note) {
+    return beginEnd(successor, group, note, ArrayList::new)
+        .thenCompose(started -> started.found)
+        .thenApply(
+            state -> {
+              checkSuccessor(state.names(successor.name(group)));
+              return state;
+            });
+  }
+
+  /**
+   * As {@link #end}, for a successor whose replicas fetch the final state themselves. Completes
+   * when that state is signed.
+   */
+  public CompletableFuture<@Nullable Void> endWithoutState(
+      ByzantineLog successor, Value group, Value note) {
+    return beginEnd(successor, group, note, null)
+        .thenCompose(started -> started.named)
+        .thenAccept(named -> checkSuccessor(named.identity().equals(successor.name(group))));
+  }
+
+  private void checkSuccessor(boolean isOwn) {
+    if (rules.holds(Rule.BEGINS_WHERE_NAMED) && !isOwn) {
+      throw new IllegalStateException(
+          "the current log was already handed over to a different successor log");
+    }
+  }
+
+  private CompletableFuture<FinalStateFetcher> beginEnd(
+      ByzantineLog successor, Value group, Value note, @Nullable Supplier<List<Value>> lists) {
     if (self - log.processes() != log.administrator()) {
       throw new IllegalArgumentException(
           "only the administrator client may stop the log for good and hand over to a new log");
@@ -383,22 +413,15 @@ public final class ByzantineClient {
     Value next = successor.name(group);
     Value content = new Successor(next, note).encode();
     return submit(Operation.Kind.END, content)
-        .thenCompose(
+        .thenApply(
             told -> {
               logEnded.complete(told);
               FinalStateFetcher started =
-                  new FinalStateFetcher(log, log.name(ownGroup), proofs, rules, clock, this::fetch);
+                  new FinalStateFetcher(
+                      log, log.name(ownGroup), proofs, rules, clock, lists, this::fetch);
               fetcher = started;
               started.begin();
-              return started.found;
-            })
-        .thenApply(
-            state -> {
-              if (rules.holds(Rule.BEGINS_WHERE_NAMED) && !state.names(next)) {
-                throw new IllegalStateException(
-                    "the current log was already handed over to a different successor log");
-              }
-              return state;
+              return started;
             });
   }
 

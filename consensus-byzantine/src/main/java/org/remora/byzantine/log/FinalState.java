@@ -1,9 +1,11 @@
 package org.remora.byzantine.log;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Checkpoint;
@@ -15,6 +17,8 @@ import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Clock;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.parts.Parts;
+import org.remora.memory.parts.StoredParts;
 
 /**
  * The state of a log that has ended, with the signatures of n − f of its replicas. Another log, the
@@ -60,12 +64,13 @@ public final class FinalState implements FinalParts {
   public static FinalState of(ByzantineLog log, Signer signer, List<Value> parts) {
     ByzantineLogRules rules = ByzantineLogRules.KEPT;
     Value name = log.name(signer.group());
+    List<Value> fixed = parts instanceof StoredParts ? parts : List.copyOf(parts);
     FinalState state = null;
     // The replicas of version 2 signed with the log's name in place of its identity.
     for (Value domain : List.of(log.identity(signer.group()), name)) {
-      if (state == null && !parts.isEmpty()) {
+      if (state == null && !fixed.isEmpty()) {
         Proofs proofs = new Proofs(log.config(), 0, signer, domain, rules);
-        state = of(log, name, proofs, parts.get(0), parts.subList(1, parts.size()), rules);
+        state = of(log, name, proofs, fixed.get(0), fixed.subList(1, fixed.size()), rules);
       }
     }
     if (state == null) {
@@ -89,6 +94,21 @@ public final class FinalState implements FinalParts {
    */
   public static CompletableFuture<FinalState> fetch(
       ByzantineLog log, Signer signer, Clock clock, IntFunction<FinalParts> sources) {
+    return fetch(log, signer, clock, sources, ArrayList::new);
+  }
+
+  /**
+   * As above, for a state that may be larger than the heap.
+   *
+   * @param lists gives an empty list for the chunks of each attempt, and the result reads them from
+   *     there. That of a failed attempt is cleared. If a list throws, the result fails
+   */
+  public static CompletableFuture<FinalState> fetch(
+      ByzantineLog log,
+      Signer signer,
+      Clock clock,
+      IntFunction<FinalParts> sources,
+      Supplier<List<Value>> lists) {
     FinalStateFetcher fetcher =
         new FinalStateFetcher(
             log,
@@ -96,6 +116,7 @@ public final class FinalState implements FinalParts {
             log.verifier(signer),
             ByzantineLogRules.KEPT,
             clock,
+            lists,
             (source, part, answer) -> {
               var unused =
                   sources
@@ -116,7 +137,7 @@ public final class FinalState implements FinalParts {
             : number == 0 ? proof : snapshot.proven(number - 1));
   }
 
-  /** Checks a state; null if it is not the final one of that log. */
+  /** Checks a state; null if it is not the final one of that log. The chunks must not change. */
   static @Nullable FinalState of(
       ByzantineLog log,
       Value name,
@@ -128,14 +149,14 @@ public final class FinalState implements FinalParts {
     if (checkpoint == null || chunks.size() != checkpoint.chunks()) {
       return null;
     }
-    Snapshot snapshot = Snapshot.of(checkpoint, chunks);
+    Snapshot snapshot = Snapshot.viewOf(checkpoint, chunks);
     if (!snapshot.checkpoint.equals(checkpoint)) {
       return null;
     }
     Successor successor = RequestExecutor.successor(snapshot.parts().next());
     return successor == null && rules.holds(Rule.BEGINS_WHERE_NAMED)
         ? null
-        : new FinalState(log, name, proof, List.copyOf(chunks), snapshot, successor);
+        : new FinalState(log, name, proof, chunks, snapshot, successor);
   }
 
   /**
@@ -147,6 +168,11 @@ public final class FinalState implements FinalParts {
     parts.add(proof);
     parts.addAll(chunks);
     return parts;
+  }
+
+  /** The same as {@link #parts}, one at a time. */
+  public Iterator<Value> eachPart() {
+    return Parts.prepend(List.of(proof), chunks.iterator());
   }
 
   /** The {@link ByzantineLog#name} of the log that has ended. */

@@ -4,12 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.catchup.ChunkFetcher;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.rules.Rule;
+import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
@@ -37,6 +41,12 @@ final class FinalStateFetcher extends ChunkFetcher {
 
   private final Questions questions;
 
+  /** Null if only {@link #named} is wanted. */
+  private final @Nullable Supplier<List<Value>> lists;
+
+  /** Gets the successor, if no state is kept. */
+  final CompletableFuture<Successor> named = new CompletableFuture<>();
+
   /** Gets the final state. */
   final CompletableFuture<FinalState> found = new CompletableFuture<>();
 
@@ -57,6 +67,7 @@ final class FinalStateFetcher extends ChunkFetcher {
       Proofs proofs,
       ByzantineLogRules rules,
       Clock clock,
+      @Nullable Supplier<List<Value>> lists,
       Questions questions) {
     super(log.config(), clock, 0, rules.holds(Rule.CHECKS_CHUNKS));
     this.log = log;
@@ -64,6 +75,7 @@ final class FinalStateFetcher extends ChunkFetcher {
     this.proofs = proofs;
     this.rules = rules;
     this.questions = questions;
+    this.lists = lists;
   }
 
   void begin() {
@@ -73,7 +85,12 @@ final class FinalStateFetcher extends ChunkFetcher {
   /** Stops, if the state was not found yet. */
   void close() {
     end();
-    found.completeExceptionally(new IllegalStateException("the client was closed"));
+    fail(new IllegalStateException("the client was closed"));
+  }
+
+  private void fail(RuntimeException why) {
+    found.completeExceptionally(why);
+    named.completeExceptionally(why);
   }
 
   @Override
@@ -87,8 +104,8 @@ final class FinalStateFetcher extends ChunkFetcher {
   }
 
   private void request(int replica, int part, Consumer<Value> receiver) {
-    if (found.isDone()) {
-      end(); // cancelled
+    if (found.isDone() || named.isDone()) {
+      end();
     } else {
       questions.ask(replica, part, receiver);
     }
@@ -113,24 +130,80 @@ final class FinalStateFetcher extends ChunkFetcher {
 
   @Override
   protected Sink open(Checkpoint checkpoint) {
-    Value signatures = proof;
-    List<Value> chunks = new ArrayList<>();
+    return lists == null ? naming(checkpoint) : keeping(checkpoint, proof, lists.get());
+  }
+
+  private Sink keeping(Checkpoint checkpoint, Value signatures, List<Value> chunks) {
     return new Sink() {
       @Override
       public void add(Value chunk) {
-        chunks.add(chunk);
         bytes += chunk.length();
+        useList(() -> chunks.add(chunk));
       }
 
       @Override
       public void complete() {
+        useList(this::check);
+      }
+
+      private void check() {
         FinalState state = FinalState.of(log, name, proofs, signatures, chunks, rules);
         if (state == null) {
-          rejected = Math.max(rejected, checkpoint.index()); // A liar has shown an earlier state.
+          reject(checkpoint);
+          chunks.clear();
         } else {
           end();
           found.complete(state);
         }
+      }
+
+      @Override
+      public void abandon() {
+        useList(chunks::clear);
+      }
+    };
+  }
+
+  private void useList(Runnable step) {
+    try {
+      if (!found.isDone()) {
+        step.run();
+      }
+    } catch (RuntimeException failed) {
+      fail(failed);
+    }
+  }
+
+  /** A liar has shown an earlier state. */
+  private void reject(Checkpoint checkpoint) {
+    rejected = Math.max(rejected, checkpoint.index());
+  }
+
+  /** Keeps only the first chunks, until they have named the successor. */
+  private Sink naming(Checkpoint checkpoint) {
+    List<Value> head = new ArrayList<>();
+    return new Sink() {
+      private boolean isRead;
+
+      @Override
+      public void add(Value chunk) {
+        if (isRead) {
+          return;
+        }
+        head.add(chunk);
+        isRead = Snapshot.endsPart(chunk);
+        Successor successor =
+            isRead
+                ? RequestExecutor.successor(Snapshot.viewOf(checkpoint, head).parts().next())
+                : null;
+        if (successor != null) {
+          named.complete(successor);
+        }
+      }
+
+      @Override
+      public void complete() {
+        reject(checkpoint);
       }
     };
   }

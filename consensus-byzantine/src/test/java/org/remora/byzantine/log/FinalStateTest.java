@@ -1,7 +1,9 @@
 package org.remora.byzantine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +82,27 @@ class FinalStateTest {
             process.clock(),
             source -> source == 1 ? silent : source == 2 ? mixesUp : state);
     assertThat(await(fetched).parts()).isEqualTo(state.parts());
+  }
+
+  @Test
+  void anEndWithoutTheStateStillChecksTheSuccessor() {
+    ByzantineClient administrator = scene.client(1, 1);
+    await(administrator.append(Value.of("x".repeat(1_000))));
+    await(administrator.endWithoutState(NEXT, Value.EMPTY, Value.of("n".repeat(100))));
+    assertThat(administrator.fetchedBytes()).isZero();
+    assertThatThrownBy(
+            () ->
+                await(
+                    scene.client(1, 2).endWithoutState(NEXT.withRing(5), Value.EMPTY, Value.EMPTY)))
+        .hasMessageContaining("a different successor");
+  }
+
+  @Test
+  void aListThatFailsEndsTheFetch() {
+    FinalState state = await(scene.client(1, 1).end(NEXT, Value.EMPTY, Value.EMPTY));
+    assertThatThrownBy(
+            () -> await(FinalState.fetch(LOG, signer, process.clock(), source -> state, List::of)))
+        .hasCauseInstanceOf(UnsupportedOperationException.class);
   }
 
   @Test

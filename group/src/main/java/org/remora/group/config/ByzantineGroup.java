@@ -44,7 +44,6 @@ import org.remora.memory.Region;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.disk.IdentityFile;
-import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.platform.Platform;
 import org.remora.socket.SocketGuest;
@@ -385,10 +384,9 @@ public final class ByzantineGroup {
     if (predecessor == null) {
       return null;
     }
-    List<Value> all = new ArrayList<>();
-    try (StateFile.Parts parts = StateFile.open(stateFile()).parts()) {
-      parts.forEachRemaining(all::add);
-      return FinalState.of(predecessor.log, predecessor.verifier(), all);
+    try {
+      return FinalState.of(
+          predecessor.log, predecessor.verifier(), Successions.storedState(stateFile()));
     } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
       if (step != null) {
         throw new GroupException(

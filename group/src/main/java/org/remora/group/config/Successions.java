@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 import org.remora.byzantine.log.FinalState;
 import org.remora.byzantine.log.SignedNote;
 import org.remora.group.Group;
@@ -24,6 +25,8 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DurableFiles;
+import org.remora.memory.parts.Rereadable;
+import org.remora.memory.parts.StoredParts;
 import org.remora.socket.TlsSecurity;
 import org.slf4j.LoggerFactory;
 
@@ -383,7 +386,19 @@ public final class Successions {
 
   /** Writes a final state to a file, durably: there is a complete file or none. */
   public static void keepState(FinalState state, Path file) throws IOException {
-    write(file, out -> StateFile.write(out, 0, state.parts().iterator()));
+    write(file, out -> StateFile.write(out, 0, state.eachPart()));
+  }
+
+  /** The parts of such a file, which stay there. */
+  static List<Value> storedState(Path file) throws IOException {
+    return new StoredParts(
+        each -> {
+          try (StateFile.Parts parts = StateFile.open(file).parts()) {
+            IntFunction<Value> again = ((Rereadable) parts).fromHere();
+            parts.forEachRemaining(each);
+            return again;
+          }
+        });
   }
 
   static void write(Path target, DurableFiles.Content content) throws IOException {

@@ -56,7 +56,7 @@ public final class DurableFiles {
     forceName(file);
   }
 
-  private static Path newDraft(Path file) throws IOException {
+  static Path newDraft(Path file) throws IOException {
     int number = 0;
     while (true) {
       Path draft = file.resolveSibling("." + file.getFileName() + "." + number + ".partial");

@@ -276,6 +276,14 @@ public final class SignedClient implements AutoCloseable {
         .thenComposeAsync(text -> client.end(next, group, text), thread);
   }
 
+  /** As {@link #beginHandOver}, by {@link ByzantineClient#endWithoutState}. */
+  public CompletableFuture<@Nullable Void> endWithoutState(
+      ByzantineLog next, Value group, String note) {
+    handsOver = true;
+    return CompletableFuture.completedFuture(Value.of(note))
+        .thenComposeAsync(text -> client.endWithoutState(next, group, text), thread);
+  }
+
   /**
    * Asks the replicas to make one of them the leader, as the administrator; see {@link
    * LeadRequest#sign}. It returns at once.

@@ -117,6 +117,11 @@ public final class Snapshot {
     return chunks.build(index, history);
   }
 
+  /** Whether a chunk is the last one of its part. */
+  public static boolean endsPart(Value chunk) {
+    return chunk.byteAt(0) == LAST;
+  }
+
   private static Value unmarked(Value chunk) {
     return chunk.slice(1, chunk.length() - 1);
   }
@@ -154,6 +159,34 @@ public final class Snapshot {
     private boolean continues() {
       return isInPieces && pieces.hasNext();
     }
+  }
+
+  /**
+   * Makes the snapshot of a checkpoint that reads its chunks from a list, which must not change.
+   */
+  public static Snapshot viewOf(Checkpoint checkpoint, List<Value> chunks) {
+    Builder builder = new Builder(new Listed(chunks));
+    chunks.forEach(builder::add);
+    return builder.build(checkpoint.index(), checkpoint.history());
+  }
+
+  /** A room that has all chunks already, and does not own them. */
+  private record Listed(List<Value> chunks) implements Archive.Staging {
+    @Override
+    public void add(Value part) {}
+
+    @Override
+    public Iterator<Value> parts() {
+      return chunks.iterator();
+    }
+
+    @Override
+    public Value part(int number) {
+      return chunks.get(number);
+    }
+
+    @Override
+    public void close() {}
   }
 
   /** Makes the snapshot of a checkpoint from all its chunks. */
@@ -252,7 +285,7 @@ public final class Snapshot {
       do {
         Value chunk = chunk(next++);
         pieces.add(unmarked(chunk));
-        last = chunk.byteAt(0) == LAST;
+        last = endsPart(chunk);
       } while (!last && hasNext());
       return Parts.join(pieces);
     }

@@ -1,6 +1,7 @@
 package org.remora.admin.signed;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
@@ -11,12 +12,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Access;
 import org.remora.admin.AdminClient;
@@ -33,6 +37,7 @@ import org.remora.group.config.Replacement;
 import org.remora.group.config.Successions;
 import org.remora.log.Log;
 import org.remora.memory.Value;
+import org.remora.memory.files.TemporaryParts;
 import org.remora.memory.platform.Platform;
 
 /**
@@ -284,11 +289,19 @@ public final class Follower {
                   }
                   return get(side[source], source, name + "/" + part, claim);
                 };
+    // A database may be larger than the heap.
+    Queue<List<Value>> attempts = new ConcurrentLinkedQueue<>();
+    Supplier<List<Value>> lists =
+        () -> {
+          List<Value> chunks = new TemporaryParts(successor.stateFile());
+          attempts.add(chunks);
+          return chunks;
+        };
     try (ThreadClock clock = new ThreadClock("remora-final-state")) {
       CompletableFuture<FinalState> found =
           CompletableFuture.completedFuture(old.log())
               .thenComposeAsync(
-                  log -> FinalState.fetch(log, old.verifier(), clock, sources), clock);
+                  log -> FinalState.fetch(log, old.verifier(), clock, sources, lists), clock);
       long askedAt = Platform.current().nanoTime();
       while (!stop.getAsBoolean()) {
         try {
@@ -310,6 +323,10 @@ public final class Follower {
         }
       }
       return false;
+    } catch (UncheckedIOException e) {
+      throw new IOException(e.getMessage(), e);
+    } finally {
+      attempts.forEach(List::clear);
     }
   }
 

@@ -242,10 +242,10 @@ public final class Succession {
     Follower follower = Follower.ofClient(group);
     long deadline = Platform.current().nanoTime() + timeout.toNanos();
     try (SignedClient client = SignedClient.of(group, successor.log().administrator(), timeout)) {
-      var ended = client.beginHandOver(successor.log(), successor.verifier().group(), note);
+      var ended = client.endWithoutState(successor.log(), successor.verifier().group(), note);
       while (!poll(follower)) {
         if (ended.isCompletedExceptionally()) {
-          throw new AdminException(ended.handle((state, why) -> AdminClient.reason(why)).join());
+          throw new AdminException(ended.handle((none, why) -> AdminClient.reason(why)).join());
         }
         if (Platform.current().nanoTime() - deadline > 0) {
           throw new AdminException(
