@@ -79,6 +79,27 @@ class LogClosingTest {
     assertThat(log.journal.violations()).isEmpty();
   }
 
+  @Test
+  void aMemoryThatGetsTheRegionLateIsUsed() {
+    LogWorld log =
+        new LogWorld(
+            SimWorld.of(2, 3).faults(List.of(new Fault.MemoryCrash(2, 300 * DELAY))),
+            LogWorld.quiet(8, 2),
+            LogWorld.scripted(0, 0),
+            null);
+    log.appendNow(1, 1);
+    Region next = ReplicatedLog.regionAfter(LogWorld.quiet(16, 4), 2, 1);
+    log.world.define(1, next);
+    log.world.define(2, next);
+    log.await(log.replicas.get(0).resize(s -> s.withRing(16, 4)));
+    log.appendNow(1, 2);
+    log.runTo(200);
+    log.world.define(3, next);
+    log.runTo(310);
+    assertThat(log.await(log.append(1, 3))).isEqualTo(Value.ofWord(2));
+    assertThat(log.journal.violations()).isEmpty();
+  }
+
   /** The replica closes while it checks whether the memories have the region. */
   @Test
   void aChangeThatWasNotAppendedFails() {

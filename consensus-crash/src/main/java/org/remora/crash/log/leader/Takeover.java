@@ -116,6 +116,7 @@ final class Takeover {
   private int empty;
   private boolean readsAll;
   private long newestProposal;
+  private boolean wasRefused;
 
   Takeover(
       LogContext core,
@@ -158,15 +159,37 @@ final class Takeover {
         outcome -> {
           if (replicator.ended() != null) {
             switch (outcome) {
-              case ACK -> then.run();
+              case ACK -> {
+                if (wasRefused) {
+                  current.giveUp(); // This term has counted the memory as one without the region.
+                } else {
+                  then.run();
+                }
+              }
               // Every process may acquire the permission, so there is no such region. The memory
               // has one with other settings in its place, and the log goes on with the other
               // memories.
-              case NAK -> replicator.refused(current);
+              case NAK -> refused(in, then);
               case UNKNOWN -> takePermission(in, then);
             }
           }
         });
+  }
+
+  /** Asks again later, because a host that had no room for the region may restart with more. */
+  private void refused(Layout in, Runnable then) {
+    if (!wasRefused) {
+      wasRefused = true;
+      replicator.refused(current);
+    }
+    var unused =
+        core.after(
+            core.settings().timing().silenceNanos(),
+            () -> {
+              if (!current.isOver()) {
+                takePermission(in, then);
+              }
+            });
   }
 
   /** Reads in one round trip what every takeover needs. */
