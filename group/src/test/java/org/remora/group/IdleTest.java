@@ -129,6 +129,11 @@ class IdleTest {
       assertThat(time(group, drawn)).isLessThan(ofMillis(500));
       Instant now = group.simulation().machine(1).wallClock();
       assertThat(drawn.get().now()).isBetween(now.minusSeconds(1), now);
+
+      group.simulation().runFor(ofSeconds(60));
+      Instant called = group.simulation().machine(1).wallClock();
+      assertThat(Site.get(group.restart(3).submit(new Draw())).now())
+          .isAfter(called.minusSeconds(3));
     }
   }
 

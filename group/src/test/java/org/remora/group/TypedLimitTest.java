@@ -124,6 +124,26 @@ class TypedLimitTest {
     }
   }
 
+  @Search
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFailedMigrationDoesNotKeepTheStateFull(boolean byzantine) throws Exception {
+    Service<Shelf> service = SHELF.allowWhenFull(Remove.class);
+    try (var group = start(service, byzantine)) {
+      fill(group, false);
+      Service<Shelf> faulty =
+          service.version(
+              2,
+              shelf -> {
+                throw new IllegalStateException("faulty");
+              });
+      assertThatThrownBy(() -> group.upgradeAll(faulty)).hasMessageContaining("faulty");
+      group.any().submit(new Remove(1_000)).join();
+      group.simulation().runFor(Duration.ofSeconds(3));
+      group.any().submit(new Grow(-1, 1)).join();
+    }
+  }
+
   /** An operator learns of the missing call only when the state is full. */
   @Search
   @ParameterizedTest

@@ -79,6 +79,23 @@ class WrongClocksTest {
 
   @Search
   @Test
+  void aMemberThatMissedAResetRefreshesTheTime() throws Exception {
+    try (var group = start()) {
+      slip(group, Duration.ofDays(1));
+      group.isolate(3);
+      var first = group.member(1).resetTime();
+      group.member(2).resetTime().get();
+      first.get();
+      group.simulation().runFor(Duration.ofSeconds(30));
+      Instant called = group.simulation().machine(1).wallClock();
+      var seen = group.member(3).submit(new Take());
+      group.heal();
+      assertThat(seen.get()).isAfter(called.minusSeconds(3));
+    }
+  }
+
+  @Search
+  @Test
   void timersGoOnAfterASlipAndTheOperatorSetsTheTimeBack() throws Exception {
     try (var group = start()) {
       assertThat(group.member(1).resetTime().get()).isFalse();

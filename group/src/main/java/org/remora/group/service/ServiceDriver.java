@@ -440,7 +440,9 @@ public final class ServiceDriver implements AutoCloseable {
         }
         compareLater();
       }
-    } else if (voter != null && core.voters.count(log.process()) && requests.timely.holdsAny()) {
+    } else if (voter != null
+        && core.voters.count(log.process())
+        && (requests.timely.holdsAny() || !time.hasTime())) {
       // This replica is no member, but the members of a quiet group answer it.
       time.report(members);
     }
@@ -456,7 +458,7 @@ public final class ServiceDriver implements AutoCloseable {
         || frame.position == frame.compared
         || frame.comparing.contains(log.process())
         || comparisons.isBusy()
-        || !core.upgrades.failure.isEmpty()
+        || (!core.upgrades.failure.isEmpty() && !core.needsMeasuring())
         || !core.state.trouble().isEmpty()) {
       comparedAt = now();
     } else if (now() - comparedAt

@@ -32,8 +32,11 @@ final class TimeDriver {
   private final VoteSender reports;
   private final boolean isLearner;
 
-  /** Whether the agreed time has been recent in this run. */
+  /** Whether the agreed time has been recent in this run, and since its last reset. */
   private boolean hasBeenRecent;
+
+  /** The resets of the agreed time at the last call of {@link #hasTime}. */
+  private int resets;
 
   /** The last time at which nothing waited for the agreed time, and the reports since then. */
   private long waitsSince;
@@ -83,6 +86,9 @@ final class TimeDriver {
 
   /** Whether a migration or a command would get a time that has been recent in this run. */
   boolean hasTime() {
+    // A member that learns of a reset late cannot tell how old the new time is.
+    hasBeenRecent &= resets == core.frame.time.resets;
+    resets = core.frame.time.resets;
     hasBeenRecent = hasBeenRecent || !needsTime() || clock.startIfFresh();
     return hasBeenRecent;
   }
