@@ -45,6 +45,7 @@ import org.remora.group.member.Wrappers;
 import org.remora.group.service.ServiceBackup;
 import org.remora.group.service.ServiceCore;
 import org.remora.group.service.ServiceDriver;
+import org.remora.group.service.ServiceMachine;
 import org.remora.group.spi.HostProvider;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
@@ -272,9 +273,17 @@ public final class MemberStarter {
    * @throws IllegalArgumentException as {@link Service#machine}, before anything is started
    */
   public <S> Replicated<S> start(Service<S> service) throws IOException {
-    // One machine serves all logs, because the heap may have no room for two states.
-    StateMachine machine = service.machine();
-    return new Replicated<>(new Member(launch(() -> machine, () -> {})), service);
+    AtomicReference<@Nullable StateMachine> last = new AtomicReference<>();
+    Supplier<StateMachine> fresh =
+        () -> {
+          StateMachine next = service.machine();
+          // The heap may have no room for the states of two logs.
+          if (last.getAndSet(next) instanceof ServiceMachine former) {
+            former.discard();
+          }
+          return next;
+        };
+    return new Replicated<>(new Member(launch(fresh, () -> {})), service);
   }
 
   /**

@@ -15,6 +15,7 @@ import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.MachineList;
 import org.remora.group.database.DatabaseMachine;
 import org.remora.group.member.LongestStore;
+import org.remora.group.service.ServiceMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessSet;
@@ -86,7 +87,8 @@ public record OfflineBackup(long entry, boolean hasMore, int unread, List<String
       notes.add(0, String.valueOf(e.getMessage()));
       throw new GroupException(String.join("; ", notes));
     }
-    StateFile.write(out, keys.log().region().name(), result.entry(), machine.capture());
+    StateFile.write(
+        out, keys.log().region().name(), result.entry(), ServiceMachine.captureOffline(machine));
     return report(result, used, replicas, notes);
   }
 

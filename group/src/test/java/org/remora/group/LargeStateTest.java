@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.Backups;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.service.ServiceMachine;
 import org.remora.log.LogStatus;
 import org.remora.log.internal.FeatureListener;
 import org.remora.log.internal.PausingMachine;
@@ -164,6 +165,13 @@ class LargeStateTest {
       var unused = ((CheckedMachine) machine).takeSnapshotRequest();
     }
     assertThat(pauses).hasValue(grows ? 1 : 0);
+  }
+
+  @Test
+  void aBackupFromStoresComesInParts() {
+    StateMachine machine = SHELF.machine();
+    machine.apply(1, SHELF.encode(Change.FILL));
+    assertThat(all(ServiceMachine.captureOffline(machine))).hasSizeGreaterThan(4);
   }
 
   /** A log that hashes each part alone must get the checkpoints of earlier releases. */

@@ -20,6 +20,7 @@ import org.remora.group.OfflineBackup;
 import org.remora.group.config.MachineList;
 import org.remora.group.config.Ownership;
 import org.remora.group.service.ServiceCore;
+import org.remora.group.service.ServiceMachine;
 import org.remora.memory.disk.DivergedFiles;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.disk.StoreCheck;
@@ -78,7 +79,7 @@ public final class LongestStore {
     } catch (IOException | RuntimeException e) {
       throw new GroupException("cannot apply the longest store to this service: " + e);
     }
-    StateFile.write(out, longest.log(), longest.last(), machine.capture());
+    StateFile.write(out, longest.log(), longest.last(), ServiceMachine.captureOffline(machine));
     notes.add("Later entries may have existed, so answered commands may be missing.");
     long intact = usable.values().stream().filter(check -> check.damage().isEmpty()).count();
     return new OfflineBackup(

@@ -13,9 +13,9 @@ import org.remora.memory.disk.StateFile;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data of a database's backup, as the first {@linkplain ProposalVotes.Part parts} of a
- * proposal. The heap holds only their hashes. The parts are needed in order, so the file is read
- * forwards.
+ * The data of a database's backup or of a {@link LargeBackup}, as the first {@linkplain
+ * ProposalVotes.Part parts} of a proposal. The heap holds only their hashes. The parts are needed
+ * in order, so the file is read forwards.
  */
 final class DataParts implements AutoCloseable {
   /** The most parts that one call reads, because it blocks the event loop. */

@@ -60,7 +60,7 @@ public final class Frame {
   /** The encoded votes of the {@link org.remora.group.StateLimit}. */
   Value limitVotes = Value.EMPTY;
 
-  /** Whether a database has only a part of a backup. */
+  /** Whether the state has only a part of a backup. */
   boolean partial;
 
   /** Gets the effects of commands while they are recorded; else null. Not replicated. */

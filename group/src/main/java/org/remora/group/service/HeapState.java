@@ -1,7 +1,9 @@
 package org.remora.group.service;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -172,11 +174,27 @@ final class HeapState implements ApplicationState {
     if (first == null && migration.steps().isEmpty()) {
       return Value.EMPTY;
     }
+    boolean isCollected = LargeBackup.COLLECTED.equals(first);
+    if (isCollected && migration.steps().isEmpty()) {
+      holder.load(
+          () -> {
+            Object whole = decodeCollected();
+            snapshots.collected.clear();
+            return whole;
+          });
+      measured = null;
+      return Value.EMPTY;
+    }
+    if (isCollected) {
+      var unused = holder.get(); // waits for all jobs
+    }
     // The copy also resets the new fields, whose values depend on when each replica was upgraded.
     Object changed =
         first == null
             ? program.restore(before(migration))
-            : Upgrades.decode(!migration.isTrial(), () -> program.restore(first));
+            : isCollected
+                ? decodeCollected()
+                : Upgrades.decode(!migration.isTrial(), () -> program.restore(first));
     Value encoded = Value.EMPTY;
     for (var steps = migration.steps().iterator(); steps.hasNext(); ) {
       steps.next().accept(changed);
@@ -188,9 +206,21 @@ final class HeapState implements ApplicationState {
       program.schema().checkRemovals(changed);
     } else {
       holder.set(changed);
+      snapshots.collected.clear();
       snapshots.bytes = Math.max(snapshots.bytes, first == null ? 0 : first.length());
     }
     return encoded;
+  }
+
+  /** Each failure stops this replica, because the voters could read these bytes. */
+  private Object decodeCollected() {
+    try {
+      Object whole = Upgrades.decode(true, () -> core.program.restore(snapshots.collected::open));
+      core.clearVotes(whole); // They are of another group's replicas.
+      return whole;
+    } catch (UncheckedIOException e) {
+      throw new LinkageError("cannot read the collected backup: " + e.getMessage(), e);
+    }
   }
 
   private Value before(Migration migration) {
@@ -206,18 +236,22 @@ final class HeapState implements ApplicationState {
 
   @Override
   public void clear() {
-    throw new LinkageError("the group restores a database, but this member's service has none");
+    var unused = holder.get(); // waits for all jobs
+    holder.set(snapshots.beginToCollect(Collections.emptyIterator()));
+    measured = null;
   }
 
   @Override
   public void load(Value part) {
-    clear();
+    var unused = holder.get();
+    snapshots.collected.add(part);
+    snapshots.bytes = snapshots.collected.bytes();
+    snapshots.isLarge = true;
   }
 
+  /** {@link LargeBackup#read} has tried the whole state. */
   @Override
-  public void tryLoad(Value part) {
-    clear();
-  }
+  public void tryLoad(Value part) {}
 
   @Override
   public void changedSinceRestore() {

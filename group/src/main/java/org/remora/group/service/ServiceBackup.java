@@ -10,7 +10,7 @@ import org.remora.memory.disk.StateFile;
  *
  * @param hash identifies the backup
  * @param snapshot the frame and the state to found the group with
- * @param data has the parts of a database's view; null for a state on the heap
+ * @param data has the parts of a database's view, or of a large state; else null
  */
 public record ServiceBackup(Value hash, Value snapshot, @Nullable Data data) {
   /** Parts that are too large for the heap, and can be read several times. */

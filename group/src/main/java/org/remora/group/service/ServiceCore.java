@@ -27,6 +27,8 @@ import org.remora.memory.hash.Sha256;
  * program, and not as the result of a command. Used on the event loop.
  */
 public final class ServiceCore {
+  static final String HALF_RESTORED = "it was made during a restore, and lacks data";
+
   private static final Value NEEDS_MEMBER = Value.of("this service needs a member");
   private static final Value RUNS_HIDDEN = Value.of("this service runs without a member");
 
@@ -130,7 +132,7 @@ public final class ServiceCore {
     if (!hasJoined) {
       hasJoined = true;
       isUsed = false;
-      clearVotes();
+      clearVotes(state.get());
       install(new Frame().continuing(frame), agreed);
       start = Frame.join(frame.prefix(), state.encode());
       if (watcher != null) {
@@ -149,12 +151,12 @@ public final class ServiceCore {
   void beginSuccessor() {
     frame.proposals.clear();
     frame.time.forgetReplicas();
-    clearVotes();
+    clearVotes(state.get());
     state.changedSinceRestore();
   }
 
-  private void clearVotes() {
-    if (program.decisionsIn(state.get()) instanceof Electorate table) {
+  void clearVotes(Object in) {
+    if (program.decisionsIn(in) instanceof Electorate table) {
       table.clearVotes();
     }
   }
@@ -389,7 +391,7 @@ public final class ServiceCore {
   public Value founding(Value prefix) {
     Frame next = Frame.of(prefix);
     if (next.partial) {
-      throw new IllegalArgumentException("it was made during a restore, and lacks data");
+      throw new IllegalArgumentException(HALF_RESTORED);
     }
     var unused = readable(next, Voters.TRUSTED);
     return Frame.join(new Frame().continuing(next).prefix(), program.schema().initial());

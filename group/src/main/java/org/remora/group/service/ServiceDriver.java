@@ -19,6 +19,7 @@ import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.disk.StateFile;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -141,6 +142,7 @@ public final class ServiceDriver implements AutoCloseable {
     node.onEnd(why -> close());
     node.execute(
         () -> {
+          core.subscribers.forgetAll();
           core.listener = this::checkSoon;
           core.onEvent = this::announceSoon;
           if (voter != null) {
@@ -176,22 +178,29 @@ public final class ServiceDriver implements AutoCloseable {
     if (!firstRestore.isDone()) {
       throw new IOException("this member still restores the backup that it was started with");
     }
-    CompletableFuture<@Nullable Void> restored = voter().offer(core.readBackup(file, false));
+    boolean isLarge =
+        !core.program.isInDatabase() && StateFile.open(file).bytes() >= LargeBackup.BYTES_MIN;
+    CompletableFuture<@Nullable Void> restored =
+        voter().offer(isLarge ? LargeBackup.read(file, core) : core.readBackup(file, false));
     if (phase == Phase.STOPPED) {
       close(); // It fails the offer.
     }
     node.execute(
         () -> {
-          node.clock().after(2 * GRACE_NANOS, () -> failIfTooOld(restored));
+          node.clock().after(2 * GRACE_NANOS, () -> failIfTooOld(restored, isLarge));
           check();
         });
     return restored;
   }
 
   /** The log serves meanwhile, so the caller would wait without learning why. */
-  private void failIfTooOld(CompletableFuture<?> restored) {
+  private void failIfTooOld(CompletableFuture<?> restored, boolean isLarge) {
     if (!core.takesControl()) {
       restored.completeExceptionally(new IllegalStateException(NEEDS_FEATURE));
+    } else if (isLarge && !core.frame.hasLimits) {
+      restored.completeExceptionally(
+          new IllegalStateException(
+              "a large backup can be restored once all replicas have run together with release 0.5 or later"));
     }
   }
 

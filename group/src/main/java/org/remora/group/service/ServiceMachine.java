@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
 import org.remora.log.internal.PausingMachine;
 import org.remora.memory.Archive;
@@ -21,6 +22,22 @@ public final class ServiceMachine implements CoreMachine, PausingMachine {
   public ServiceMachine(Program program) {
     core = new ServiceCore(program, HeapState::new);
     state = (HeapState) core.state;
+  }
+
+  /**
+   * Captures a machine that has no log. A typed state in one piece would need several times its
+   * size, and could not exceed 2 GiB.
+   */
+  public static Iterator<Value> captureOffline(StateMachine machine) {
+    if (machine instanceof ServiceMachine typed) {
+      typed.allowPauses(Archive.NONE, () -> {});
+    }
+    return machine.capture();
+  }
+
+  /** Frees the state after the end of its log. The machine cannot be used again. */
+  public void discard() {
+    state.holder.discard();
   }
 
   @Override

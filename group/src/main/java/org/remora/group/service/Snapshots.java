@@ -1,5 +1,6 @@
 package org.remora.group.service;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -11,7 +12,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -39,6 +42,8 @@ final class Snapshots {
 
   private static final int SMALL_ITEMS = 1 << 15;
 
+  final CollectedBytes collected;
+
   private final ServiceCore core;
   private final StateHolder holder;
   private final Platform platform = Platform.current();
@@ -65,6 +70,7 @@ final class Snapshots {
   Snapshots(ServiceCore core, StateHolder holder) {
     this.core = core;
     this.holder = holder;
+    collected = new CollectedBytes(holder);
     bytes = core.program.schema().initial().length();
   }
 
@@ -76,6 +82,12 @@ final class Snapshots {
   }
 
   private Value encoded() {
+    if (core.frame.partial) {
+      awaitLoaded();
+      ByteArrayOutputStream all = new ByteArrayOutputStream();
+      collected.writeTo(all);
+      return Value.of(all.toByteArray());
+    }
     return noting(() -> core.agreed.schema().encodeState(holder.get()));
   }
 
@@ -109,7 +121,9 @@ final class Snapshots {
       return inOnePart(encoded());
     }
     Value state =
-        holder.isLent() || bytes > 2 * SMALL_BYTES ? null : small(SMALL_BYTES, SMALL_ITEMS);
+        core.frame.partial || holder.isLent() || bytes > 2 * SMALL_BYTES
+            ? null
+            : small(SMALL_BYTES, SMALL_ITEMS);
     isLarge = state == null;
     return state == null ? new Streamed() : inOnePart(state);
   }
@@ -118,6 +132,9 @@ final class Snapshots {
     Value prefix = core.frame.prefix();
     Schema schema = core.agreed.schema();
     bytes = (long) prefix.length() + state.length();
+    if (core.frame.partial) {
+      return List.of(Frame.join(prefix, state)).iterator();
+    }
     return Stream.of(state)
         .map(all -> Frame.join(prefix, noting(() -> tested(schema, all))))
         .iterator();
@@ -137,13 +154,18 @@ final class Snapshots {
     private final Spool spool = offered == null ? holder.newSpool() : new Spool(offered);
     private final Iterator<Value> parts = spool.parts();
     private final Value prefix = core.frame.prefix();
+    private final boolean isPartial = core.frame.partial;
     private volatile boolean isWritten;
     private volatile @Nullable Throwable failure;
 
     Streamed() {
       holder.lend(
           state -> {
-            noting(() -> schema.encodeState(state, () -> spool.rewrite(prefix)));
+            if (isPartial) {
+              noting(() -> collected.writeTo(spool.rewrite(prefix)));
+            } else {
+              noting(() -> schema.encodeState(state, () -> spool.rewrite(prefix)));
+            }
             bytes = spool.bytes();
             isWritten = true;
           },
@@ -188,7 +210,9 @@ final class Snapshots {
       // The log drops the commands before a complete snapshot, so the test precedes the last part.
       if (!parts.hasNext()) {
         try {
-          noting(() -> schema.test(() -> spool.openAfter(prefix)));
+          if (!isPartial) {
+            noting(() -> schema.test(() -> spool.openAfter(prefix)));
+          }
         } finally {
           spool.clear();
         }
@@ -225,25 +249,39 @@ final class Snapshots {
     boolean needsWhole = core.watcher != null || !core.hasJoined;
     Value head = head(parts, needsWhole ? Integer.MAX_VALUE : SMALL_BYTES);
     Frame next = Frame.of(head);
+    if (next.partial && !core.hasJoined) {
+      throw new IllegalArgumentException(ServiceCore.HALF_RESTORED);
+    }
     Agreed then = core.agreedOn(next);
     Value first = Frame.stateOf(head);
     boolean isEarlier = next.hasShape() && next.version < core.program.version();
-    isLarge = parts.hasNext() || first.length() > SMALL_BYTES;
+    isLarge = next.partial || parts.hasNext() || first.length() > SMALL_BYTES;
     Object small = isLarge ? null : decode(first, then, isEarlier);
     if (core.watcher != null && core.hasJoined) {
       core.watcher.restores(head, next);
     }
     bytes = head.length();
-    if (small == null) {
+    trouble = "";
+    if (next.partial) {
+      holder.load(() -> beginToCollect(Parts.prepend(List.of(first), parts)));
+    } else if (small == null) {
       holder.load(() -> load(first, parts, then, isEarlier));
     } else {
       holder.set(small);
+      collected.clear();
     }
     core.restored(next, then, head);
   }
 
+  /** Returns the state that stands in until a backup has arrived. No request sees it. */
+  Object beginToCollect(Iterator<Value> soFar) {
+    collected.begin(soFar);
+    bytes = collected.bytes();
+    return core.program.restore(core.program.schema().initial());
+  }
+
   /** Joins parts until it has the frame, and more than {@code bytesMin} bytes after it. */
-  private static Value head(Iterator<Value> parts, int bytesMin) {
+  static Value head(Iterator<Value> parts, int bytesMin) {
     Value head = Value.EMPTY;
     // The first round finds the size of the frame.
     for (long wanted = Frame.SIZE_BYTES; head.length() < wanted && parts.hasNext(); ) {
@@ -270,6 +308,7 @@ final class Snapshots {
 
   /** The log gives its parts once. The spool repeats them for the passes that a cycle needs. */
   private Object load(Value first, Iterator<Value> rest, Agreed then, boolean isEarlier) {
+    collected.clear();
     Spool spool = holder.newSpool();
     try {
       Supplier<InputStream> source = () -> new PartsInput(first, spool.parts(rest));
@@ -337,9 +376,15 @@ final class Snapshots {
 
   SortedMap<String, Long> fieldHashes(Iterator<Value> parts) {
     Value head = head(parts, 0);
+    Frame frame = Frame.of(head);
+    if (frame.partial) {
+      CRC32C all = new CRC32C();
+      Frame.stateOf(head).addTo(all);
+      parts.forEachRemaining(part -> part.addTo(all));
+      return new TreeMap<>(Map.of("(backup)", all.getValue()));
+    }
     SortedMap<String, Long> hashes =
         core.program.schema().fieldHashes(new PartsInput(Frame.stateOf(head), parts));
-    Frame frame = Frame.of(head);
     hashes.put("(timers)", new ValueReader(Sha256.of(frame.timers.encode())).takeLong());
     if (frame.events.last > 0) {
       hashes.put("(events)", new ValueReader(Sha256.of(frame.events.encode())).takeLong());

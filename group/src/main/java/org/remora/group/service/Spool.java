@@ -82,6 +82,12 @@ final class Spool {
     };
   }
 
+  /** Adds a part. Returns false if the disk has refused too many. */
+  boolean append(Value part) {
+    add(part);
+    return room.spilledBytes() <= SPILLED_BYTES_MAX;
+  }
+
   private void add(Value part) {
     if (inSource == null) {
       room = count == 0 ? rooms.get() : room;

@@ -61,6 +61,12 @@ final class StateHolder {
     loss = null;
   }
 
+  /** Frees the state of a machine whose log has ended. It waits for no job. */
+  void discard() {
+    loss = new IllegalStateException("this state belongs to a log that has ended");
+    state = null;
+  }
+
   /** Lets a job read the state as it is now. */
   void lend(Consumer<Object> reader, Consumer<Throwable> failure) {
     start(() -> reader.accept(present()), failure);

@@ -83,6 +83,13 @@ public final class Subscribers {
     bytes = 0;
   }
 
+  /** Drops the marks of a former log, whose clock had another origin. */
+  void forgetAll() {
+    marks.clear();
+    holds = false;
+    creditNanos = 0;
+  }
+
   /** Whether {@link #check} has more to do than to forget silent subscribers. */
   boolean lag() {
     return holds || bytes > HOLDS_ABOVE_BYTES;

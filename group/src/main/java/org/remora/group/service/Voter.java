@@ -286,18 +286,21 @@ final class Voter {
     return Math.max(1, Math.min(PART_BYTES_MAX, log.commandBytes() - Control.OVERHEAD_BYTES));
   }
 
-  /** Null if the migration fails. */
+  /** Null if the migration fails, or the group cannot take the proposal yet. */
   private @Nullable Offer offer(ProposalVotes.Kind kind) {
     if (offer != null && offer.kind == kind && offer.partBytes == partBytes()) {
       return offer;
     }
     Restore own = restore;
     DataParts data = kind == ProposalVotes.Kind.RESTORE && own != null ? own.data : null;
+    if (data != null && !core.frame.hasLimits) {
+      return null; // No snapshot could say that it has only a part of the data.
+    }
     Proposal proposal =
         kind == ProposalVotes.Kind.SWITCH
             ? Proposal.of(core.program, Value.EMPTY, Value.EMPTY)
             : Proposal.of(core.program, founding().snapshot(), founding().hash());
-    // A database does not have the backup's data yet, so its migration cannot be tried.
+    // The state does not have the backup's data yet, so its migration cannot be tried.
     if (data == null
         ? !core.upgrades.canRun(proposal)
         : !data.first.isBottom() && !core.upgrades.canLoad(data.first)) {

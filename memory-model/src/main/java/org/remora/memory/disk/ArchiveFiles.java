@@ -578,7 +578,12 @@ final class ArchiveFiles {
       return number -> {
         try (UninterruptibleFile again = UninterruptibleFile.reading(file)) {
           DataInputStream part = again.from(starts.get(from + number));
-          return readPart(part, part.readInt());
+          int length = part.readInt();
+          // Another file may have taken this name. A wrong length must not fill the heap.
+          if (length > starts.get(from + number + 1) - starts.get(from + number)) {
+            throw new IOException(file + " has changed while it was in use");
+          }
+          return readPart(part, length);
         } catch (IOException e) {
           throw new UncheckedIOException(e);
         }

@@ -52,35 +52,9 @@ class LargeTypedStateTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void noMemberDiesAndTheLeaderStays(boolean byzantine) throws Exception {
-    GroupDirectory files = new GroupDirectory(directory.resolve("group"));
-    GroupDirectory.remora("init", files.path().toString(), "--byzantine=" + byzantine);
-    // The automatic limit leaves more of the heap free than this test does.
-    Files.writeString(
-        files.file(), Files.readString(files.file()).replaceAll("state-limit:.*", ""));
-    if (!byzantine) {
-      // A leader may be silent for 650 ms, and a snapshot on its event loop would take seconds. The
-      // default of 130 ms runs out by chance while the restarted JVM takes the shared cores.
-      Files.writeString(
-          files.file(), "log:\n  heartbeat-micros: 50000\n", StandardOpenOption.APPEND);
-    }
-    // The collector and the compiler are those that a user gets.
-    List<String> jvm =
-        List.of(
-            "-Xmx" + Math.max(256, 860L * ACCOUNTS / 1_000_000) + "m",
-            "-XX:+ExitOnOutOfMemoryError",
-            "-Dorg.slf4j.simpleLogger.defaultLogLevel=info",
-            "-XX:-UseSerialGC",
-            "-XX:+UseG1GC",
-            "-XX:TieredStopAtLevel=4");
+    GroupDirectory files = init("group", byzantine);
     try (Cluster started = new Cluster(directory)) {
-      cluster = started;
-      for (String member : MEMBERS) {
-        cluster.start(
-            member,
-            Processes.java(
-                jvm, LargeBank.class.getName(), List.of(files.file().toString(), member)));
-      }
-      orderAll("ready");
+      start(started, files);
       order("1", "open " + ACCOUNTS);
       orderAll("load");
       // A Byzantine group replaces leaders that seem slow, which all do until the code is compiled.
@@ -121,6 +95,60 @@ class LargeTypedStateTest {
       }
       assertThat(byzantine || cluster.log(absent).contains("has installed a snapshot")).isTrue();
       assertLeaderStays(byzantine, begun, ends);
+    }
+  }
+
+  private void start(Cluster started, GroupDirectory files) throws IOException {
+    // The collector and the compiler are those that a user gets.
+    List<String> jvm =
+        List.of(
+            "-Xmx" + Math.max(256, 860L * ACCOUNTS / 1_000_000) + "m",
+            "-XX:+ExitOnOutOfMemoryError",
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=info",
+            "-XX:-UseSerialGC",
+            "-XX:+UseG1GC",
+            "-XX:TieredStopAtLevel=4");
+    cluster = started;
+    for (String member : MEMBERS) {
+      cluster.start(
+          member,
+          Processes.java(jvm, LargeBank.class.getName(), List.of(files.file().toString(), member)));
+    }
+    orderAll("ready");
+  }
+
+  private GroupDirectory init(String name, boolean byzantine) throws Exception {
+    GroupDirectory files = new GroupDirectory(directory.resolve(name));
+    GroupDirectory.remora("init", files.path().toString(), "--byzantine=" + byzantine);
+    // The automatic limit leaves more of the heap free than this test does.
+    Files.writeString(
+        files.file(), Files.readString(files.file()).replaceAll("state-limit:.*", ""));
+    if (!byzantine) {
+      // A leader may be silent for 650 ms, and a snapshot on its event loop would take seconds. The
+      // default of 130 ms runs out by chance while the restarted JVM takes the shared cores.
+      Files.writeString(
+          files.file(), "log:\n  heartbeat-micros: 50000\n", StandardOpenOption.APPEND);
+    }
+    return files;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBackupIsRestoredWithTheSameHeap(boolean byzantine) throws Exception {
+    GroupDirectory first = init("first", byzantine);
+    String backup = directory.resolve("backup").toString();
+    try (Cluster started = new Cluster(first.path())) {
+      start(started, first);
+      order("1", "open " + ACCOUNTS);
+      first.client("backup", backup);
+    }
+    GroupDirectory second = init("second", byzantine);
+    try (Cluster started = new Cluster(second.path())) {
+      start(started, second);
+      second.client("restore", backup);
+      for (String member : MEMBERS) {
+        assertThat(ask(member, "audit")).isEqualTo(ACCOUNTS + " 0 0");
+      }
     }
   }
 

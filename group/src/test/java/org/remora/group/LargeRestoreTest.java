@@ -1,0 +1,106 @@
+package org.remora.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.tests.support.Search;
+
+/** A backup that goes through the log in pieces, beside restarts and snapshots. */
+@Search
+class LargeRestoreTest {
+  private static final Service<Blobs> BLOBS = Service.of(Blobs::new, Fill.class, Digest.class);
+
+  @TempDir private Path folder;
+
+  static final class Blobs {
+    final List<byte[]> all = new ArrayList<>();
+  }
+
+  record Fill(int count) implements Command<Blobs, Integer> {
+    @Override
+    public Integer applyTo(Blobs blobs) {
+      for (int i = 0; i < count; i++) {
+        byte[] blob = new byte[100_000];
+        new Random(i).nextBytes(blob);
+        blobs.all.add(blob);
+      }
+      return blobs.all.size();
+    }
+  }
+
+  record Digest() implements Query<Blobs, Integer> {
+    @Override
+    public Integer answer(Blobs blobs) {
+      return Arrays.deepHashCode(blobs.all.subList(0, 90).toArray());
+    }
+  }
+
+  private static TestGroup<Replicated<Blobs>> start(Service<Blobs> service, boolean byzantine)
+      throws Exception {
+    return Tills.seeded(TestGroup.of(3, service), byzantine).withoutReplay().start();
+  }
+
+  private static CompletableFuture<?> offer(Member member, Path backup) throws IOException {
+    return Objects.requireNonNull(member.parts().driver).restore(backup);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 0", "true, 0", "false, 1", "true, 1"})
+  void anInterruptedRestoreGoesOn(boolean byzantine, int migrated) throws Exception {
+    Path backup = folder.resolve("backup");
+    int digest;
+    try (var group = start(BLOBS, false)) {
+      group.any().submit(new Fill(90)).get();
+      digest = group.member(1).read(new Digest()).get();
+      group.member(1).backup(backup);
+    }
+    var next = migrated == 0 ? BLOBS : BLOBS.version(2, blobs -> new Fill(1).applyTo(blobs));
+    try (var group = start(next, byzantine)) {
+      group.kill(3);
+      var offers = List.of(offer(group.member(1), backup), offer(group.member(2), backup));
+      var second = group.simulation().machine(2);
+      assertThat(
+              group
+                  .simulation()
+                  .runUntil(() -> second.bytesReceived() > 5_000_000, Duration.ofMinutes(1)))
+          .isTrue();
+      assertThat(offers).noneMatch(CompletableFuture::isDone);
+      group.kill(1);
+      group.stop(2);
+      for (int number = 1; number <= 3; number++) {
+        group.restart(number);
+      }
+
+      // Member 3 has fetched the half. Nobody may take that for a state.
+      assertThatThrownBy(group.member(3).log().read(next.encode(new Digest()))::get)
+          .hasMessageContaining("restoring");
+      Path half = folder.resolve("half");
+      group.member(3).backup(half);
+      assertThatThrownBy(() -> offer(group.member(3), half))
+          .hasMessageContaining("during a restore");
+
+      for (var each : List.of(offer(group.member(2), backup), offer(group.member(3), backup))) {
+        each.get();
+      }
+      assertThat(group.any().submit(new Fill(1)).get()).isEqualTo(91 + migrated);
+      group.restartAll();
+      group.member(1).restore(backup); // A repeat has no effect.
+      for (int number = 1; number <= 3; number++) {
+        assertThat(group.member(number).read(new Digest()).get()).isEqualTo(digest);
+      }
+      assertThat(group.any().submit(new Fill(0)).get()).isEqualTo(91 + migrated);
+    }
+  }
+}
