@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -49,11 +50,26 @@ class LargeRestoreTest {
 
   private static TestGroup<Replicated<Blobs>> start(Service<Blobs> service, boolean byzantine)
       throws Exception {
-    return Tills.seeded(TestGroup.of(3, service), byzantine).withoutReplay().start();
+    return Tills.seeded(TestGroup.of(3, service), byzantine).start();
   }
 
   private static CompletableFuture<?> offer(Member member, Path backup) throws IOException {
     return Objects.requireNonNull(member.parts().driver).restore(backup);
+  }
+
+  @Test
+  void aFaultyMigrationLeavesTheGroupEmpty() throws Exception {
+    Path backup = folder.resolve("backup");
+    try (var group = start(BLOBS, false)) {
+      group.member(1).submit(new Fill(90)).get();
+      group.member(1).backup(backup);
+    }
+    var faulty = BLOBS.version(2, blobs -> assertThat(blobs.all.size()).isZero());
+    try (var group = start(faulty, false)) {
+      assertThatThrownBy(() -> group.member(1).restore(backup))
+          .hasMessageContaining("migration to version 2 has failed");
+      assertThat(group.any().submit(new Fill(1)).get()).isEqualTo(1);
+    }
   }
 
   @ParameterizedTest

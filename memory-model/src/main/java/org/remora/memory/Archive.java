@@ -170,8 +170,9 @@ public interface Archive extends AutoCloseable {
     Iterator<Value> parts();
 
     /**
-     * Returns one part, by its number from 0, and keeps it. Once all parts are added, several
-     * threads may call this. It must not be mixed with {@link #parts}.
+     * Returns one part, by its number from 0, and keeps it. Further parts may be added afterwards.
+     * Once all parts are added, several threads may call this. It must not be mixed with {@link
+     * #parts}.
      *
      * @throws java.io.UncheckedIOException if the part cannot be read
      * @throws UnsupportedOperationException by default

@@ -6,6 +6,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.Iterator;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
@@ -15,17 +16,17 @@ import org.remora.memory.Value;
  * that has that state from the {@link StateHolder} may use them.
  */
 final class CollectedBytes {
-  private final StateHolder holder;
+  private final Supplier<Spool> spools;
   private @Nullable Spool spool;
 
-  CollectedBytes(StateHolder holder) {
-    this.holder = holder;
+  CollectedBytes(Supplier<Spool> spools) {
+    this.spools = spools;
   }
 
   /** Begins again with these bytes. */
   void begin(Iterator<Value> parts) {
     clear();
-    spool = holder.newSpool();
+    spool = spools.get();
     parts.forEachRemaining(this::add);
   }
 

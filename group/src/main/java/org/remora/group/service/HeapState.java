@@ -122,6 +122,10 @@ final class HeapState implements ApplicationState {
     Object state = holder.get();
     long bytes = measured == null ? UNKNOWN : measured.get();
     measured = null;
+    if (core.frame.partial) {
+      size.measured(size.bytes); // The state that stands in may differ between programs.
+      return;
+    }
     try {
       bytes = bytes == UNKNOWN ? core.agreed.schema().heapBytes(state) : bytes;
       size.measured(bytes + core.frame.timers.bytes());

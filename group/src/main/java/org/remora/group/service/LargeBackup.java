@@ -15,7 +15,7 @@ import org.remora.memory.hash.Sha256;
  * proposal they would be on each heap several times.
  */
 final class LargeBackup implements StateFile.Parts {
-  /** A smaller backup goes inside its proposal, so that the voters can try its migration. */
+  /** A smaller backup goes inside its proposal, which needs no feature of the log. */
   static final long BYTES_MIN = 8 << 20;
 
   /** Stands for the collected bytes in a proposal. No encoded state begins so. */
@@ -43,24 +43,35 @@ final class LargeBackup implements StateFile.Parts {
   /** Checks the whole file, and keeps only its frame. For any thread. */
   static ServiceBackup read(Path path, ServiceCore core) throws IOException {
     StateFile file = StateFile.open(path);
-    Frame present = core.frame;
-    if (present.begun && !present.admits(ProposalVotes.Kind.RESTORE)) {
-      file.check(); // This group never takes a backup again, and may have no room for two states.
-    } else {
-      ServiceMachine trial = new ServiceMachine(core.program);
-      trial.core.join(); // Otherwise it reads the file in one piece.
-      trial.restore(path);
-    }
+    file.check();
     try (LargeBackup all = new LargeBackup(file)) {
       MessageDigest digest = Sha256.create();
       digest.update(all.prefix.asBuffer());
       all.forEachRemaining(part -> digest.update(part.asBuffer()));
       Value snapshot = Frame.join(Frame.of(core.founding(all.prefix)).prefix(), COLLECTED);
+      Frame present = core.frame;
+      // A group that never takes a backup again may have no room for a second state.
+      if (!present.begun || present.admits(ProposalVotes.Kind.RESTORE)) {
+        tryOut(path, core.program);
+      }
       return new ServiceBackup(Value.of(digest.digest()), snapshot, () -> new LargeBackup(file));
     } catch (UncheckedIOException e) {
       throw e.getCause();
     } catch (RuntimeException e) {
       throw new IOException(path + " is not a backup of this service: " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * In the log, a state that cannot be read or migrated would stop all replicas, or make them
+   * differ.
+   */
+  private static void tryOut(Path path, Program program) throws IOException {
+    ServiceMachine trial = new ServiceMachine(program);
+    trial.core.join(); // Otherwise it reads the file in one piece.
+    trial.restore(path);
+    if (!trial.core.upgrades.canRun(Proposal.of(program, Value.EMPTY, Value.EMPTY))) {
+      throw new IOException(trial.core.upgrades.failure);
     }
   }
 

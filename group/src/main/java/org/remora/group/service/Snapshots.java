@@ -70,7 +70,10 @@ final class Snapshots {
   Snapshots(ServiceCore core, StateHolder holder) {
     this.core = core;
     this.holder = holder;
-    collected = new CollectedBytes(holder);
+    // A test takes snapshots after the store has closed its files.
+    collected =
+        new CollectedBytes(
+            () -> core.watcher == null ? holder.newSpool() : new Spool(Archive.Staging::inMemory));
     bytes = core.program.schema().initial().length();
   }
 

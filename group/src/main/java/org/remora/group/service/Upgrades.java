@@ -44,6 +44,8 @@ final class Upgrades {
     }
     if (whole.kind() == ProposalVotes.Part.CLEAR) {
       core.frame.partial = true;
+      // A switch must not run on a part of the data.
+      core.frame.proposals.votes.values().removeIf(vote -> !core.frame.admits(vote.kind()));
       core.state.clear();
       return Value.EMPTY;
     }
