@@ -18,6 +18,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient.Confirmed;
@@ -51,6 +52,9 @@ final class AgreedDownload {
 
   /** By replica, why it sends no more. */
   private final Map<Integer, String> ended = new TreeMap<>();
+
+  /** How many replicas have answered 503, as during another backup. */
+  private final AtomicInteger busy = new AtomicInteger();
 
   private long block;
   private boolean over;
@@ -122,6 +126,9 @@ final class AgreedDownload {
     String why;
     try {
       HttpResponse<InputStream> answer = Objects.requireNonNull(answers.get(replica)).get();
+      if (answer.statusCode() == 503) {
+        busy.incrementAndGet();
+      }
       why = answer.statusCode() == 200 ? offerAll(replica, answer.body()) : refusal(answer.body());
     } catch (IOException | ExecutionException | InterruptedException | RuntimeException e) {
       why = AdminClient.reason(e);
@@ -218,6 +225,11 @@ final class AgreedDownload {
           return;
         }
         why = download.why();
+        if (download.busy.get() >= download.needed) {
+          // The entry was not the cause. Aiming further would cost empty entries, and their
+          // checkpoints.
+          before = -1;
+        }
         if (out.size() > most) {
           most = out.size();
           end = System.nanoTime() + patience.toNanos();

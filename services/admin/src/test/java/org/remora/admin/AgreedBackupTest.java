@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +34,11 @@ class AgreedBackupTest {
   private final byte[] state = new byte[200_000];
   private final List<HttpPort> ports = new ArrayList<>();
   private final CompletableFuture<Void> testEnded = new CompletableFuture<>();
+
+  /** The entries that were asked for, and how many requests still get 503. */
+  private final Set<String> entries = ConcurrentHashMap.newKeySet();
+
+  private final AtomicInteger busy = new AtomicInteger();
 
   enum Sender {
     CORRECT,
@@ -87,11 +95,17 @@ class AgreedBackupTest {
             public void release() {}
           };
       Route.Handler backup =
-          request ->
-              completedFuture(
-                  sender == Sender.REFUSES || request.parameters().get("entry").length() > 6
-                      ? Response.text(409, "not that entry")
-                      : Response.stream(stream));
+          request -> {
+            String entry = request.parameters().get("entry").asText();
+            entries.add(entry);
+            if (busy.getAndDecrement() > 0) {
+              return completedFuture(Response.text(503, "another backup"));
+            }
+            return completedFuture(
+                sender == Sender.REFUSES || entry.length() > 6
+                    ? Response.text(409, "not that entry")
+                    : Response.stream(stream));
+          };
       ports.add(
           HttpPort.start(
               "a replica",
@@ -118,6 +132,13 @@ class AgreedBackupTest {
   void oneReplicaCannotSpoilIt(Sender first) throws Exception {
     assertThat(backup(Duration.ofMinutes(1), first, Sender.CORRECT, Sender.CORRECT))
         .hasBinaryContent(state);
+  }
+
+  @Test
+  void aWaitForAnotherBackupAimsNoFurther() throws Exception {
+    busy.set(3);
+    assertThat(backup(Duration.ofMinutes(1), Sender.CORRECT)).hasBinaryContent(state);
+    assertThat(entries).containsExactly("7");
   }
 
   @Test
