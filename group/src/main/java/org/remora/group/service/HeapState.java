@@ -178,7 +178,7 @@ final class HeapState implements ApplicationState {
     if (first == null && migration.steps().isEmpty()) {
       return Value.EMPTY;
     }
-    boolean isCollected = LargeBackup.COLLECTED.equals(first);
+    boolean isCollected = Objects.equals(first, LargeBackup.COLLECTED);
     if (isCollected && migration.steps().isEmpty()) {
       holder.load(
           () -> {
