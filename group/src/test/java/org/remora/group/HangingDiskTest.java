@@ -4,6 +4,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -127,6 +128,37 @@ final class HangingDiskTest {
           .isLessThan(60_000);
       assertThat(longestMillis(group, group.member(size), 5))
           .isLessThan(byzantine ? 60_000 : 10_000);
+    }
+  }
+
+  @Search
+  @Test
+  void replicasWhoseStoresAllFailDoNotFightForTheLead() throws Exception {
+    try (var group = start(3, false)) {
+      int terms = 0;
+      for (int n = 1; n <= 3; n++) {
+        group
+            .simulation()
+            .machine(n)
+            .onDisk(
+                (operation, path) -> {
+                  if (operation == SimDisk.Operation.WRITE
+                      && path.toString().contains("/replica")) {
+                    throw new IOException("full");
+                  }
+                });
+      }
+      Site.add(group.leader(), 1);
+      long last = 0;
+      for (int i = 0; i < 500; i++) {
+        group.simulation().runFor(ofMillis(10));
+        long term = summary(group.member(1)).term();
+        terms += term == last ? 0 : 1;
+        last = term;
+      }
+      assertThat(summary(group.member(1)).health()).isEqualTo(Health.DISK_FAILS);
+      assertThat(terms).isLessThan(30);
+      assertThat(Site.add(group.member(2), 1)).isEqualTo(3);
     }
   }
 

@@ -91,6 +91,9 @@ public final class Leadership
   /** The longest pause between two terms of a replica without entries, in {@code silenceNanos}. */
   private static final int PAUSE_SILENCES_MAX = 64;
 
+  /** The same for a replica that cannot write to its disk. */
+  private static final int STUCK_SILENCES = 20;
+
   private final LogContext core;
   private final Owner owner;
   private final Omega omega;
@@ -110,6 +113,9 @@ public final class Leadership
   private @Nullable LeaderTerm term;
 
   private Clock.@Nullable Timer pause;
+
+  /** Whether the last pause began while this replica could not write to its disk. */
+  private boolean pausesForDisk;
 
   private long attempts;
 
@@ -281,6 +287,11 @@ public final class Leadership
     stands = true;
     omega.standBack(!unfitness().isEmpty());
     stands = false;
+    if (pausesForDisk && pause != null && !state.keeper().isStuck()) {
+      pause.cancel();
+      pause = null;
+      core.process().execute(this::advance);
+    }
   }
 
   /** Why this replica should not lead; empty if it may. */
@@ -398,7 +409,11 @@ public final class Leadership
       // separates the rivals, so it must be able to outlast a takeover over a slow link.
       long first = lacksLog() ? timing.silenceNanos() : timing.retryNanos();
       long longest = lacksLog() ? PAUSE_SILENCES_MAX * first : timing.retryNanosMax();
+      // The same holds if all disks are full. The rival then leads as well as this replica could.
+      boolean isStuck = state.keeper().isStuck();
+      first = isStuck ? STUCK_SILENCES * timing.silenceNanos() : first;
       rest(Proposals.backoffNanos(core.process().coin(), attempts, first, longest));
+      pausesForDisk = isStuck;
     }
     core.process().execute(this::advance);
   }
@@ -434,6 +449,7 @@ public final class Leadership
 
   @Override
   public void rest(long nanos) {
+    pausesForDisk = false;
     pause =
         core.after(
             nanos,
