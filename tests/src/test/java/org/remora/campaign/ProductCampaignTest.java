@@ -99,6 +99,21 @@ class ProductCampaignTest {
     }
   }
 
+  /** With this seed, the leader takes memory 2 over only after two entries of its term. */
+  @Search
+  @Test
+  void aFollowerWaitsForNoEntryThatItsMemoryHasSkipped() throws IOException {
+    Plan plan =
+        Subjects.fixed(
+            121_000_010,
+            Subjects.LEDGER,
+            Layout.THREE,
+            Feature.BRISK,
+            Feature.SMALL_RING,
+            Feature.CLIENTS);
+    assertThat(play(new CampaignRun(plan, file -> file))).isEmpty();
+  }
+
   private interface Attempt {
     boolean finds(Plan plan) throws IOException;
   }

@@ -443,6 +443,10 @@ final class Follower {
         }
       }
       there += newest != null && there == i ? 1 : 0;
+      if (newest != null && there == 0 && first > core.decided()) {
+        // The leader has begun to write here after the next entry, so that one will not come.
+        awaitNothing();
+      }
       // Entries that were learned in between, from a message, are skipped.
       if (newest != null && index == core.decided() + 1) {
         if (commits.decides(index, newest.proposal())) {
