@@ -55,6 +55,9 @@ final class Captures {
     for (Open each : open) {
       // The Byzantine log reads its captures in order, so one may wait while an older one is read.
       idle = Math.min(idle, now - each.usedAt);
+      if (now - each.usedAt > idle) {
+        each.usedAt = now - idle; // Its wait must not count once the older one has ended.
+      }
       if (each.reader.get() == null || idle > TimeUnit.MINUTES.toNanos(IDLE_MINUTES_MAX)) {
         each.close();
       }

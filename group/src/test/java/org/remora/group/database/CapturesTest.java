@@ -31,7 +31,7 @@ class CapturesTest {
   }
 
   @Test
-  void anIdleCaptureIsClosedUnlessItWaitsForAnOlderOne() {
+  void anIdleCaptureIsClosedUnlessItWaitsForAnOlderOne() throws Exception {
     Iterator<Value> abandoned = endless("abandoned");
     Iterator<Value> slow = endless("slow");
     Iterator<Value> waiting = endless("waiting");
@@ -43,6 +43,9 @@ class CapturesTest {
 
     assertThat(closed).containsExactly("abandoned");
     assertThatThrownBy(abandoned::hasNext).hasMessageContaining("not read for 10 minutes");
+    ((AutoCloseable) slow).close();
+    captures.sweep();
+    captures.sweep();
     assertThat(waiting.next()).isEqualTo(Value.of("waiting"));
   }
 }

@@ -40,8 +40,9 @@ final class TransferSource {
 
   /**
    * To restore a large state takes at most about this many times as long as to encode and send it.
+   * A database inserts rows far more slowly than it reads them.
    */
-  private static final int RESTORE_FACTOR = 4;
+  private static final int RESTORE_FACTOR = 64;
 
   /**
    * An inquiry is answered with entries up to this part of a chunk. Several replicas may answer.
@@ -137,7 +138,9 @@ final class TransferSource {
       if (fetch.next() >= cache.first()
           && fetch.next() <= cache.next()
           && cache.fits(fetch.next(), core.settings().chunkBytes())) {
-        receivers.remove(from);
+        if (receivers.remove(from) && receivers.isEmpty() && legacy.isIdle()) {
+          restoredAt = Long.MIN_VALUE / 2;
+        }
       }
       awaitNext();
     }
