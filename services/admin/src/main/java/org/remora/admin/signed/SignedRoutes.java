@@ -3,7 +3,6 @@ package org.remora.admin.signed;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import java.io.IOException;
-import java.lang.ref.SoftReference;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -15,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Access;
@@ -61,6 +61,8 @@ public final class SignedRoutes {
   /** The numbers, signature and header of a request, in addition to its command. */
   private static final int REQUEST_BYTES = 512;
 
+  private static final long SMALL_STATE_BYTES = 1 << 20;
+
   private static final Duration ANSWER_MAX = Duration.ofSeconds(2);
 
   private static final Response NO_ANSWER_YET =
@@ -101,7 +103,7 @@ public final class SignedRoutes {
     final Value note;
     final GroupFile successor;
     final ByzantineGroup keys;
-    SoftReference<@Nullable FinalState> state = new SoftReference<>(null);
+    @Nullable CompletableFuture<FinalState> state;
 
     Ended(Value note, GroupFile successor) {
       this.note = note;
@@ -244,12 +246,27 @@ public final class SignedRoutes {
     if (!hasState || !words[1].matches("[0-9]{1,9}")) {
       return UNKNOWN;
     }
-    FinalState state = end.state.get();
-    if (state == null) {
-      state = Objects.requireNonNull(end.keys.beginning());
-      end.state = new SoftReference<>(state);
+    CompletableFuture<FinalState> state = end.state == null ? read(end.keys) : end.state;
+    end.state = state.isCompletedExceptionally() ? null : state;
+    return state.isDone()
+        ? Response.bytes(200, state.join().finalPart(Integer.parseInt(words[1])).join())
+        : Response.text(503, "this replica still checks the final state");
+  }
+
+  /** The check of a large state would block this port for long, and keep it from closing. */
+  private static CompletableFuture<FinalState> read(ByzantineGroup successor) {
+    boolean isLarge;
+    try {
+      isLarge = Files.size(successor.stateFile()) > SMALL_STATE_BYTES;
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(e);
     }
-    return Response.bytes(200, state.finalPart(Integer.parseInt(words[1])).join());
+    Executor reader =
+        isLarge
+            ? task -> Platform.current().startThread("remora-final-state", true, task)
+            : Runnable::run;
+    return CompletableFuture.supplyAsync(
+        () -> Objects.requireNonNull(successor.beginning()), reader);
   }
 
   private @Nullable Ended ended(String label) {
