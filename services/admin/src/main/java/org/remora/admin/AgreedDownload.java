@@ -53,7 +53,7 @@ final class AgreedDownload {
   /** By replica, why it sends no more. */
   private final Map<Integer, String> ended = new TreeMap<>();
 
-  /** How many replicas have answered 503, as during another backup. */
+  /** How many replicas have answered 503, as during another backup, or could not be reached. */
   private final AtomicInteger busy = new AtomicInteger();
 
   private long block;
@@ -131,9 +131,16 @@ final class AgreedDownload {
       }
       why = answer.statusCode() == 200 ? offerAll(replica, answer.body()) : refusal(answer.body());
     } catch (IOException | ExecutionException | InterruptedException | RuntimeException e) {
+      if (e instanceof ExecutionException && !isOver()) {
+        busy.incrementAndGet();
+      }
       why = AdminClient.reason(e);
     }
     ended(replica, why);
+  }
+
+  private synchronized boolean isOver() {
+    return over;
   }
 
   private static String refusal(InputStream body) throws IOException {

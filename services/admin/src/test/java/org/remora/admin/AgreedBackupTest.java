@@ -137,7 +137,9 @@ class AgreedBackupTest {
   @Test
   void aWaitForAnotherBackupAimsNoFurther() throws Exception {
     busy.set(3);
-    assertThat(backup(Duration.ofMinutes(1), Sender.CORRECT)).hasBinaryContent(state);
+    assertThat(
+            backup(Duration.ofMinutes(1), Sender.HAS_UNKNOWN_HOST, Sender.CORRECT, Sender.CORRECT))
+        .hasBinaryContent(state);
     assertThat(entries).containsExactly("7");
   }
 
