@@ -58,7 +58,7 @@ final class LargeBackup implements StateFile.Parts {
     } catch (UncheckedIOException e) {
       throw e.getCause();
     } catch (RuntimeException e) {
-      throw new IOException(path + " is not a backup of this service: " + e.getMessage(), e);
+      throw Snapshots.unusable(path, e);
     }
   }
 

@@ -357,12 +357,16 @@ final class Snapshots {
     } catch (UncheckedIOException e) {
       throw e.getCause();
     } catch (RuntimeException e) {
-      String problem =
-          String.valueOf(e.getMessage()).startsWith(Agreed.TOO_OLD)
-              ? " has a newer version: "
-              : " is not a backup of this service: ";
-      throw new IOException(backupFile + problem + e.getMessage(), e);
+      throw unusable(backupFile, e);
     }
+  }
+
+  static IOException unusable(Path backup, RuntimeException why) {
+    String problem =
+        String.valueOf(why.getMessage()).startsWith(Agreed.TOO_OLD)
+            ? " has a newer version: "
+            : " is not a backup of this service: ";
+    return new IOException(backup + problem + why.getMessage(), why);
   }
 
   /** Waits for a load, and throws its failure as that of a small state is thrown. */
