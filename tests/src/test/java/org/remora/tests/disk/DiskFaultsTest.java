@@ -41,6 +41,8 @@ final class DiskFaultsTest {
         new Case("incarnation", 20, SmallFileScenarios::incarnation),
         new Case("start", 20, SmallFileScenarios::start),
         new Case("repaired note", 5, SmallFileScenarios::repairedNote),
+        new Case("temporary parts", 5, SmallFileScenarios::temporaryParts),
+        new Case("resolution mark", 5, SmallFileScenarios::resolutionMark),
         new Case("deleted large file", 2, SmallFileScenarios::deletedLargeFile),
         new Case("run", 20, SmallFileScenarios::run),
         new Case("machines", 20, SmallFileScenarios::machines),

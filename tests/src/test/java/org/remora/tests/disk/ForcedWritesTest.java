@@ -31,7 +31,7 @@ final class ForcedWritesTest {
   private static final int ROUNDS = 10;
   private static final Pattern FORCE =
       Pattern.compile(
-          "(?<!void |long )\\bforce(?!Flush|Time)([A-Z]\\w*)?\\(|::force\\b|\\bDurableFiles(\\.|::)(?!ownerOnly)[a-z]|(?<!disk)\\.sync\\(\\)|\"rw[sd]\"");
+          "(?<!void |long )\\bforce(?!Flush|Time)([A-Z]\\w*)?\\(|::force\\b|\\bDurableFiles(\\.|::)(?!ownerOnly|newDraft)[a-z]|(?<!disk)\\.sync\\(\\)|\"rw[sd]\"");
   private static final Pattern OPTION = Pattern.compile("\\bD?SYNC\\b");
 
   private record Run(DiskFaultsTest.Case of, int seed) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.remora.coordination.migrate.SnapshotWriter;
 import org.remora.coordination.state.ReplicatedState;
 import org.remora.crash.HybridSequence;
 import org.remora.crash.Neighbourhoods;
+import org.remora.group.Database;
 import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
@@ -36,6 +38,7 @@ import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.KeptNotes;
 import org.remora.memory.files.LargeFiles;
+import org.remora.memory.files.TemporaryParts;
 import org.remora.ordering.ledger.Adoption;
 import org.remora.socket.Endpoint;
 
@@ -102,6 +105,37 @@ final class SmallFileScenarios {
     LargeFiles.delete(file);
     trial.afterCuts(
         absentOr("/large", disk -> assertThat(Files.size(disk.path("/large"))).isEqualTo(bytes)));
+  }
+
+  /** A final state is written to their directory afterwards. */
+  static void temporaryParts(Trial trial) throws Exception {
+    List<Value> parts = new TemporaryParts(trial.disk.path("/folder/state"));
+    parts.add(Value.of(new byte[1 << 20]));
+    parts.add(Value.of("in the file"));
+    assertThat(parts.get(1).asText()).isEqualTo("in the file");
+    parts.clear();
+    trial.afterCuts(disk -> assertThat(Files.isDirectory(disk.path("/folder"))).isTrue());
+  }
+
+  static void resolutionMark(Trial trial) throws Exception {
+    Object withoutNotes =
+        Proxy.newProxyInstance(
+            Database.class.getClassLoader(),
+            new Class<?>[] {Database.class},
+            (proxy, method, arguments) -> null);
+    var constructor =
+        Class.forName("org.remora.group.database.ResolutionMark")
+            .getDeclaredConstructor(Database.class);
+    constructor.setAccessible(true);
+    Object mark = constructor.newInstance(withoutNotes);
+    call(mark, "open", trial.disk.path("/"));
+    call(mark, "renew");
+    trial.afterCuts(
+        disk -> {
+          Object restarted = constructor.newInstance(withoutNotes);
+          call(restarted, "open", disk.path("/"));
+          assertThat(call(restarted, "isMissing")).isEqualTo(true);
+        });
   }
 
   static void incarnation(Trial trial) throws Exception {
