@@ -25,7 +25,13 @@ record Plan(long seed, Subject subject, Layout layout, Set<Feature> features, Li
     Layout layout = any(layouts, each -> each.weight, random);
     Set<Feature> on = EnumSet.noneOf(Feature.class);
     for (Feature feature : Feature.values()) {
-      if (random.nextInt(24) < feature.share() && subject.fits(feature, layout)) {
+      // A source of its own, so that seeds without this feature keep the plans that tests and
+      // reports name.
+      int drawn =
+          feature == Feature.KEPT_BY_LEADER
+              ? new SplittableRandom(~seed).nextInt(24)
+              : random.nextInt(24);
+      if (drawn < feature.share() && subject.fits(feature, layout)) {
         on.add(feature);
       }
     }
