@@ -216,7 +216,7 @@ final class HeapState implements ApplicationState {
     return encoded;
   }
 
-  /** Each failure stops this replica, because the voters could read these bytes. */
+  /** Unreadable bytes stop this replica, because the others go on with that state. */
   private Object decodeCollected() {
     try {
       Object whole = Upgrades.decode(true, () -> core.program.restore(snapshots.collected::open));

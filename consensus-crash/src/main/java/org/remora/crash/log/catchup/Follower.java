@@ -444,7 +444,7 @@ final class Follower {
       }
       there += newest != null && there == i ? 1 : 0;
       if (newest != null && there == 0 && first > core.decided()) {
-        // The leader has begun to write here after the next entry, so that one will not come.
+        // This memory has a later entry, so the leader has probably skipped the next one here.
         awaitNothing();
       }
       // Entries that were learned in between, from a message, are skipped.

@@ -91,7 +91,7 @@ public final class Leadership
   /** The longest pause between two terms of a replica without entries, in {@code silenceNanos}. */
   private static final int PAUSE_SILENCES_MAX = 64;
 
-  /** The same for a replica that cannot write to its disk. */
+  /** The longest pause of a replica that cannot write to its disk, in {@code silenceNanos}. */
   private static final int STUCK_SILENCES = 20;
 
   private final LogContext core;
