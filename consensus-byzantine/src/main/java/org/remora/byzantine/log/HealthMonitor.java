@@ -213,7 +213,15 @@ final class HealthMonitor extends ReplicaPart {
 
   private void await(long stepNanos, int steps) {
     deadline =
-        clock.after(stepNanos, steps == 1 ? this::expired : () -> await(stepNanos, steps - 1));
+        clock.after(stepNanos, steps == 1 ? this::expired : () -> step(stepNanos, steps - 1));
+  }
+
+  private void step(long stepNanos, int stepsLeft) {
+    await(stepNanos, stepsLeft);
+    // A leader makes its certificate after half of the timeout, and that can outlast this check.
+    if (!status.isStopped() && !isCertified()) {
+      core.epoch().signatures.show();
+    }
   }
 
   private void ping(int memory) {
@@ -368,13 +376,16 @@ final class HealthMonitor extends ReplicaPart {
     return barrier != null && barrier.isDone() && !barrier.isCompletedExceptionally();
   }
 
+  /** A leader decides alone. A client also needs f others, which decide only with a certificate. */
+  private boolean isCertified() {
+    return !status.leads() || core.mark.covered() >= appliedBefore;
+  }
+
   private boolean isServing() {
     boolean progresses =
         core.executor.lastApplied() >= goal || core.requests.since() == Long.MAX_VALUE;
-    // A leader decides alone. A client also needs f others, which decide only with a certificate.
-    boolean certified = !status.leads() || core.mark.covered() >= appliedBefore;
     // During a pause neither a read nor an entry can end, whatever the other members do.
-    boolean works = core.executor.machine.isPaused() || (hasRead() && progresses && certified);
+    boolean works = core.executor.machine.isPaused() || (hasRead() && progresses && isCertified());
     return works && hasSigners() && isLeaderUp();
   }
 

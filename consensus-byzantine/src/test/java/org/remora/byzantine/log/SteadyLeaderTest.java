@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.log.LogStatus.Health;
 import org.remora.memory.Value;
 
 /**
@@ -27,6 +28,10 @@ class SteadyLeaderTest {
   private int late;
 
   private void start() {
+    start(Scene.LOG);
+  }
+
+  private void start(ByzantineLog log) {
     Delays.Script memories =
         new Delays.Script() {
           @Override
@@ -41,7 +46,7 @@ class SteadyLeaderTest {
         };
     scene =
         new Scene(
-            Scene.LOG,
+            log,
             memories,
             (from, to, message, send) -> {
               if (message.kind() == Kind.REQUEST && to == 1 && late > 0) {
@@ -129,6 +134,30 @@ class SteadyLeaderTest {
     assertThat(wishes()).containsOnly(1L);
     scene.pass(6 * TIMEOUT);
     assertThat(wishes()).containsOnly(2L);
+  }
+
+  @Test
+  void aLeaderIsUpAlthoughItsTimeoutHasOutgrownAHealthCheck() {
+    int timeout = 200_000; // as in a group of init
+    start(Scene.LOG.withRing(64).withPatienceNanos(timeout * D));
+    for (int i = 0; i < 5; i++) {
+      var unused = scene.append(1, "");
+      stallMemories(40 * timeout);
+      scene.pass(timeout);
+    }
+    scene.pass(32 * timeout);
+    ByzantineReplica leader =
+        scene.replicas.stream()
+            .filter(each -> each.core.epoch().isLeading())
+            .findAny()
+            .orElseThrow();
+    assertThat(leader.core.timeoutNanos()).isEqualTo(32 * timeout * D);
+
+    var answer = leader.append(Value.EMPTY);
+    scene.run(answer::isDone, 10 * TIMEOUT);
+    var status = leader.asLog().summary();
+    scene.run(status::isDone, 10 * TIMEOUT);
+    assertThat(status.join().health()).isEqualTo(Health.UP);
   }
 
   @Test
