@@ -20,7 +20,9 @@ import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Seat;
+import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.Host;
+import org.remora.memory.release.Release;
 import org.remora.sim.cluster.SimMachine;
 
 /** One place in a {@link Deployment}. A replacement gives it another host. */
@@ -114,6 +116,14 @@ final class Machine {
     return running instanceof ServiceHost hosted
         ? hosted.member()
         : Optional.ofNullable((Member) running);
+  }
+
+  /** Whether its member runs, and has switched all features of this release on. */
+  boolean hasFeatures() {
+    return member()
+        .flatMap(member -> member.log().feature(ReleaseExchange.class))
+        .filter(each -> Release.CURRENT.features().stream().allMatch(each.features()::isOn))
+        .isPresent();
   }
 
   boolean hasStarted() {

@@ -24,6 +24,7 @@ final class Operator {
   /** Whether any change of machines has begun, or a new group has followed the first. */
   boolean hasChanged;
 
+  private boolean hasCompletedRelease;
   private final CampaignRun run;
   private final Deployment group;
   private final LogKind log;
@@ -103,6 +104,21 @@ final class Operator {
     group.replicas().stream()
         .filter(each -> each.options.remove(GroupFile.TestOption.NO_FEATURES))
         .forEach(each -> run.faults.inject(Feature.STOP, each, run.plan.upTo(5_000, own), own));
+  }
+
+  /** Upgrades all replicas, and restarts them cleanly once the features are on. Only once. */
+  void completeRelease(Random own) throws IOException {
+    if (hasCompletedRelease) {
+      return;
+    }
+    hasCompletedRelease = true;
+    installRelease(own);
+    run.recover();
+    run.await("the features", () -> group.replicas().stream().allMatch(Machine::hasFeatures));
+    for (Machine each : group.replicas()) {
+      run.faults.inject(Feature.STOP, each, Duration.ZERO, own);
+      run.recover();
+    }
   }
 
   /** Begins {@code upgrade}. */

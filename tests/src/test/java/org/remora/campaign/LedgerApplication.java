@@ -338,7 +338,7 @@ final class LedgerApplication extends Application {
         run.serveBeside(List.of(any), Duration.ofMinutes(1), CampaignRun.SERVED);
       }
       case UPGRADE -> {
-        awaitFounding();
+        prepareUpgrade(own);
         for (Machine each : run.group.replicas()) {
           if (each.version == 1 && own.nextInt(4) > 0) {
             restart(each, 2, own);
@@ -346,7 +346,7 @@ final class LedgerApplication extends Application {
         }
       }
       case GO_BACK -> {
-        awaitFounding();
+        prepareUpgrade(own);
         // Only a member that goes back too late may stop.
         run.faults.expectStop(any, "upgrade this member", () -> any.version = 2);
         restart(any, 1, own);
@@ -573,10 +573,15 @@ final class LedgerApplication extends Application {
     }
   }
 
-  /** A group that is not founded yet takes the program of any member, and has none to upgrade. */
-  private void awaitFounding() throws IOException {
+  /** Does what the manual demands before the second program. */
+  private void prepareUpgrade(Random own) throws IOException {
+    // A group that is not founded yet takes the program of any member, and has none to upgrade.
     if (run.latencies.isEmpty()) {
       run.recover();
+    }
+    // Release 0.4 replicates the class of an exception, and the two programs throw different ones.
+    if (plan.layout().byzantine && plan.has(Feature.REFUSALS) && plan.has(Feature.NEW_RELEASE)) {
+      run.operator.completeRelease(own);
     }
   }
 }
