@@ -34,6 +34,9 @@ final class Caller {
   private Application.@Nullable Requests requests;
   private @Nullable Member member;
 
+  /** The machine of a client or a learner; null for a replica's program. */
+  private @Nullable SimMachine ownHost;
+
   /** A request, and the member's health just before it. */
   record Call(Duration at, CompletableFuture<?> answer, CompletableFuture<LogStatus> health) {}
 
@@ -50,6 +53,7 @@ final class Caller {
     machine = null;
     name = (isLearner ? "learner " : "client ") + key;
     SimMachine host = run.group.install(Deployment.OPERATOR + key);
+    ownHost = host;
     Group known = Deployment.groupAt(host);
     if (isLearner) {
       CompletableFuture<ServiceHost> start =
@@ -63,7 +67,8 @@ final class Caller {
               .thenCompose(ServiceHost::ended)
               .whenComplete(
                   (none, why) ->
-                      run.require(false, Oracle.NO_STOP, () -> name + " has ended: " + why));
+                      run.require(
+                          !host.isRunning(), Oracle.NO_STOP, () -> name + " has ended: " + why));
       running =
           () ->
               start.isDone() && !start.isCompletedExceptionally()
@@ -85,6 +90,11 @@ final class Caller {
     }
     open.removeIf(call -> call.answer.isDone());
     return requests != null;
+  }
+
+  /** Ends the process of a client or a learner for good. */
+  void end() {
+    Objects.requireNonNull(ownHost).kill();
   }
 
   /** The requests of a caller that {@link #runs}. */

@@ -194,13 +194,18 @@ final class CampaignRun {
       recover();
       calmSince = trueTime();
     }
+    startClients();
+    work(plan.upTo(10_000, random));
+  }
+
+  /** Starts the clients and the learner that the plan has. */
+  void startClients() throws IOException {
     for (int key = 2; key <= 3 && plan.has(Feature.CLIENTS); key++) {
       callers.add(new Caller(this, key, false));
     }
     if (plan.has(Feature.LEARNER)) {
       callers.add(new Caller(this, 4, true));
     }
-    work(plan.upTo(10_000, random));
   }
 
   void note(String what) {

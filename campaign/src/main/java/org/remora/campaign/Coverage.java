@@ -20,6 +20,8 @@ final class Coverage {
   static final String REFUSED_PROGRAM = "REFUSED_PROGRAM";
   static final String BACKUP = "FINISHED_BACKUP";
   static final String RESCUE = "NEW_GROUP_FROM_THE_STORES";
+  static final String RESTORE = "NEW_GROUP_FROM_A_BACKUP";
+  static final String FAULT_DURING_A_RESTORE = "FAULT_DURING_A_RESTORE";
   static final String FULL_STATE = "FULL_STATE";
   static final String LATE_FEATURE = "COMMANDS_BEFORE_A_FEATURE";
   static final String REVOCATION = "REVOCATION";
@@ -50,6 +52,8 @@ final class Coverage {
                 REFUSED_PROGRAM,
                 BACKUP,
                 RESCUE,
+                RESTORE,
+                FAULT_DURING_A_RESTORE,
                 FULL_STATE,
                 LATE_FEATURE,
                 REVOCATION,
@@ -106,11 +110,31 @@ final class Coverage {
         .forEach(name -> counts.merge(name, 1, Integer::sum));
   }
 
-  /** Whether a plan has a pair that no run has reached. */
-  boolean lacksPairOf(Plan plan) {
+  /** Whether a plan has a pair that no run has reached, or may meet such a situation. */
+  boolean mayGrowBy(Plan plan) {
     List<Feature> drawn = Stream.of(Feature.values()).filter(plan::has).toList();
-    return pairs(plan.subject(), plan.layout(), drawn)
+    return Stream.concat(pairs(plan.subject(), plan.layout(), drawn), rareSituations(plan))
         .anyMatch(name -> counts.getOrDefault(name, 0) == 0);
+  }
+
+  /** Those of a plan's possible situations that fewer than one run in 200 meets. */
+  private static Stream<String> rareSituations(Plan plan) {
+    Stream.Builder<String> rare = Stream.builder();
+    if (plan.has(Feature.RESTORED_MACHINE)) {
+      rare.add(BARRED_STORE);
+    }
+    if (plan.has(Feature.LOST_MEMORIES)) {
+      rare.add(RESCUE);
+    }
+    if (plan.has(Feature.LASTING_FAULT)
+        && plan.has(Feature.KEPT_BY_LEADER)
+        && plan.layout().isApart()) {
+      rare.add(ONE_REPLICA_LEFT);
+    }
+    if (plan.has(Feature.RESIZE) && !plan.layout().byzantine) {
+      Stream.of(CHANGES.split(",", -1)).map(Coverage::interrupted).forEach(rare);
+    }
+    return rare.build();
   }
 
   List<String> unreached() {

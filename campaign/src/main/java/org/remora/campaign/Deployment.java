@@ -113,8 +113,17 @@ final class Deployment implements AutoCloseable {
 
   /** Gives all hosts the file of a new Byzantine group, which begins with a backup. */
   void beginWith(String name, byte[] backup) throws IOException {
-    file = file.replace("  run: first\n", "  run: second\n  backup: " + name + "\n");
+    file = file.replace("  run: first\n", "  run: first\n  backup: " + name + "\n");
     besides = Map.of(name, backup);
+    beginAnew();
+  }
+
+  /** Wipes all machines, and gives all hosts the file of a new group. */
+  void beginAnew() throws IOException {
+    for (Machine machine : machines) {
+      machine.wipe(".*");
+    }
+    file = file.replace("  run: first\n", "  run: second\n").replace("5eeded01", "5eeded02");
     for (SimMachine host : used) {
       byHand(host, () -> writeFile(host.disk()));
     }

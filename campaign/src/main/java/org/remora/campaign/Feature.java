@@ -46,6 +46,8 @@ enum Feature {
   /** One member runs the former program for a while. */
   GO_BACK,
   BACKUP,
+  /** See {@link Restore}. */
+  RESTORE,
   /** A bug changes the state of one replica, perhaps while another one is down. */
   DIVERGENCE,
   /** A disk has less free room than the commands will take. */
@@ -122,7 +124,7 @@ enum Feature {
       case SLOW_LEADER, SHORT_OF_DISK -> 1;
       case EARLY_LIAR, CLOCK_SLIP, RESTORED_MACHINE, STATE_LIMIT -> 2;
       case UNDO, KEPT_BY_LEADER -> 4;
-      case IDLE, COUNTED_COPIES, LASTING_FAULT, SWAPPED_VOLUMES, NEW_ADDRESS -> 6;
+      case IDLE, COUNTED_COPIES, LASTING_FAULT, SWAPPED_VOLUMES, NEW_ADDRESS, RESTORE -> 6;
       case BRISK -> 20;
       case FREQUENT_SNAPSHOTS -> 16;
       default -> 12;

@@ -248,7 +248,7 @@ final class Losses {
   }
 
   /** Ends processes, and keeps them down. */
-  private void halt(Feature end, List<Machine> machines) throws IOException {
+  void halt(Feature end, List<Machine> machines) throws IOException {
     machines.forEach(machine -> faults.hold(end, machine));
     run.await(
         "the stop of " + machines,
@@ -327,6 +327,7 @@ final class Losses {
             Deployment.copy(host.disk().path("/data"), parked);
             Deployment.delete(host.disk().path("/data"));
             Files.deleteIfExists(host.disk().path("/group-5eeded01.founded"));
+            Files.deleteIfExists(host.disk().path("/group-5eeded02.founded"));
           });
     }
     for (int i = 0; i < machines.size(); i++) {

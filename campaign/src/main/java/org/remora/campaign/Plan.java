@@ -24,12 +24,12 @@ record Plan(long seed, Subject subject, Layout layout, Set<Feature> features, Li
     Subject subject = any(subjects, Subject::weight, random);
     Layout layout = any(layouts, each -> each.weight, random);
     Set<Feature> on = EnumSet.noneOf(Feature.class);
+    // A second source, so that seeds without its features keep the plans that tests name.
+    SplittableRandom second = new SplittableRandom(~seed);
     for (Feature feature : Feature.values()) {
-      // A source of its own, so that seeds without this feature keep the plans that tests and
-      // reports name.
       int drawn =
-          feature == Feature.KEPT_BY_LEADER
-              ? new SplittableRandom(~seed).nextInt(24)
+          feature == Feature.KEPT_BY_LEADER || feature == Feature.RESTORE
+              ? second.nextInt(24)
               : random.nextInt(24);
       if (drawn < feature.share() && subject.fits(feature, layout)) {
         on.add(feature);
@@ -61,6 +61,14 @@ record Plan(long seed, Subject subject, Layout layout, Set<Feature> features, Li
 
   boolean has(Feature feature) {
     return features.contains(feature) || steps.stream().anyMatch(step -> step.kind == feature);
+  }
+
+  /** The faults that its group can have. One without host names cannot follow a new address. */
+  List<Feature> faults() {
+    return Feature.FAULTS.stream()
+        .filter(each -> subject.fits(each, layout))
+        .filter(each -> each != Feature.NEW_ADDRESS || has(each))
+        .toList();
   }
 
   /** The names of the features, and the numbers of the steps. */

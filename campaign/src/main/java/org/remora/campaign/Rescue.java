@@ -52,9 +52,6 @@ final class Rescue {
 
   /** Starts a new group on the same machines, which begins with a backup of this name. */
   void begin(String name, byte[] backup) throws IOException {
-    for (Machine machine : group.machines) {
-      machine.wipe(".*");
-    }
     group.beginWith(name, backup);
     run.operator.hasChanged = true;
     run.faults.held.clear();

@@ -30,7 +30,7 @@ final class Steps {
       case CLOCK_SLIP ->
           group.machines.forEach(
               each -> run.faults.inject(kind, each, Duration.ofSeconds(10), own));
-      case UPGRADE, GO_BACK, DIVERGENCE, SHORT_OF_DISK, LOST_MEMORIES ->
+      case UPGRADE, GO_BACK, RESTORE, DIVERGENCE, SHORT_OF_DISK, LOST_MEMORIES ->
           run.application.take(kind, own);
       case NEW_RELEASE -> run.operator.installRelease(own);
       case BACKUP -> backUp(own);
@@ -85,13 +85,7 @@ final class Steps {
     if (faulty.size() > 1) {
       run.situations.add(Coverage.TWO_LASTING_FAULTS);
     }
-    // A group without host names cannot follow a new address.
-    List<Feature> kinds =
-        Feature.FAULTS.stream()
-            .filter(each -> run.plan.subject().fits(each, group.layout))
-            .filter(each -> each != Feature.NEW_ADDRESS || run.plan.has(each))
-            .toList();
-    List<Feature> drawn = faulty.stream().map(each -> Plan.any(kinds, own)).toList();
+    List<Feature> drawn = faulty.stream().map(each -> Plan.any(run.plan.faults(), own)).toList();
     // The faulty machines may lead one after the other.
     Duration bound =
         drawn.stream()

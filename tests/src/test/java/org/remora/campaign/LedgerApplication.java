@@ -352,6 +352,7 @@ final class LedgerApplication extends Application {
         restart(any, 1, own);
         restart(any, 2, own);
       }
+      case RESTORE -> restore(own);
       default -> {
         // A full state has no results that could differ, and a usual checkpoint takes 1,024
         // entries.
@@ -361,6 +362,24 @@ final class LedgerApplication extends Application {
         }
       }
     }
+  }
+
+  private void restore(Random own) throws IOException {
+    run.recover();
+    if (run.operator.hasChanged) {
+      return;
+    }
+    ServiceAccess<Ledger> service = serviceOf(run.callers.get(0));
+    if (own.nextInt(12) == 0 && !plan.has(Feature.STATE_LIMIT) && !undoes()) {
+      run.note("the state grows beyond 8 MiB, so that its backup travels in parts");
+      var large = new Ledger.Note(++lastId, -1, 0, "x".repeat(10_000), 850);
+      run.await(run.deadline(), Oracle.ANSWERS, "a large state", service.submit(large));
+    }
+    long kept = run.await(run.deadline(), Oracle.ANSWERS, "the last event", service.lastEvent());
+    new Restore(run).run(own);
+    // Timers may have fired after the backup. They fire again in the new group.
+    events.keySet().removeIf(position -> position > kept);
+    heard.replaceAll((caller, position) -> Math.min(position, kept));
   }
 
   private void restart(Machine machine, int version, Random own) throws IOException {

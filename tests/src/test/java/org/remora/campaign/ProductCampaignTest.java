@@ -90,10 +90,11 @@ class ProductCampaignTest {
     }
     System.out.println(runs + " runs: " + coverage);
     if (runs >= RUNS_FOR_COVERAGE) {
-      // The rarest pairs have one seed in 50,000. Of the next seeds, only those are played.
+      // The rarest pairs have one seed in 100,000. So of the next seeds, most are skipped.
       LongStream.range(0, 1_000_000)
           .mapToObj(later -> Subjects.plan(Seeds.SEED + runs + later))
-          .filter(coverage::lacksPairOf)
+          .filter(coverage::mayGrowBy)
+          .limit(runs)
           .forEach(plan -> coverage.add(check(plan, plan.parts())));
       assertThat(coverage.unreached()).isEmpty();
     }

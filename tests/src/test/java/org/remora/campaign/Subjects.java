@@ -68,6 +68,7 @@ final class Subjects {
         Feature.CLOCK_SLIP,
         Feature.UPGRADE,
         Feature.GO_BACK,
+        Feature.RESTORE,
         Feature.DIVERGENCE,
         Feature.SLOW_LEADER);
     Collections.addAll(all, further);
