@@ -90,6 +90,29 @@ class ResolveCommandTest {
   }
 
   @Test
+  void theStoreOfAByzantineLogThatHasEndedIsRefused() throws IOException {
+    for (String store : List.of("replica-9", "replica-10")) {
+      diverge("a", "byzantine-log-" + store);
+      Files.move(folder.resolve("a/replica"), folder.resolve("a/" + store));
+    }
+    diverge("a", "byzantine-log-first");
+    Map<Path, Value> before = files();
+    assertRefused("@a/replica --follow", "a/replica-10");
+    assertRefused("@a/replica/. --cancel", "a/replica-10");
+    assertRefused("@a/replica-9 --take @a/replica-9/diverged", "a/replica-10");
+    assertThat(files()).isEqualTo(before);
+    assertThat(run("resolve @a --follow").out()).contains("a/replica-10: the next start");
+
+    // A group file may give such names to the stores of two members.
+    for (String store : List.of("replica-1", "replica-2")) {
+      diverge("b", "byzantine-log-first");
+      Files.move(folder.resolve("b/replica"), folder.resolve("b/" + store));
+    }
+    assertRefused("@b --follow", "several stores");
+    assertThat(run("resolve @b/replica-1 --follow").code()).isZero();
+  }
+
+  @Test
   void mistakesGetOneLineAndChangeNothing() throws IOException {
     diverge("a", "log-1");
     diverge("foreign", "log-2");
