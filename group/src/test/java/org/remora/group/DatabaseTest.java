@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.CommandFailedException;
+import org.remora.crash.log.Replica;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
@@ -182,6 +183,46 @@ class DatabaseTest {
     } finally {
       assertThat(files[1].rows).isEqualTo(Map.of(1L, 3L));
       assertThat(files[1].connections).isZero();
+    }
+  }
+
+  @Test
+  void aDatabaseWithLostCommandsAnswersNothingAndIsKept() throws Exception {
+    try (var group = three(false).seed(Seeds.SEED).withoutReplay().start()) {
+      add(group, 3);
+      assertEverywhere(group, 3);
+      group.stop(1);
+      add(group, 2);
+      assertThat(group.member(2).read(new Stock.All()).join()).isEqualTo(Map.of(1L, 5L));
+      for (int member = 2; member <= 3; member++) {
+        group.kill(member);
+        var disk = group.simulation().machine(member).disk();
+        Files.move(disk.path("/data"), disk.path("/lost"));
+      }
+      files[3] = new Stock.Files();
+      for (int member = 1; member <= 3; member++) {
+        group.restart(member);
+      }
+      group.simulation().runFor(Duration.ofSeconds(3));
+      for (int member = 1; member <= 3; member++) {
+        Replica replica = Site.replica(group.member(member));
+        replica.acceptLoss(replica.loss().get().newest());
+      }
+      assertThat(group.member(1).read(new Stock.All()).join()).isEqualTo(Map.of(1L, 3L));
+
+      DatabaseMember<Stock> ahead = group.member(2);
+      assertThatThrownBy(ahead.read(new Stock.All())::join)
+          .hasMessageContaining("has not confirmed");
+      assertThatThrownBy(ahead.readStale(new Stock.All())::join)
+          .hasMessageContaining("has not confirmed");
+      var unused = group.member(1).submit(new Stock.Add(1, 1)); // Equal to the first lost one.
+      group.await("a refusal", () -> ahead.failure().isPresent());
+      assertThat(ahead.failure().orElseThrow()).contains("refused, and kept: its first 4 commands");
+      assertThat(files[2].rows).isEqualTo(Map.of(1L, 5L));
+
+      files[2] = new Stock.Files();
+      group.restart(2);
+      assertEverywhere(group, 4);
     }
   }
 
