@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.TimeoutException;
@@ -40,13 +41,15 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "cluster",
     description =
-        "Proposes values to the running nodes of a plan, reads their decisions, and changes the plan.",
+        "Proposes values to the running nodes of a plan, reads their decisions, and changes the"
+            + " plan.",
     sortOptions = false,
     usageHelpWidth = 100,
     synopsisSubcommandLabel = "ACTION",
     footer = {
       "",
-      "Exit code: 0 on success; 1 without an answer or a decision in time; 2 for bad usage or bad input, or if a node refuses a change, for example because too few processes run.",
+      "Exit code: 0 on success; 1 without an answer or a decision in time; 2 for bad usage or bad"
+          + " input, or if a node refuses a change, for example because too few processes run.",
       "",
       "Examples:",
       "  remora cluster --plan plan.json propose red",
@@ -54,7 +57,8 @@ import picocli.CommandLine.Spec;
     })
 public final class ClusterCommand implements Runnable {
   private static final String TWO_JVMS =
-      "        with --only memory and again with --only process, so that the memory outlives a crash";
+      "        with --only memory and again with --only process, so that the memory outlives a"
+          + " crash";
 
   @Spec private CommandSpec spec;
 
@@ -232,7 +236,8 @@ public final class ClusterCommand implements Runnable {
   @Command(
       name = "status",
       description =
-          "Prints the state of each node, and notes a changed plan beside the first one. Exits with 1 unless a node could decide.",
+          "Prints the state of each node, and notes a changed plan beside the first one. Exits with"
+              + " 1 unless a node could decide.",
       footer = {"", "Examples:", "  remora cluster --plan plan.json status"})
   int status() {
     return ask(
@@ -278,7 +283,8 @@ public final class ClusterCommand implements Runnable {
   @Command(
       name = "change",
       description =
-          "Lets the cluster decide on another plan, or on new machines for some nodes. The running nodes follow by themselves. If it is interrupted, run it again.",
+          "Lets the cluster decide on another plan, or on new machines for some nodes. The running"
+              + " nodes follow by themselves. If it is interrupted, run it again.",
       sortOptions = false,
       footer = {
         "",
@@ -302,7 +308,8 @@ public final class ClusterCommand implements Runnable {
               names = "--listen",
               paramLabel = "PATTERN",
               description =
-                  "The addresses of added and replaced nodes, as for 'remora plan deploy'. Without it, replaced nodes keep theirs.")
+                  "The addresses of added and replaced nodes, as for 'remora plan deploy'. Without"
+                      + " it, replaced nodes keep theirs.")
           @Nullable String listen) {
     if (next == null && replaced == null) {
       throw new BadInputException("change needs a next plan, or --replace");
@@ -362,6 +369,28 @@ public final class ClusterCommand implements Runnable {
         });
   }
 
+  /** Refuses a plan that some node has left, because the later plan may have further nodes. */
+  private void requireNewest(SparseCluster cluster, SortedMap<Integer, NodeStatus> all)
+      throws IOException, InterruptedException, TimeoutException {
+    NodeStatus ahead =
+        all.values().stream().max(Comparator.comparingInt(NodeStatus::plan)).orElse(null);
+    if (ahead == null || ahead.plan() <= cluster.generation()) {
+      return;
+    }
+    try (SparseClient client =
+        cluster.client(ProcessSet.of(ahead.node()), Duration.ofSeconds(timeout))) {
+      save(client.cluster());
+    }
+    throw new BadInputException(
+        "plan %s is outdated: node %s has plan %s, with %s nodes, and %s has it now. Start those that are left, and run this again"
+            .formatted(
+                cluster.generation(),
+                ahead.node(),
+                ahead.plan(),
+                ahead.nodes(),
+                files().current()));
+  }
+
   private static String toCopy(Deployment all) {
     return Stream.of(all.plan(), all.addresses(), all.key(), all.current(), all.inherited())
         .filter(Files::exists)
@@ -372,7 +401,8 @@ public final class ClusterCommand implements Runnable {
   @Command(
       name = "accept-loss",
       description =
-          "Gives a new cluster the decisions that the running nodes still have, after the loss of too many machines. It changes nothing at these nodes.",
+          "Gives a new cluster the decisions that the running nodes still have, after the loss of"
+              + " too many machines. It changes nothing at these nodes.",
       footer = {"", "Examples:", "  remora cluster --plan plan.json accept-loss second.json"})
   int acceptLoss(
       @Parameters(
@@ -395,7 +425,7 @@ public final class ClusterCommand implements Runnable {
         first -> {
           SparseCluster cluster = newest(first);
           SortedMap<Integer, NodeStatus> all = statuses(cluster);
-
+          requireNewest(cluster, all);
           ProcessSet running =
               ProcessSet.of(all.keySet().stream().mapToInt(each -> each).toArray());
           try (SparseClient client = cluster.client(running, Duration.ofSeconds(timeout))) {
@@ -403,11 +433,13 @@ public final class ClusterCommand implements Runnable {
             long lost = entries.stream().filter(Entry::isLost).count();
             if (all.values().stream().anyMatch(status -> status.health().serves())) {
               throw new BadInputException(
-                  "the cluster has all its decisions, and can go on; use 'change --replace' for lost machines");
+                  "the cluster has all its decisions, and can go on; use 'change --replace' for"
+                      + " lost machines");
             } else if (2 * all.size() <= cluster.nodes()
                 && all.values().stream().anyMatch(status -> 2 * status.voters() > status.nodes())) {
               throw new BadInputException(
-                  "most memories run, so start their processes too: those may have further decisions");
+                  "most memories run, so start their processes too: those may have further"
+                      + " decisions");
             }
             heir.inherit(entries);
             return print(
@@ -422,7 +454,8 @@ public final class ClusterCommand implements Runnable {
                         .formatted(all.size(), cluster.nodes(), entries.size(), lost),
                     "Only the nodes of plan %s were asked. If a machine has a later plan, run this there instead."
                         .formatted(cluster.generation()),
-                    "Stop all nodes of the old cluster for good. Then, for each node of the new one:",
+                    "Stop all nodes of the old cluster for good. Then, for each node of the new"
+                        + " one:",
                     toCopy(heir),
                     "  run:  remora node --plan "
                         + CommandLineText.quoted("" + next)

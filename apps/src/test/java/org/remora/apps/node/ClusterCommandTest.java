@@ -385,6 +385,35 @@ class ClusterCommandTest {
 
   @Integration
   @Test
+  void aLossIsNotAcceptedUnderAnOutdatedPlan() throws Exception {
+    Deployment heir = new Deployment(ring("second.csv", 3));
+    var unused = heir.write("unix:" + folder);
+    start(2, 3, 4, 5);
+    succeed("change " + ring("seven.csv", 7) + " --listen unix:" + folder);
+    start(6, 7);
+    await("plan 1").until(() -> nodes.get(2).cluster().generation() == 1);
+    nodes.remove(2).close();
+    assertThat(succeed("propose red --node 6")).isEqualTo("decision 2: red");
+    stop();
+    start(6);
+    Files.delete(files.current());
+    start(1);
+    refused("decisions --node 2 --timeout 2", 1, "process 2 at unix:"); // Node 1 backs off too.
+    start(2);
+
+    // Node 1 is asked first, and knows only plan 0 until it has heard from node 2.
+    Ran ran = cluster("accept-loss " + heir.plan());
+    if (ran.code() != 0) {
+      assertThat(ran.err()).contains("run this again");
+      assertThat(heir.inherited()).doesNotExist();
+      await("plan 1").until(() -> nodes.get(1).status().get().plan() == 1);
+      ran = cluster("accept-loss " + heir.plan());
+    }
+    assertThat(ran.out()).contains("of 7 nodes", "first 2 decisions, 0 are lost");
+  }
+
+  @Integration
+  @Test
   void aChangeThatOnlyTheMemoriesHaveIsDecidedAgain() throws Exception {
     start(1, 2, 3);
     succeed("change --replace 5");
