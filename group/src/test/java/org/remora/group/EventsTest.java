@@ -254,6 +254,43 @@ class EventsTest {
     }
   }
 
+  /** Emits one event, and one more for each unit of the count. */
+  record Echo() implements Command.InContext<Counter, Long> {
+    @Override
+    public Long applyTo(Counter counter, Context context) {
+      for (long left = counter.count; left > 0; left--) {
+        context.emit(new Counted(left));
+      }
+      return context.emit(new Counted(0));
+    }
+  }
+
+  /** A bug: it changes the state of one member. */
+  record Spoil() implements Query<Counter, Long> {
+    @Override
+    public Long answer(Counter counter) {
+      counter.count += 9;
+      return counter.count;
+    }
+  }
+
+  @Test
+  void aSubscriptionEndsIfItsLearnerGetsAStateWithFewerEvents() throws Exception {
+    var service = Service.of(Counter::new, Echo.class, Spoil.class).withEvents(Event.class);
+    try (var group = TestGroup.of(3, service).seed(Seeds.SEED).byzantine().start()) {
+      LearnerStarter starter = group.any().group().learner(1);
+      try (var learner = group.simulation().machine(1).run(() -> starter.start(service))) {
+        Subscription ahead = learner.subscribe(Event.class, 0, new Notes());
+        learner.submit(new Echo()).get();
+        learner.readStale(new Spoil()).get();
+        group.any().submit(new Echo()).get();
+        group.await("the wrong events", () -> ahead.position() == 11);
+        group.await("its end", ahead.ended()::isDone);
+        assertThatThrownBy(ahead.ended()::get).hasMessageContaining("the group's last event has 2");
+      }
+    }
+  }
+
   @EncodedAs("Next")
   record QuietNext(long number, String padding) implements Command<Counter, Long> {
     @Override

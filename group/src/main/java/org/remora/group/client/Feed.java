@@ -187,7 +187,7 @@ public final class Feed<E> implements Subscription {
   private void deliver(Events.Page next) throws Exception {
     if (next.end() < position) {
       throw new IllegalStateException(
-          "the subscriber has position %d, but the group's last event has %d. The position is of another group, or this one was restored from a backup"
+          "the subscriber has position %d, but the group's last event has %d. The position is of another group, or later events were taken back, as by a restore"
               .formatted(position, next.end()));
     }
     if (next.after() > position && !isClosed) {

@@ -101,9 +101,6 @@ final class NewestEvent {
     long newest = ascending[ascending.length - asked.needed];
     if (newest > SILENT) {
       waits.reached(newest);
-      // These replicas are behind, or the group was restored from a backup. The next read of a
-      // subscriber that is ahead of them tells which.
-      waits.wakeAbove(newest);
     }
     ask();
   }

@@ -87,7 +87,7 @@ public abstract class Reception {
     if (waits.count() >= WAITS_MAX) {
       return CompletableFuture.completedFuture(Value.ofWord(waits.known()));
     }
-    CompletableFuture<Long> found = waits.after(position);
+    CompletableFuture<Long> found = waits.onlyAfter(position);
     node.execute(
         () -> {
           Clock.Timer timer = node.clock().after(AWAIT_NANOS, () -> found.complete(waits.known()));

@@ -8,19 +8,29 @@ import org.jspecify.annotations.Nullable;
 
 /** The subscribers that wait for an event after their positions. Thread-safe. */
 public final class EventWaits {
-  private record Wait(long position, CompletableFuture<Long> found) {}
+  private record Wait(long position, boolean isOfSubscriber, CompletableFuture<Long> found) {}
 
   private final Set<Wait> waiting = new LinkedHashSet<>();
   private long known;
   private @Nullable RuntimeException failure;
 
   /**
-   * Completes with the position of an event after the given one, as soon as there is one.
-   * Completing or cancelling the future ends the wait.
+   * Completes with the position of an event after the given one, as soon as there is one. Completes
+   * with the given position if the events end before it: the subscriber's next read shows whether
+   * they were taken back. Completing or cancelling the future ends the wait.
    */
   public CompletableFuture<Long> after(long position) {
+    return await(position, true);
+  }
+
+  /** As {@link #after}, but only for a later event. A client may be ahead of this replica. */
+  public CompletableFuture<Long> onlyAfter(long position) {
+    return await(position, false);
+  }
+
+  private CompletableFuture<Long> await(long position, boolean isOfSubscriber) {
     CompletableFuture<Long> found = new CompletableFuture<>();
-    Wait wait = new Wait(position, found);
+    Wait wait = new Wait(position, isOfSubscriber, found);
     synchronized (this) {
       if (failure != null) {
         found.completeExceptionally(failure);
@@ -48,26 +58,20 @@ public final class EventWaits {
     return known;
   }
 
-  /** The events up to this position exist. */
+  /** The events end at this position. Call it regularly, also without new events. */
   public void reached(long last) {
     List<Wait> due;
     synchronized (this) {
-      if (last == known) {
+      known = last;
+      if (waiting.isEmpty()) {
         return;
       }
-      known = last;
-      due = waiting.stream().filter(wait -> wait.position < last).toList();
+      due =
+          waiting.stream()
+              .filter(wait -> wait.position < last || (wait.isOfSubscriber && wait.position > last))
+              .toList();
     }
-    due.forEach(wait -> wait.found.complete(last));
-  }
-
-  /** Completes each wait whose position is above {@code last} with that position. */
-  public void wakeAbove(long last) {
-    List<Wait> ahead;
-    synchronized (this) {
-      ahead = waiting.stream().filter(wait -> wait.position > last).toList();
-    }
-    ahead.forEach(wait -> wait.found.complete(wait.position));
+    due.forEach(wait -> wait.found.complete(Math.max(last, wait.position)));
   }
 
   /** Fails all waits, and all later ones. */
