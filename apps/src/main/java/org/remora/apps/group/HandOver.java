@@ -1,18 +1,21 @@
 package org.remora.apps.group;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.SortedMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
 import org.remora.admin.AdminException;
 import org.remora.admin.SignedClient;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.byzantine.keys.PublicKey;
-import org.remora.byzantine.log.FinalState;
 import org.remora.coordination.ServerRights;
 import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
@@ -20,6 +23,7 @@ import org.remora.group.config.Successions;
 import org.remora.log.Origin;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.files.TemporaryParts;
 
 /**
  * Ends a group that runs the Byzantine log, and writes its final state to a file. A new group, the
@@ -73,17 +77,27 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
   Path run(Group group, SignedClient administrator, Duration timeout)
       throws AdminException, InterruptedException {
     checkKeys(group, timeout);
-    FinalState last = administrator.handOver(to.log(), to.verifier().group(), name);
     Path file = state.path().toAbsolutePath();
+    // A database may be larger than the heap.
+    Queue<List<Value>> attempts = new ConcurrentLinkedQueue<>();
+    Supplier<List<Value>> lists =
+        () -> {
+          List<Value> chunks = new TemporaryParts(file);
+          attempts.add(chunks);
+          return chunks;
+        };
     try {
-      Successions.keepState(last, file);
-    } catch (IOException e) {
+      Successions.keepState(
+          administrator.handOver(to.log(), to.verifier().group(), name, lists), file);
+    } catch (IOException | UncheckedIOException e) {
       throw OutputFile.notWritable(
           "state",
           file,
-          OutputFile.reason(e)
+          (e instanceof IOException failed ? OutputFile.reason(failed) : e.getMessage())
               + ". The old group accepts no more commands: keep its processes running, and run"
               + " 'remora client hand-over' again");
+    } finally {
+      attempts.forEach(List::clear);
     }
     return state.path();
   }
@@ -141,8 +155,9 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
             name
                 + " lists a key for client "
                 + client
-                + " that would have no effect, because the successor inherits the clients that were added, removed or"
-                + " given new keys. Keep the old clients in its 'members', and use 'remora client add-client' or 'rekey-client'");
+                + " that would have no effect, because the successor inherits the clients that were"
+                + " added, removed or given new keys. Keep the old clients in its 'members', and"
+                + " use 'remora client add-client' or 'rekey-client'");
       }
       List<String> inherited = rights.getOrDefault(Origin.client(client), List.of());
       if (!inherited.isEmpty() && !listed.equals(now) && !listed.equals(first)) {

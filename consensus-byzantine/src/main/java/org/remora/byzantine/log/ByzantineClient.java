@@ -361,7 +361,13 @@ public final class ByzantineClient {
    * @throws IllegalStateException if this client has called this method before
    */
   public CompletableFuture<FinalState> end(ByzantineLog successor, Value group, Value note) {
-    return beginEnd(successor, group, note, ArrayList::new)
+    return end(successor, group, note, ArrayList::new);
+  }
+
+  /** As above, for a large state. Its chunks go to lists, as in {@link FinalState#fetch}. */
+  public CompletableFuture<FinalState> end(
+      ByzantineLog successor, Value group, Value note, Supplier<List<Value>> lists) {
+    return beginEnd(successor, group, note, lists)
         .thenCompose(started -> started.found)
         .thenApply(
             state -> {

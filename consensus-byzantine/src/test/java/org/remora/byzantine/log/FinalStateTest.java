@@ -3,6 +3,7 @@ package org.remora.byzantine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -95,6 +96,13 @@ class FinalStateTest {
                 await(
                     scene.client(1, 2).endWithoutState(NEXT.withRing(5), Value.EMPTY, Value.EMPTY)))
         .hasMessageContaining("a different successor");
+  }
+
+  @Test
+  void theAdministratorKeepsTheChunksInTheGivenList() {
+    List<Value> chunks = new ArrayList<>();
+    FinalState state = await(scene.client(1, 1).end(NEXT, Value.EMPTY, Value.EMPTY, () -> chunks));
+    assertThat(chunks).isNotEmpty().isEqualTo(state.parts().subList(1, state.parts().size()));
   }
 
   @Test

@@ -248,11 +248,26 @@ public final class SignedClient implements AutoCloseable {
    */
   public FinalState handOver(ByzantineLog next, Value group, String note)
       throws AdminException, InterruptedException {
-    CompletableFuture<FinalState> state = beginHandOver(next, group, note);
+    return handOver(next, group, note, ArrayList::new);
+  }
+
+  /**
+   * As above, for a state that may be larger than the heap.
+   *
+   * @param lists as in {@link FinalState#fetch}
+   * @throws UncheckedIOException if a list throws it
+   */
+  public FinalState handOver(
+      ByzantineLog next, Value group, String note, Supplier<List<Value>> lists)
+      throws AdminException, InterruptedException {
+    CompletableFuture<FinalState> state = beginHandOver(next, group, note, lists);
     for (long before = 0; ; ) {
       try {
         return platform.get(state, patience.toNanos());
       } catch (ExecutionException failed) {
+        if (failed.getCause() instanceof UncheckedIOException ofList) {
+          throw ofList;
+        }
         throw noAnswer(failed);
       } catch (TimeoutException late) {
         long fetched = await(() -> CompletableFuture.completedFuture(client.fetchedBytes()));
@@ -271,9 +286,14 @@ public final class SignedClient implements AutoCloseable {
    * @return fails if the replicas refuse, or if the log has another successor
    */
   public CompletableFuture<FinalState> beginHandOver(ByzantineLog next, Value group, String note) {
+    return beginHandOver(next, group, note, ArrayList::new);
+  }
+
+  private CompletableFuture<FinalState> beginHandOver(
+      ByzantineLog next, Value group, String note, Supplier<List<Value>> lists) {
     handsOver = true;
     return CompletableFuture.completedFuture(Value.of(note))
-        .thenComposeAsync(text -> client.end(next, group, text), thread);
+        .thenComposeAsync(text -> client.end(next, group, text, lists), thread);
   }
 
   /** As {@link #beginHandOver}, by {@link ByzantineClient#endWithoutState}. */
