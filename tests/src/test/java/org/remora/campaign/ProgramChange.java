@@ -22,15 +22,13 @@ enum ProgramChange {
   COMMAND_ADDED(
       Kind.FREE,
       "/*command*/",
-      "record Count() implements Request, Command<Till, Long> { public Long applyTo(Till till) {"
-          + " return till.count; } }",
+      "record Count() implements Request, Command<Till, Long> { public Long applyTo(Till till) { return till.count; } }",
       "/*probe*/",
       ", new Count()"),
   COMMAND_RENAMED(Kind.RENAME, "record Pay(", "Pay", "Settle"),
   COMMAND_REMOVED(
       Kind.REMOVAL,
-      "record Legacy() implements Request, Command<Till, Long> { public Long applyTo(Till till) {"
-          + " return legacy(till); } }",
+      "record Legacy() implements Request, Command<Till, Long> { public Long applyTo(Till till) { return legacy(till); } }",
       "/*migration*/",
       ""),
   COMPONENT_ADDED(Kind.FREE, "/*component*/", ", String note", "/*component value*/", ", null"),

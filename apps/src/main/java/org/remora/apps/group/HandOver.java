@@ -155,9 +155,8 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
             name
                 + " lists a key for client "
                 + client
-                + " that would have no effect, because the successor inherits the clients that were"
-                + " added, removed or given new keys. Keep the old clients in its 'members', and"
-                + " use 'remora client add-client' or 'rekey-client'");
+                + " that would have no effect, because the successor inherits the clients that were added, removed or"
+                + " given new keys. Keep the old clients in its 'members', and use 'remora client add-client' or 'rekey-client'");
       }
       List<String> inherited = rights.getOrDefault(Origin.client(client), List.of());
       if (!inherited.isEmpty() && !listed.equals(now) && !listed.equals(first)) {

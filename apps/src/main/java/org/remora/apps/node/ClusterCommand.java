@@ -41,15 +41,13 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "cluster",
     description =
-        "Proposes values to the running nodes of a plan, reads their decisions, and changes the"
-            + " plan.",
+        "Proposes values to the running nodes of a plan, reads their decisions, and changes the plan.",
     sortOptions = false,
     usageHelpWidth = 100,
     synopsisSubcommandLabel = "ACTION",
     footer = {
       "",
-      "Exit code: 0 on success; 1 without an answer or a decision in time; 2 for bad usage or bad"
-          + " input, or if a node refuses a change, for example because too few processes run.",
+      "Exit code: 0 on success; 1 without an answer or a decision in time; 2 for bad usage or bad input, or if a node refuses a change, for example because too few processes run.",
       "",
       "Examples:",
       "  remora cluster --plan plan.json propose red",
@@ -57,8 +55,7 @@ import picocli.CommandLine.Spec;
     })
 public final class ClusterCommand implements Runnable {
   private static final String TWO_JVMS =
-      "        with --only memory and again with --only process, so that the memory outlives a"
-          + " crash";
+      "        with --only memory and again with --only process, so that the memory outlives a crash";
 
   @Spec private CommandSpec spec;
 
@@ -236,8 +233,7 @@ public final class ClusterCommand implements Runnable {
   @Command(
       name = "status",
       description =
-          "Prints the state of each node, and notes a changed plan beside the first one. Exits with"
-              + " 1 unless a node could decide.",
+          "Prints the state of each node, and notes a changed plan beside the first one. Exits with 1 unless a node could decide.",
       footer = {"", "Examples:", "  remora cluster --plan plan.json status"})
   int status() {
     return ask(
@@ -283,8 +279,7 @@ public final class ClusterCommand implements Runnable {
   @Command(
       name = "change",
       description =
-          "Lets the cluster decide on another plan, or on new machines for some nodes. The running"
-              + " nodes follow by themselves. If it is interrupted, run it again.",
+          "Lets the cluster decide on another plan, or on new machines for some nodes. The running nodes follow by themselves. If it is interrupted, run it again.",
       sortOptions = false,
       footer = {
         "",
@@ -308,8 +303,7 @@ public final class ClusterCommand implements Runnable {
               names = "--listen",
               paramLabel = "PATTERN",
               description =
-                  "The addresses of added and replaced nodes, as for 'remora plan deploy'. Without"
-                      + " it, replaced nodes keep theirs.")
+                  "The addresses of added and replaced nodes, as for 'remora plan deploy'. Without it, replaced nodes keep theirs.")
           @Nullable String listen) {
     if (next == null && replaced == null) {
       throw new BadInputException("change needs a next plan, or --replace");
@@ -401,8 +395,7 @@ public final class ClusterCommand implements Runnable {
   @Command(
       name = "accept-loss",
       description =
-          "Gives a new cluster the decisions that the running nodes still have, after the loss of"
-              + " too many machines. It changes nothing at these nodes.",
+          "Gives a new cluster the decisions that the running nodes still have, after the loss of too many machines. It changes nothing at these nodes.",
       footer = {"", "Examples:", "  remora cluster --plan plan.json accept-loss second.json"})
   int acceptLoss(
       @Parameters(
@@ -433,13 +426,11 @@ public final class ClusterCommand implements Runnable {
             long lost = entries.stream().filter(Entry::isLost).count();
             if (all.values().stream().anyMatch(status -> status.health().serves())) {
               throw new BadInputException(
-                  "the cluster has all its decisions, and can go on; use 'change --replace' for"
-                      + " lost machines");
+                  "the cluster has all its decisions, and can go on; use 'change --replace' for lost machines");
             } else if (2 * all.size() <= cluster.nodes()
                 && all.values().stream().anyMatch(status -> 2 * status.voters() > status.nodes())) {
               throw new BadInputException(
-                  "most memories run, so start their processes too: those may have further"
-                      + " decisions");
+                  "most memories run, so start their processes too: those may have further decisions");
             }
             heir.inherit(entries);
             return print(
@@ -454,8 +445,7 @@ public final class ClusterCommand implements Runnable {
                         .formatted(all.size(), cluster.nodes(), entries.size(), lost),
                     "Only the nodes of plan %s were asked. If a machine has a later plan, run this there instead."
                         .formatted(cluster.generation()),
-                    "Stop all nodes of the old cluster for good. Then, for each node of the new"
-                        + " one:",
+                    "Stop all nodes of the old cluster for good. Then, for each node of the new one:",
                     toCopy(heir),
                     "  run:  remora node --plan "
                         + CommandLineText.quoted("" + next)
