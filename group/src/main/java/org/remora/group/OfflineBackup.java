@@ -49,7 +49,8 @@ public record OfflineBackup(long entry, boolean hasMore, int unread, List<String
    * @param stores one directory from each replica; empty for those that the group names on this
    *     machine
    * @param out gets the backup, and stays open
-   * @throws GroupException if too few stores can be used, or they are of different crash logs
+   * @throws GroupException if too few stores can be used, they are of different crash logs, or they
+   *     end during a restore
    * @throws IOException if writing fails
    */
   public static OfflineBackup write(

@@ -3,6 +3,7 @@ package org.remora.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -12,8 +13,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -261,6 +264,56 @@ class DatabaseContextTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aHalfRestoredGroupGivesNoBackup(boolean byzantine) throws Exception {
+    Path backup = backupOfRows(20);
+    byte[] good = Files.readAllBytes(backup);
+    try (var group = three(Stock.SERVICE, byzantine, Seeds.SEED).start()) {
+      var offers = List.of(offer(group, 1, backup), offer(group, 2, backup));
+      group.await("some rows", () -> files[3].rows.size() > 2);
+      offers.forEach(each -> each.cancel(false));
+
+      assertThatThrownBy(() -> group.member(3).backup(backup)).hasMessageContaining("restoring");
+      assertThat(backup).hasBinaryContent(good);
+
+      Group file = group.any().group();
+      List<Path> stores = stopAll(group);
+      var out = new ByteArrayOutputStream();
+      assertThatThrownBy(() -> OfflineBackup.write(file, Stock.SERVICE, open(0), stores, out))
+          .isInstanceOf(GroupException.class)
+          .hasMessageContaining("restoring");
+      assertThat(out.size()).isZero();
+    }
+  }
+
+  private Path backupOfRows(int count) throws Exception {
+    Path backup = directory.resolve("backup");
+    try (var group = three(Stock.SERVICE, false, Seeds.SEED).start()) {
+      for (int item = 1; item <= count; item++) {
+        group.any().submit(new Stock.Add(item, 1)).join();
+      }
+      group.member(1).backup(backup);
+    }
+    files = newFiles();
+    return backup;
+  }
+
+  private static CompletableFuture<?> offer(TestGroup<?> group, int member, Path backup)
+      throws IOException {
+    return Objects.requireNonNull(group.member(member).parts().driver).restore(backup);
+  }
+
+  private static List<Path> stopAll(TestGroup<?> group) {
+    List<Path> stores = new ArrayList<>();
+    for (int member = 1; member <= 3; member++) {
+      group.stop(member);
+      stores.add(
+          group.simulation().machine(member).disk().path("/data/member-" + member + "/replica"));
+    }
+    return stores;
+  }
+
   @Test
   void theBackupOfASurvivorWhoseDatabaseIsAheadCanBeRestored() throws Exception {
     Path backup = directory.resolve("backup");
@@ -310,12 +363,7 @@ class DatabaseContextTest {
       group.any().submit(new Lend(1, 600)).join();
       assertEverywhere(group, Map.of(0L, 1L));
       Group file = group.any().group();
-      List<Path> stores = new ArrayList<>();
-      for (int member = 1; member <= 3; member++) {
-        group.stop(member);
-        stores.add(
-            group.simulation().machine(member).disk().path("/data/member-" + member + "/replica"));
-      }
+      List<Path> stores = stopAll(group);
       assertThatThrownBy(() -> OfflineBackup.write(file, LOANS, open(1), stores, out))
           .hasMessageContaining("belongs to");
       OfflineBackup.write(file, LOANS, open(0), stores, out);

@@ -102,10 +102,7 @@ class LargeRestoreTest {
       // Member 3 has fetched the half. Nobody may take that for a state.
       assertThatThrownBy(group.member(3).log().read(next.encode(new Digest()))::get)
           .hasMessageContaining("restoring");
-      Path half = folder.resolve("half");
-      group.member(3).backup(half);
-      assertThatThrownBy(() -> offer(group.member(3), half))
-          .hasMessageContaining("during a restore");
+      assertThatThrownBy(() -> group.member(3).backup(backup)).hasMessageContaining("restoring");
 
       for (var each : List.of(offer(group.member(2), backup), offer(group.member(3), backup))) {
         each.get();

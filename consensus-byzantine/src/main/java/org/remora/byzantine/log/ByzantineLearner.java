@@ -19,6 +19,7 @@ import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.log.Origin;
 import org.remora.log.internal.Arguments;
+import org.remora.log.internal.BackupListener;
 import org.remora.log.internal.Meters;
 import org.remora.memory.Calls;
 import org.remora.memory.ProcessContext;
@@ -248,6 +249,7 @@ public final class ByzantineLearner implements Log, Backups {
     try {
       if (!failsAsStopped(copy)) {
         long index = learner().executor.lastApplied();
+        BackupListener.prepare(machine);
         copy.complete(
             new CapturedState(index, meters.capture(machine::capture), log.region().name()));
       }

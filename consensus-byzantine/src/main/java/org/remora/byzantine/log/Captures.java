@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.core.Core;
 import org.remora.crash.log.CapturedState;
+import org.remora.log.internal.BackupListener;
 import org.remora.memory.Value;
 
 /**
@@ -94,6 +95,7 @@ final class Captures extends ReplicaPart {
       return;
     }
     try {
+      BackupListener.prepare(core.machine);
       taker.accept(
           new CapturedState(
               core.executor.lastApplied(),

@@ -1,7 +1,18 @@
 package org.remora.log.internal;
 
+import org.remora.crash.log.StateMachine;
+
 /** A state machine with snapshots that only a replica of the same log can restore. */
 public interface BackupListener {
-  /** The next capture is a backup, so another log must be able to begin with it. */
+  /**
+   * The next capture is a backup, so another log must be able to begin with it.
+   *
+   * @throws IllegalStateException if the present state cannot be a backup
+   */
   void prepareBackup();
+
+  /** Calls {@link #prepareBackup} if the machine has this feature. */
+  static void prepare(StateMachine machine) {
+    machine.feature(BackupListener.class).ifPresent(BackupListener::prepareBackup);
+  }
 }

@@ -24,7 +24,6 @@ import org.remora.group.service.Futures;
 import org.remora.group.service.Program;
 import org.remora.group.service.ServiceCore;
 import org.remora.log.Origin;
-import org.remora.log.internal.BackupListener;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
@@ -57,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * <p>The machine stops its replica by a {@link LinkageError}, which neither log takes for the
  * result of a command.
  */
-public final class DatabaseMachine implements CoreMachine, BackupListener {
+public final class DatabaseMachine implements CoreMachine {
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
 
   private static final String INVALID = "its contents are incomplete, or were rejected";
@@ -557,6 +556,7 @@ public final class DatabaseMachine implements CoreMachine, BackupListener {
   /** A backup cannot have commands, and a survivor's log never reaches the database. */
   @Override
   public void prepareBackup() {
+    CoreMachine.super.prepareBackup();
     runOrStop(
         () -> {
           history.checkLog(at);

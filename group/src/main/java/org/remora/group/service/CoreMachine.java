@@ -2,6 +2,7 @@ package org.remora.group.service;
 
 import org.remora.crash.log.CheckedMachine;
 import org.remora.group.StateLimit;
+import org.remora.log.internal.BackupListener;
 import org.remora.log.internal.FailureNames;
 import org.remora.log.internal.FeatureListener;
 import org.remora.memory.ProcessSet;
@@ -10,7 +11,7 @@ import org.remora.memory.release.Release;
 
 /** The state machine of any typed service: the calls that its {@link ServiceCore} answers. */
 public interface CoreMachine
-    extends CheckedMachine, StateLimit.Machine, FeatureListener, FailureNames {
+    extends CheckedMachine, StateLimit.Machine, FeatureListener, FailureNames, BackupListener {
   /** The core, always the same object. */
   ServiceCore core();
 
@@ -52,6 +53,14 @@ public interface CoreMachine
   @Override
   default void amongLiars(ProcessSet replicas) {
     core().amongLiars(replicas);
+  }
+
+  /** No group can restore a partial state, so it must not replace an earlier backup. */
+  @Override
+  default void prepareBackup() {
+    if (core().frame.partial) {
+      throw new IllegalStateException("the group is restoring a backup, and has only a part of it");
+    }
   }
 
   @Override

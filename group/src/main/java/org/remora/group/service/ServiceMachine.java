@@ -8,7 +8,9 @@ import java.util.SortedMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.GroupException;
 import org.remora.log.Origin;
+import org.remora.log.internal.BackupListener;
 import org.remora.log.internal.PausingMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
@@ -27,8 +29,15 @@ public final class ServiceMachine implements CoreMachine, PausingMachine {
   /**
    * Captures a machine that has no log. A typed state in one piece would need several times its
    * size, and could not exceed 2 GiB.
+   *
+   * @throws GroupException if its state cannot be a backup
    */
   public static Iterator<Value> captureOffline(StateMachine machine) {
+    try {
+      BackupListener.prepare(machine);
+    } catch (IllegalStateException refused) {
+      throw new GroupException("the stores give no backup: " + refused.getMessage());
+    }
     if (machine instanceof ServiceMachine typed) {
       typed.allowPauses(Archive.NONE, () -> {});
     }

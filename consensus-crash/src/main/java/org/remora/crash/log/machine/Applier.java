@@ -63,7 +63,7 @@ public final class Applier {
 
   /** As {@link BackupListener#prepareBackup}. */
   public void prepareBackup() {
-    machine.feature(BackupListener.class).ifPresent(BackupListener::prepareBackup);
+    BackupListener.prepare(machine);
   }
 
   /** As {@link FailureNames#storedName}; by default the exception's class. */
