@@ -12,11 +12,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /** A backup that goes through the log in pieces, beside restarts and snapshots. */
 @Search
@@ -69,6 +72,33 @@ class LargeRestoreTest {
       assertThatThrownBy(() -> group.member(1).restore(backup))
           .hasMessageContaining("migration to version 2 has failed");
       assertThat(group.any().submit(new Fill(1)).get()).isEqualTo(1);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMemberOfTheOtherKindStopsAtTheFirstPart(boolean isDatabase) throws Exception {
+    Path backup = folder.resolve("backup");
+    IntFunction<Stock> stocks = member -> new Stock(new Stock.Files());
+    if (isDatabase) {
+      try (var group = start(BLOBS, false)) {
+        group.any().submit(new Fill(90)).get();
+        group.member(1).backup(backup);
+      }
+    } else {
+      try (var group = TestGroup.of(3, Stock.SERVICE, stocks).seed(Seeds.SEED).start()) {
+        group.any().submit(new Stock.Add(1, 1)).get();
+        group.member(1).backup(backup);
+      }
+    }
+    var builder = isDatabase ? TestGroup.of(3, BLOBS) : TestGroup.of(3, Stock.SERVICE, stocks);
+    try (TestGroup<?> group = builder.seed(Seeds.SEED).byzantine().productionSizes().build()) {
+      var offers = List.of(offer(group.restart(1), backup), offer(group.restart(2), backup));
+      Member other = isDatabase ? group.upgrade(3, Stock.SERVICE, stocks) : group.upgrade(3, BLOBS);
+      group.await("the stop", () -> other.failure().isPresent());
+      assertThat(other.failure().orElseThrow()).contains("the group restores");
+      offers.forEach(each -> each.cancel(false));
+      group.kill(3);
     }
   }
 

@@ -25,6 +25,7 @@ final class DataParts implements AutoCloseable {
   final Value first;
 
   private final ServiceBackup.Data data;
+  private final ProposalVotes.Part clear;
   private final int pieceBytes;
   private final List<Value> contentHashes = new ArrayList<>();
 
@@ -37,14 +38,15 @@ final class DataParts implements AutoCloseable {
   private Value rest = Value.BOTTOM;
 
   /** The last part that was read, without its successor's id; and its number. */
-  private ProposalVotes.Part last =
-      new ProposalVotes.Part(ProposalVotes.Part.CLEAR, Value.EMPTY, Value.EMPTY);
+  private ProposalVotes.Part last;
 
   private int number;
 
   /** Reads all data, so it must not run on the event loop. */
-  DataParts(ServiceBackup.Data data, int pieceBytes) throws IOException {
+  DataParts(ServiceBackup.Data data, Program program, int pieceBytes) throws IOException {
     this.data = data;
+    clear = ProposalVotes.Part.clear(program);
+    last = clear;
     this.pieceBytes = pieceBytes;
     try (StateFile.Parts all = data.open()) {
       first = all.hasNext() ? all.next() : Value.BOTTOM;
@@ -63,7 +65,7 @@ final class DataParts implements AutoCloseable {
     close();
     source = data.open();
     rest = Value.BOTTOM;
-    last = new ProposalVotes.Part(ProposalVotes.Part.CLEAR, Value.EMPTY, Value.EMPTY);
+    last = clear;
     number = 0;
   }
 

@@ -71,6 +71,12 @@ final class ProposalVotes {
     /** No length is so negative, so these bytes cannot pass for a part with the same id. */
     private static final int DATA_MARK = -2;
 
+    /** The first part of a program's data. Its content tells a heap's from a database's. */
+    static Part clear(Program program) {
+      return new Part(
+          CLEAR, program.isInDatabase() ? Value.EMPTY : LargeBackup.COLLECTED, Value.EMPTY);
+    }
+
     /** Null if the bytes are malformed. */
     static @Nullable Part decode(Value bytes) {
       try {

@@ -43,6 +43,12 @@ final class Upgrades {
       return Value.EMPTY;
     }
     if (whole.kind() == ProposalVotes.Part.CLEAR) {
+      if (!whole.equals(ProposalVotes.Part.clear(core.program))) {
+        throw new LinkageError(
+            core.program.isInDatabase()
+                ? "the group restores a state on the heap, but this member's service has a database"
+                : "the group restores a database, but this member's service has none");
+      }
       core.frame.partial = true;
       // A switch must not run on a part of the data.
       core.frame.proposals.votes.values().removeIf(vote -> !core.frame.admits(vote.kind()));

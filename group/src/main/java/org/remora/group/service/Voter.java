@@ -65,7 +65,8 @@ final class Voter {
 
   /** Offers a backup in place of any other. Reads its data, so it is not for the event loop. */
   CompletableFuture<@Nullable Void> offer(ServiceBackup backup) throws IOException {
-    DataParts data = backup.data() == null ? null : new DataParts(backup.data(), partBytes());
+    DataParts data =
+        backup.data() == null ? null : new DataParts(backup.data(), core.program, partBytes());
     Restore next = new Restore(backup, data, new LoopFuture<>(node));
     fail(arriving.getAndSet(next), new IllegalStateException("another restore has begun"));
     return next.done;
@@ -123,8 +124,8 @@ final class Voter {
           own,
           new IllegalStateException(
               "the backup was not restored, because the group has other data. Go on without the"
-                  + " backup, or restore it into a new group. If a migration sets a timer, start each"
-                  + " member of that group with restoreFrom"));
+                  + " backup, or restore it into a new group. If a migration sets a timer, start"
+                  + " each member of that group with restoreFrom"));
     }
     if (own.done.isDone()) {
       replace(null);
