@@ -314,6 +314,33 @@ class DatabaseContextTest {
     return stores;
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theTimersOfAMigrationKeepNoBackupOut(boolean byzantine) throws Exception {
+    Path backup = directory.resolve("backup");
+    var service =
+        LOANS.version(
+            2, (stock, context) -> context.schedule("first", context.now(), new Lend(1, 1)));
+    try (var group = three(service, byzantine, Seeds.SEED).start()) {
+      group.any().submit(new Lend(2, 0)).join();
+      group.advance(Duration.ofSeconds(5));
+      group.member(1).backup(backup);
+    }
+    files = newFiles();
+    try (var group = three(service, byzantine, Seeds.SEED).start()) {
+      group.advance(Duration.ofSeconds(5));
+      assertEverywhere(group, Map.of(0L, 0L, 1L, 1L));
+      group.restartAll();
+
+      for (var each : List.of(offer(group, 1, backup), offer(group, 2, backup))) {
+        each.get();
+      }
+
+      assertEverywhere(group, Map.of(0L, 0L, 1L, 1L, 2L, 1L));
+      assertThat(events(group, group.any())).containsExactlyInAnyOrder(1L, 2L);
+    }
+  }
+
   @Test
   void theBackupOfASurvivorWhoseDatabaseIsAheadCanBeRestored() throws Exception {
     Path backup = directory.resolve("backup");

@@ -69,7 +69,7 @@ final class CommandRunner {
     core.hasWorked = true;
     Value result = core.state.transact(frame, () -> step(origin, index, command, isTimer));
     if (!Schema.isRefusal(result)) {
-      markUsed(); // A database that has had the command has not run the step.
+      markUsed(isTimer); // A database that has had the command has not run the step.
     }
     return result;
   }
@@ -88,7 +88,7 @@ final class CommandRunner {
         core.state.admit(command, () -> isTimer || runsWhenFull(request));
       }
       mayBeTyped = true;
-      return execute(origin, index, request);
+      return execute(origin, index, request, isTimer);
     } catch (RuntimeException thrown) {
       Value refusal = mayBeTyped && !isTimer ? refusal(thrown) : null;
       if (refusal == null) {
@@ -151,7 +151,7 @@ final class CommandRunner {
     }
   }
 
-  private Value execute(Origin origin, long index, Schema.Request request) {
+  private Value execute(Origin origin, long index, Schema.Request request, boolean isTimer) {
     if (!(request.value() instanceof Command<?, ?> command)) {
       throw new IllegalArgumentException(request.kind().name() + " is a query, not a command");
     }
@@ -179,7 +179,7 @@ final class CommandRunner {
         failed(request, before);
       }
     }
-    markUsed();
+    markUsed(isTimer);
     core.state.succeeded(request.kind().name());
     return encoded != null
         ? encoded
@@ -218,9 +218,12 @@ final class CommandRunner {
     return request.kind().isForPart() ? core.program.decisionsIn(state) : state;
   }
 
-  private void markUsed() {
+  private void markUsed(boolean isTimer) {
     core.isUsed = true;
-    if (core.frame.blank) {
+    // Until the first command or backup, all timers stem from migrations. A backup may undo them.
+    boolean mayBeUndone =
+        isTimer && core.frame.hasRules && core.frame.admits(ProposalVotes.Kind.RESTORE);
+    if (core.frame.blank && !mayBeUndone) {
       // A founding state that is still on its way would undo this command.
       core.frame.blank = false;
       core.frame.proposals.clear();

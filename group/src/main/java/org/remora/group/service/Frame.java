@@ -29,7 +29,10 @@ public final class Frame {
   /** Whether it had this frame from its beginning, and applies no command before it is founded. */
   boolean foundsFirst;
 
-  /** Whether the group may be a new one: no command has succeeded since it began. */
+  /**
+   * Whether the group may be a new one: no command has succeeded since it began. With {@link
+   * #hasRules}, the timers of its migrations do not count.
+   */
   boolean blank;
 
   /** Whether this log has agreed on a program. */

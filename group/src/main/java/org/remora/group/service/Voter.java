@@ -124,8 +124,7 @@ final class Voter {
           own,
           new IllegalStateException(
               "the backup was not restored, because the group has other data. Go on without the"
-                  + " backup, or restore it into a new group. If a migration sets a timer, start"
-                  + " each member of that group with restoreFrom"));
+                  + " backup, or restore it into a new group"));
     }
     if (own.done.isDone()) {
       replace(null);
