@@ -159,6 +159,51 @@ class VersionsTest {
     }
   }
 
+  @Test
+  void aLateMemberThatMigratesAloneGivesNoAnswer() throws Exception {
+    Service<Two> picky = Two.BARE.version(2, till -> till.sum = 100 / till.sum);
+    Service<Two> corrected = Two.BARE.version(2, till -> till.sum += 500);
+    var builder = Tills.seeded(TestGroup.of(3, One.SERVICE), byzantine);
+    try (var group = builder.productionSizes().start()) {
+      group.any().submit(new One.Add(7)).get();
+      Replicated<Two> first = group.upgrade(1, picky);
+      Replicated<Two> second = group.upgrade(2, picky);
+      first.awaitReady(Site.LIMIT);
+      second.submit(new Two.Add(-7)).get();
+      group.kill(3);
+      second.upgradeWithout(3);
+      assertThatThrownBy(first.upgradeWithout(3)::get).hasMessageContaining("by zero");
+      if (byzantine) {
+        group.kill(2); // Nobody can outvote the late member meanwhile.
+      }
+
+      Replicated<Two> late = group.upgrade(3, corrected);
+      CompletableFuture<?> answer =
+          byzantine ? late.read(new Two.Show()) : late.log().read(corrected.encode(new Two.Show()));
+      group.simulation().runFor(Duration.ofSeconds(10));
+      group.upgrade(2, picky);
+
+      assertThatThrownBy(answer::get).hasMessageContaining("remora resolve");
+      group.kill(3);
+      assertThat(first.read(new Two.Show()).get()).isEqualTo("sum 0");
+    }
+  }
+
+  @Test
+  void aMigrationThatFailsAtOneMemberStopsOnlyThatOne() throws Exception {
+    try (var group = start(One.SERVICE)) {
+      group.any().submit(new One.Add(7)).get();
+      Replicated<Two> odd = group.upgrade(1, Two.BARE.version(2, till -> till.sum /= till.sum));
+      odd.awaitReady(Site.LIMIT);
+      odd.submit(new Two.Add(-7)).get();
+      group.upgrade(2, Two.SERVICE).awaitReady(Site.LIMIT);
+      Replicated<Two> last = group.upgrade(3, Two.SERVICE);
+      group.await("the stop", () -> odd.failure().isPresent());
+      group.kill(1);
+      assertThat(last.read(new Two.Adds()).get()).isEqualTo(2);
+    }
+  }
+
   @Search
   @Test
   void everyStateGetsAllMigrationsInOrder() throws Exception {

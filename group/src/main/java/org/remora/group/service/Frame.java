@@ -12,7 +12,8 @@ import org.remora.memory.parts.Parts;
  * What a service replicates beside the application's state. A snapshot of format 2 is the CBOR
  * array {@code [2, [bytes of the frame, snapshot of format 1]]}. Until the frame is in use,
  * snapshots have format 1, so members of release 0.3 can take part. Format 3 adds the limits, and
- * format 4 the resets of the time, each once the log has switched its feature on.
+ * format 4 the resets of the time and the outcome of a switch, each once the log has switched its
+ * feature on.
  */
 public final class Frame {
   private static final int FORMAT = 2;
@@ -74,6 +75,7 @@ public final class Frame {
   Events events = new Events();
   final AgreedTime time = new AgreedTime();
   final ProposalVotes proposals = new ProposalVotes();
+  final SwitchOutcome outcome = new SwitchOutcome();
 
   Frame() {}
 
@@ -142,6 +144,7 @@ public final class Frame {
     Control.put(out.putLong(compared), comparing);
     if (hasRules) {
       time.putResets(out.putByte(hasLimits ? 1 : 0));
+      outcome.put(out);
     }
     if (hasLimits) {
       size.put(out.putValue(limitVotes).putByte(partial ? 1 : 0));
@@ -180,6 +183,7 @@ public final class Frame {
           frame.hasRules ? in.takeByte() == 1 : snapshot.byteAt(1) == FORMAT_WITH_LIMITS;
       if (frame.hasRules) {
         frame.time.takeResets(in);
+        frame.outcome.take(in);
       }
       if (frame.hasLimits) {
         frame.limitVotes = Control.takeCopy(in);

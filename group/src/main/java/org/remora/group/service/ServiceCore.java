@@ -150,6 +150,7 @@ public final class ServiceCore {
   /** The numbers now belong to other replicas, and the liars of two logs must not add up. */
   void beginSuccessor() {
     frame.proposals.clear();
+    frame.outcome.clear(); // The state is signed, so its outcome is settled.
     frame.time.forgetReplicas();
     clearVotes(state.get());
     state.changedSinceRestore();
@@ -272,7 +273,7 @@ public final class ServiceCore {
           frame.begun = true;
         }
         case Control.VOTE -> vote(from, in.isAtEnd() ? null : ProposalVotes.Vote.take(in));
-        case Control.COMPARE -> compare(from, index);
+        case Control.COMPARE -> compare(from, in, index);
         case Control.PART -> result = upgrades.add(in.takeValue(), index);
         default -> {
           frame.time.add(from, AgreedTime.Report.take(in, frame.hasRules), voters, frame.timers);
@@ -294,8 +295,10 @@ public final class ServiceCore {
     }
   }
 
-  private void compare(int from, long index) {
-    if (voters.mayCompare(frame) && frame.position != frame.compared) {
+  private void compare(int from, ValueReader report, long index) {
+    if (frame.hasRules && !report.isAtEnd()) {
+      frame.outcome.add(from, report, frame.version, voters);
+    } else if (voters.mayCompare(frame) && frame.position != frame.compared) {
       frame.comparing = frame.comparing.union(ProcessSet.of(from));
       // Liars alone must not cause a snapshot after each command.
       if (voters.includeCorrect(frame.comparing.size())) {

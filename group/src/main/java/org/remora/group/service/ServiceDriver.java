@@ -19,6 +19,7 @@ import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 import org.remora.memory.disk.StateFile;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -447,6 +448,10 @@ public final class ServiceDriver implements AutoCloseable {
           boolean mayOffer = time.hasTime() && core.upgrades.failure.isEmpty();
           votes.send(time.whenTimely(voter.next(members, mayOffer)));
         }
+        if (core.frame.outcome.awaits(log.process())) {
+          ValueWriter report = Control.of(Control.COMPARE, log.process());
+          comparisons.send(core.frame.outcome.putReport(report, core.frame.version).toValue());
+        }
         compareLater();
       }
     } else if (voter != null
@@ -522,6 +527,9 @@ public final class ServiceDriver implements AutoCloseable {
     if (core.awaitsFounding()
         || (needsFounding && (wanted == ProposalVotes.Kind.FOUND || !core.isUsed))) {
       return "too few replicas run the same program to found the group";
+    }
+    if (members.stream().anyMatch(frame.outcome::awaits)) {
+      return "too few replicas have reported the same outcome of the last migration";
     }
     // Without a shape, new commands cannot be told from old ones, and would precede the migration.
     if (!frame.hasShape() && core.program.version() > 1) {

@@ -38,6 +38,7 @@ final class Upgrades {
 
   /** Takes a part of a proposal, and returns the result of its command. */
   Value add(Value encoded, long index) {
+    int votes = core.frame.proposals.votes.size(); // The last part clears them.
     ProposalVotes.Part whole = core.frame.proposals.add(encoded, core.voters);
     if (whole == null) {
       return Value.EMPTY;
@@ -64,7 +65,14 @@ final class Upgrades {
     }
     // No replay runs a migration again, so a later program can mend one that has failed.
     core.wantsSnapshot = true;
-    if (!attempt(Proposal.decode(whole.content()), false)) {
+    Proposal chosen = Proposal.decode(whole.content());
+    core.frame.outcome.clear();
+    if (core.frame.hasRules
+        && chosen.snapshot().length() == 0
+        && chosen.version() != core.frame.version) {
+      core.frame.outcome.begin(index, votes);
+    }
+    if (!attempt(chosen, false)) {
       return CommandRunner.FAILED;
     }
     core.frame.size.dueAfter = core.frame.hasLimits ? index : 0;
