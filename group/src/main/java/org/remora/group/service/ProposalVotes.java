@@ -152,11 +152,13 @@ final class ProposalVotes {
     if (chosen == null) {
       return null;
     }
-    Value hash = Sha256.of(encoded);
     Part part = Part.decode(encoded);
     if (part == null
         || !needed(chosen)
-            .equals(part.kind == Part.PROPOSAL ? hash : Part.id(part.contentHash(), part.next))) {
+            .equals(
+                part.kind == Part.PROPOSAL
+                    ? Sha256.of(encoded)
+                    : Part.id(part.contentHash(), part.next))) {
       return null;
     }
     if (!chosen.hash.equals(first)) {
