@@ -21,6 +21,11 @@ public final class Frame {
   private static final int FORMAT_WITH_RULES = 4;
   private static final Value HEADER = header(FORMAT);
 
+  /** In format 4, the bits of one byte say which of these sections follow. */
+  private static final int LIMITS = 1;
+
+  private static final int OUTCOME = 2;
+
   /** So many bytes of a snapshot are enough for {@link #prefixBytes}. */
   static final int SIZE_BYTES = HEADER.length() + Integer.BYTES;
 
@@ -143,7 +148,9 @@ public final class Frame {
     proposals.put(out);
     Control.put(out.putLong(compared), comparing);
     if (hasRules) {
-      time.putResets(out.putByte(hasLimits ? 1 : 0));
+      time.putResets(out.putByte((hasLimits ? LIMITS : 0) | (outcome.isOpen() ? OUTCOME : 0)));
+    }
+    if (outcome.isOpen()) {
       outcome.put(out);
     }
     if (hasLimits) {
@@ -179,10 +186,12 @@ public final class Frame {
       frame.compared = in.takeLong();
       frame.comparing = Control.takeReplicas(in);
       frame.hasRules = snapshot.byteAt(1) == FORMAT_WITH_RULES;
-      frame.hasLimits =
-          frame.hasRules ? in.takeByte() == 1 : snapshot.byteAt(1) == FORMAT_WITH_LIMITS;
+      int sections = frame.hasRules ? in.takeByte() : 0;
+      frame.hasLimits = (sections & LIMITS) != 0 || snapshot.byteAt(1) == FORMAT_WITH_LIMITS;
       if (frame.hasRules) {
         frame.time.takeResets(in);
+      }
+      if ((sections & OUTCOME) != 0) {
         frame.outcome.take(in);
       }
       if (frame.hasLimits) {

@@ -32,8 +32,12 @@ final class SwitchOutcome {
     begin(0, 0);
   }
 
+  boolean isOpen() {
+    return index != 0;
+  }
+
   boolean awaits(int replica) {
-    return index != 0 && !agreeing.contains(replica) && !differing.contains(replica);
+    return isOpen() && !agreeing.contains(replica) && !differing.contains(replica);
   }
 
   ValueWriter putReport(ValueWriter out, int version) {
