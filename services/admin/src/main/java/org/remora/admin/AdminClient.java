@@ -9,9 +9,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -288,8 +286,9 @@ public final class AdminClient {
 
   /**
    * Writes a consistent copy of the whole state to a file, with everything that was acknowledged to
-   * any client before this call. Creates or overwrites the file. The checksum at its end is not
-   * verified here; {@link org.remora.memory.disk.StateFile#check} does that.
+   * any client before this call. A file with contents is replaced only by a whole copy, so its
+   * directory must have room for both. The checksum at its end is not verified here; {@link
+   * org.remora.memory.disk.StateFile#check} does that.
    *
    * <p>The time-out applies only while a replica sends nothing. As long as bytes arrive, the
    * download continues.
@@ -302,9 +301,7 @@ public final class AdminClient {
    */
   public void backup(Path file, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
-    try (FileChannel out = create(file)) {
-      trust.backup(this, out, progress);
-    }
+    BackupFile.write(file, out -> trust.backup(this, out, progress));
   }
 
   /**
@@ -315,17 +312,7 @@ public final class AdminClient {
       throws IOException, AdminException, InterruptedException {
     trust.requireSingleReplica();
     calls.at = Readiness.furthest(statuses());
-    try (FileChannel out = create(file)) {
-      calls.download("/backup?stale", out, progress);
-    }
-  }
-
-  private static FileChannel create(Path file) throws IOException {
-    return FileChannel.open(
-        file,
-        StandardOpenOption.CREATE,
-        StandardOpenOption.TRUNCATE_EXISTING,
-        StandardOpenOption.WRITE);
+    BackupFile.write(file, out -> calls.download("/backup?stale", out, progress));
   }
 
   /**

@@ -140,6 +140,12 @@ class AdminServerTest {
     assertThat(Backup.read(file, copy)).isPositive();
     assertThat(copy.count).isEqualTo(2);
     byte[] bytes = Files.readAllBytes(file);
+    AdminClient stranger = new AdminClient(ports, 2, LONG, Access.ofToken("wrong"), false);
+    assertThatThrownBy(() -> stranger.backup(file, none -> {})).isInstanceOf(AdminException.class);
+    assertThat(file).hasBinaryContent(bytes);
+    Files.writeString(file, "an older backup");
+    client.backup(file, none -> {});
+    assertThat(Backup.read(file, copy)).isPositive();
     bytes[bytes.length - 9] ^= 1;
     Files.write(file, bytes);
     assertThatThrownBy(() -> Backup.read(file, copy)).hasMessageContaining("is damaged");
