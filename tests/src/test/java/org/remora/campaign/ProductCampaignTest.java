@@ -154,7 +154,13 @@ class ProductCampaignTest {
         plan -> {
           CampaignRun run = new CampaignRun(plan, file -> file);
           run.group.machines.forEach(machine -> machine.host.disk().ignoreForces(() -> true));
-          return play(run).filter(found -> found.oracle() == Oracle.ONE_HISTORY).isPresent();
+          // A Byzantine log notices the lost entries, and stops in place of a wrong answer.
+          return play(run)
+              .filter(
+                  found ->
+                      found.oracle() == Oracle.ONE_HISTORY
+                          || (byzantine && found.toString().contains("could miss an answered")))
+              .isPresent();
         });
   }
 
