@@ -151,7 +151,7 @@ class SteadyLeaderTest {
             .filter(each -> each.core.epoch().isLeading())
             .findAny()
             .orElseThrow();
-    assertThat(leader.core.timeoutNanos()).isEqualTo(32 * timeout * D);
+    assertThat(leader.core.timeoutNanos()).isEqualTo(32L * timeout * D);
 
     var answer = leader.append(Value.EMPTY);
     scene.run(answer::isDone, 10 * TIMEOUT);
