@@ -48,10 +48,10 @@ final class Restore {
       machine.options.remove(GroupFile.TestOption.NO_FEATURES);
     }
     run.faults.held.clear();
-    // The manual asks for one replica, or for f + 1 among liars.
+    // The manual asks for one replica, or for half of them among liars.
     asked.addAll(group.replicas());
     Collections.shuffle(asked, own);
-    asked.subList(group.layout.byzantine ? group.layout.tolerated() + 1 : 1, asked.size()).clear();
+    asked.subList(group.layout.byzantine ? (asked.size() + 1) / 2 : 1, asked.size()).clear();
     disturb(own);
     run.await("the restore", this::callAgain);
     run.situations.add(Coverage.RESTORE);

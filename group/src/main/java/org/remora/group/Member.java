@@ -178,9 +178,10 @@ public class Member implements AutoCloseable {
   /**
    * Fills a running group of a {@link Service} or a {@link DatabaseService} from a backup, as
    * {@code remora client restore} does, and migrates it to the service's version. The group must
-   * not have had a command yet. Call it at one member of a crash log, and at f + 1 correct replicas
-   * of a Byzantine one at the same time. It waits until the group has the backup; an interrupt
-   * withdraws it. A repeat with the same backup has no effect.
+   * not have had a command yet. Call it at one member of a crash log. On a Byzantine one, at least
+   * half of the replicas must be correct and call it at the same time, such as four of seven. It
+   * waits until the group has the backup; an interrupt withdraws it. A repeat with the same backup
+   * has no effect.
    *
    * @throws IOException if the file is damaged or not of this service, the group has other data, or
    *     the member has stopped

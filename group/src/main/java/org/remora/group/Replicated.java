@@ -159,8 +159,8 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
   /**
    * Lets the group switch to this member's program without waiting for members that are dead or
    * lie. Those stop once they cannot follow, until they are upgraded. Call it at one member of a
-   * crash log, and at f + 1 correct replicas of a Byzantine one. It holds until the next call or
-   * restart, and includes {@link #upgradeNow}.
+   * crash log. On a Byzantine one, at least half of the replicas must be correct and call it. It
+   * holds until the next call or restart, and includes {@link #upgradeNow}.
    *
    * @return as {@link #upgraded}
    * @throws GroupException if the group has no such member

@@ -61,6 +61,8 @@ class WorkloadApplication extends RecordedApplication {
     int megabytes = 10 + own.nextInt(10);
     run.note(machine + " has " + megabytes + " MiB of free room");
     disk.capacity(disk.usedBytes() + ((long) megabytes << 20));
+    // A replica measures its room every second. A disk that fills sooner is FULL_DISK's case.
+    run.pause(Duration.ofSeconds(1));
     fillsDisk = true;
     Caller caller = run.callerAmong(List.of(machine));
     for (int left = 90 * megabytes; left > 0; left--) {
