@@ -249,7 +249,7 @@ public final class ByzantineLearner implements Log, Backups {
     try {
       if (!failsAsStopped(copy)) {
         long index = learner().executor.lastApplied();
-        BackupListener.prepare(machine);
+        machine.feature(BackupListener.class).ifPresent(BackupListener::prepareBackup);
         copy.complete(
             new CapturedState(index, meters.capture(machine::capture), log.region().name()));
       }

@@ -95,7 +95,7 @@ final class Captures extends ReplicaPart {
       return;
     }
     try {
-      BackupListener.prepare(core.machine);
+      core.machine.feature(BackupListener.class).ifPresent(BackupListener::prepareBackup);
       taker.accept(
           new CapturedState(
               core.executor.lastApplied(),

@@ -1,7 +1,5 @@
 package org.remora.log.internal;
 
-import org.remora.crash.log.StateMachine;
-
 /** A state machine with snapshots that only a replica of the same log can restore. */
 public interface BackupListener {
   /**
@@ -10,9 +8,4 @@ public interface BackupListener {
    * @throws IllegalStateException if the present state cannot be a backup
    */
   void prepareBackup();
-
-  /** Calls {@link #prepareBackup} if the machine has this feature. */
-  static void prepare(StateMachine machine) {
-    machine.feature(BackupListener.class).ifPresent(BackupListener::prepareBackup);
-  }
 }

@@ -34,7 +34,7 @@ public final class ServiceMachine implements CoreMachine, PausingMachine {
    */
   public static Iterator<Value> captureOffline(StateMachine machine) {
     try {
-      BackupListener.prepare(machine);
+      machine.feature(BackupListener.class).ifPresent(BackupListener::prepareBackup);
     } catch (IllegalStateException refused) {
       throw new GroupException("the stores give no backup: " + refused.getMessage());
     }

@@ -63,7 +63,7 @@ public final class Applier {
 
   /** As {@link BackupListener#prepareBackup}. */
   public void prepareBackup() {
-    BackupListener.prepare(machine);
+    machine.feature(BackupListener.class).ifPresent(BackupListener::prepareBackup);
   }
 
   /** As {@link FailureNames#storedName}; by default the exception's class. */
