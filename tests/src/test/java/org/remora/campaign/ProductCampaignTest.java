@@ -152,7 +152,13 @@ class ProductCampaignTest {
                 && plan.subject().equals(Subjects.LEDGER)
                 && plan.has(Feature.POWER_CUT),
         plan -> {
-          CampaignRun run = new CampaignRun(plan, file -> file);
+          // Other steps take long, and other oracles would end most runs first.
+          List<Plan.Step> cuts =
+              plan.steps().stream().filter(step -> step.kind() == Feature.POWER_CUT).toList();
+          CampaignRun run =
+              new CampaignRun(
+                  new Plan(plan.seed(), plan.subject(), plan.layout(), Set.of(Feature.BRISK), cuts),
+                  file -> file);
           run.group.machines.forEach(machine -> machine.host.disk().ignoreForces(() -> true));
           // A Byzantine log notices the lost entries, and stops in place of a wrong answer.
           return play(run)
