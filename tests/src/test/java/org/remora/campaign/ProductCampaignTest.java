@@ -160,13 +160,7 @@ class ProductCampaignTest {
                   new Plan(plan.seed(), plan.subject(), plan.layout(), Set.of(Feature.BRISK), cuts),
                   file -> file);
           run.group.machines.forEach(machine -> machine.host.disk().ignoreForces(() -> true));
-          // A Byzantine log notices the lost entries, and stops in place of a wrong answer.
-          return play(run)
-              .filter(
-                  found ->
-                      found.oracle() == Oracle.ONE_HISTORY
-                          || (byzantine && found.toString().contains("could miss an answered")))
-              .isPresent();
+          return play(run).filter(found -> found.oracle() == Oracle.ONE_HISTORY).isPresent();
         });
   }
 
