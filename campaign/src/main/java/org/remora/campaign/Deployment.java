@@ -30,6 +30,12 @@ import org.remora.sim.disk.SimDisk;
  * directory, and starts as a program does: with its admin port, and following successors.
  */
 final class Deployment implements AutoCloseable {
+  /** The least heap that the manual allows. */
+  static final long SMALL_HEAP_BYTES = 128 << 20;
+
+  /** The members vote with their heaps, so with the JVM's own a seed would depend on the JVM. */
+  private static final long USUAL_HEAP_BYTES = 1 << 30;
+
   /** The number of the operator's machine. Those of the clients follow it. */
   static final int OPERATOR = 100;
 
@@ -44,6 +50,9 @@ final class Deployment implements AutoCloseable {
   final boolean hasFrequentSnapshots;
   final Supplier<Application> application;
   final List<Machine> machines = new ArrayList<>();
+
+  /** The size that the replicas assume for their heaps. */
+  long heapBytes;
 
   /** Runs before each operation that a process makes on its disk. */
   DiskHook onDisk = (host, operation, path) -> {};
@@ -74,6 +83,7 @@ final class Deployment implements AutoCloseable {
     seed = plan.seed();
     layout = plan.layout();
     hasFrequentSnapshots = plan.has(Feature.FREQUENT_SNAPSHOTS);
+    heapBytes = plan.has(Feature.FLOOD) ? SMALL_HEAP_BYTES : USUAL_HEAP_BYTES;
     usesNames = plan.has(Feature.NEW_ADDRESS);
     cluster = new SimCluster(seed);
     file = edit.apply(layout.file(number -> locationOf(cluster.machine(number)).host()));

@@ -48,6 +48,8 @@ enum Feature {
   BACKUP,
   /** See {@link Restore}. */
   RESTORE,
+  /** The members have the least heap of the manual, and 100 MiB pass through the log. */
+  FLOOD,
   /** A bug changes the state of one replica, perhaps while another one is down. */
   DIVERGENCE,
   /** A disk has less free room than the commands will take. */
@@ -121,7 +123,7 @@ enum Feature {
   /** In how many runs of 24 it is on. The rare ones are slow, or end the run. */
   int share() {
     return switch (this) {
-      case SLOW_LEADER, SHORT_OF_DISK -> 1;
+      case SLOW_LEADER, SHORT_OF_DISK, FLOOD -> 1;
       case EARLY_LIAR, CLOCK_SLIP, RESTORED_MACHINE, STATE_LIMIT -> 2;
       case UNDO, KEPT_BY_LEADER -> 4;
       case IDLE, COUNTED_COPIES, LASTING_FAULT, SWAPPED_VOLUMES, NEW_ADDRESS, RESTORE -> 6;
@@ -152,6 +154,7 @@ enum Feature {
       case KEPT_BY_LEADER -> !layout.byzantine && layout.tolerated() > 0;
       case RESTORED_MACHINE -> layout == Layout.THREE;
       case SLOW_LEADER -> layout == Layout.BYZANTINE_FOUR || layout == Layout.BYZANTINE_SEVEN;
+      case FLOOD -> layout.replicas <= 4; // One JVM holds all heaps and disks.
       case DIVERGENCE -> layout.tolerated() > 0;
       case SHORT_OF_DISK -> layout.isApart(); // A journal needs hundreds of MiB.
       default -> !isAmong(LAGGING_STORES, RESIZE) || layout.tolerated() > 0;

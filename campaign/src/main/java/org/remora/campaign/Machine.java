@@ -100,6 +100,7 @@ final class Machine {
   private AutoCloseable startReplica() throws IOException {
     Application application = group.application.get();
     MemberStarter starter = GroupFile.of(read()).with(options).member(number);
+    starter.heapBytes(group.heapBytes);
     if (ownsMemory) {
       starter.withMemory(false);
     }
@@ -112,10 +113,15 @@ final class Machine {
 
   /** The running member; empty for a memory. */
   Optional<Member> member() {
-    AutoCloseable running = hasStarted() ? start.join() : null;
+    AutoCloseable running = program().orElse(null);
     return running instanceof ServiceHost hosted
         ? hosted.member()
         : Optional.ofNullable((Member) running);
+  }
+
+  /** The running member or host. */
+  Optional<AutoCloseable> program() {
+    return hasStarted() ? Optional.of(start.join()) : Optional.empty();
   }
 
   /** Whether its member runs, and has switched all features of this release on. */

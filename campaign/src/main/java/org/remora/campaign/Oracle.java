@@ -24,6 +24,8 @@ enum Oracle {
   STOPS,
   /** The state stays within its limit, and an idle group is quiet. */
   COST,
+  /** A member needs no more heap than the manual says, however much passes through its log. */
+  HEAP,
   /** While the clocks are right, a command sees a recent time, and none from the future. */
   TIME,
   /** Each timer fires once: not early, and within a bound. */

@@ -17,6 +17,10 @@ import java.util.stream.Stream;
  * choices when one is left out.
  */
 record Plan(long seed, Subject subject, Layout layout, Set<Feature> features, List<Step> steps) {
+  /** These have their own random numbers, so seeds without them keep the plans that tests name. */
+  private static final Set<Feature> OF_SECOND_SOURCE =
+      Set.of(Feature.KEPT_BY_LEADER, Feature.RESTORE, Feature.FLOOD);
+
   record Step(Feature kind, long seed) {}
 
   static Plan draw(long seed, List<Subject> subjects, List<Layout> layouts) {
@@ -24,13 +28,9 @@ record Plan(long seed, Subject subject, Layout layout, Set<Feature> features, Li
     Subject subject = any(subjects, Subject::weight, random);
     Layout layout = any(layouts, each -> each.weight, random);
     Set<Feature> on = EnumSet.noneOf(Feature.class);
-    // A second source, so that seeds without its features keep the plans that tests name.
     SplittableRandom second = new SplittableRandom(~seed);
     for (Feature feature : Feature.values()) {
-      int drawn =
-          feature == Feature.KEPT_BY_LEADER || feature == Feature.RESTORE
-              ? second.nextInt(24)
-              : random.nextInt(24);
+      int drawn = OF_SECOND_SOURCE.contains(feature) ? second.nextInt(24) : random.nextInt(24);
       if (drawn < feature.share() && subject.fits(feature, layout)) {
         on.add(feature);
       }

@@ -30,7 +30,7 @@ final class Steps {
       case CLOCK_SLIP ->
           group.machines.forEach(
               each -> run.faults.inject(kind, each, Duration.ofSeconds(10), own));
-      case UPGRADE, GO_BACK, RESTORE, DIVERGENCE, SHORT_OF_DISK, LOST_MEMORIES ->
+      case UPGRADE, GO_BACK, RESTORE, FLOOD, DIVERGENCE, SHORT_OF_DISK, LOST_MEMORIES ->
           run.application.take(kind, own);
       case NEW_RELEASE -> run.operator.installRelease(own);
       case BACKUP -> backUp(own);

@@ -69,6 +69,9 @@ final class LedgerApplication extends Application {
 
   private long lastId;
 
+  /** Makes all commands large. */
+  private boolean floods;
+
   /** The last command that a state with a {@link Ledger.Bug} may answer. */
   private long lastNoisyId;
 
@@ -194,6 +197,9 @@ final class LedgerApplication extends Application {
 
     @Override
     public CompletableFuture<?> command() {
+      if (floods) {
+        return send(new Ledger.Note(++lastId, -1, 0, "x".repeat(Flood.COMMAND_BYTES), 0));
+      }
       if (undoes() && random.nextInt(7) == 0) {
         refused.add(++lastId);
         return refuse(new Ledger.Slip(lastId, databases != null || random.nextBoolean()));
@@ -214,13 +220,18 @@ final class LedgerApplication extends Application {
       int burst =
           plan.has(Feature.EVENT_BURSTS) && random.nextInt(40) == 0 ? Plan.any(BURSTS, random) : 0;
       String filler = "x".repeat(burst > 0 ? 1_000 : isLarge ? random.nextInt(15_000) : 0);
-      long before = answered;
-      long calledAt = run.trueTime().toEpochMilli();
       if (delay >= 0) {
         delays.put(id, delay);
       }
+      return send(new Ledger.Note(id, delay, burst, filler, fills ? 1 : ballast(id, filler)));
+    }
+
+    private CompletableFuture<?> send(Ledger.Note note) {
+      long id = note.id();
+      long before = answered;
+      long calledAt = run.trueTime().toEpochMilli();
       return service
-          .submit(new Ledger.Note(id, delay, burst, filler, fills ? 1 : ballast(id, filler)))
+          .submit(note)
           .thenAccept(
               receipt -> {
                 receipts.put(id, receipt);
@@ -234,8 +245,8 @@ final class LedgerApplication extends Application {
           .exceptionally(
               thrown -> {
                 Throwable why = Caller.cause(thrown);
-                if (!(fills && isFull(why))
-                    && !(burst == OVERFLOW && why instanceof CommandFailedException)) {
+                if (!(plan.has(Feature.STATE_LIMIT) && isFull(why))
+                    && !(note.events() == OVERFLOW && why instanceof CommandFailedException)) {
                   throw new CompletionException(why);
                 }
                 refused.add(id);
@@ -353,6 +364,7 @@ final class LedgerApplication extends Application {
         restart(any, 2, own);
       }
       case RESTORE -> restore(own);
+      case FLOOD -> new Flood(run).run(own, isOn -> floods = isOn);
       default -> {
         // A full state has no results that could differ, and a usual checkpoint takes 1,024
         // entries.

@@ -181,6 +181,19 @@ class ProductCampaignTest {
                 .isPresent());
   }
 
+  /** Without this test, the runs could pass because the estimate of a heap misses the ring. */
+  @Search
+  @Test
+  void aRingThatIgnoresTheHeapIsFound() throws IOException {
+    List<Plan.Step> flood = List.of(new Plan.Step(Feature.FLOOD, Seeds.SEED));
+    CampaignRun run =
+        new CampaignRun(
+            new Plan(Seeds.SEED, Subjects.LEDGER, Layout.THREE, Set.of(Feature.BRISK), flood),
+            file -> Layout.THREE.log().withRing(file, 8_192, 8));
+    run.group.heapBytes = 1L << 40;
+    assertThat(play(run).map(Oracle.Violation::oracle)).contains(Oracle.HEAP);
+  }
+
   @ParameterizedTest
   @EnumSource(names = {"THREE", "BYZANTINE_TRIAL"})
   void aSeedGivesTheSameTraceTwice(Layout layout) throws IOException {

@@ -69,6 +69,7 @@ final class Subjects {
         Feature.UPGRADE,
         Feature.GO_BACK,
         Feature.RESTORE,
+        Feature.FLOOD,
         Feature.DIVERGENCE,
         Feature.SLOW_LEADER);
     Collections.addAll(all, further);
