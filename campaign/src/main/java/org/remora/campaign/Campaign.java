@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -39,9 +40,9 @@ public final class Campaign<S> {
       Function<Random, ? extends Command<S, ?>> commands,
       Predicate<? super S> invariant,
       List<Layout> layouts) {
-    this.service = Objects.requireNonNull(service);
-    this.commands = Objects.requireNonNull(commands);
-    this.invariant = Objects.requireNonNull(invariant);
+    this.service = Objects.requireNonNull(service, "service");
+    this.commands = Objects.requireNonNull(commands, "commands");
+    this.invariant = Objects.requireNonNull(invariant, "invariant");
     this.layouts = layouts;
   }
 
@@ -61,7 +62,9 @@ public final class Campaign<S> {
   }
 
   /**
-   * This campaign with a condition in place of any other. It may throw, and must change nothing.
+   * This campaign with a condition in place of any other. It must hold once the migrations of a new
+   * group have run. It may throw, and must change nothing; the first 200 entries of a run check
+   * that.
    */
   public Campaign<S> withInvariant(Predicate<? super S> condition) {
     return new Campaign<>(service, commands, condition, layouts);
@@ -75,12 +78,13 @@ public final class Campaign<S> {
   /**
    * Plays so many seeds, from the given one on.
    *
-   * @return one line for people, with the counts of runs, commands and results, and the kinds of
-   *     steps
+   * @return one line for people, with the counts of runs, commands and results, the kinds of steps,
+   *     and the classes of the exceptions that commands have thrown, except declared refusals
    * @throws AssertionError for the first run that fails, after leaving out what it does not need.
    *     The message has its story, and the call of {@link #repeat}. Also if the service has refused
    *     all commands, because nothing was tested then
-   * @throws IllegalArgumentException if the number of runs is not positive
+   * @throws IllegalArgumentException if the number of runs is not positive, or if the generator
+   *     throws or returns no command of the service
    */
   public String run(long firstSeed, int runs) {
     if (runs < 1) {
@@ -90,12 +94,14 @@ public final class Campaign<S> {
     long results = 0;
     String example = "";
     Set<Feature> steps = EnumSet.noneOf(Feature.class);
+    Set<String> exceptions = new TreeSet<>();
     for (int i = 0; i < runs; i++) {
       Plan plan = plan(firstSeed + i);
-      var played = (TypedApplication<?>) check(plan, plan.parts()).application;
+      TypedApplication<?> played = check(plan, plan.parts());
       applied += played.generated().count();
       results += played.results;
       example = played.generated().findFirst().map(played::describe).orElse(example);
+      played.exceptions().forEach(exceptions::add);
       plan.steps().forEach(step -> steps.add(step.kind()));
     }
     if (results == 0) {
@@ -103,7 +109,8 @@ public final class Campaign<S> {
           "nothing was tested: the service has refused all commands, such as " + example);
     }
     return "The campaign has passed. Runs: %s; commands: %s, of which %s returned a result; steps: %s"
-        .formatted(runs, applied, results, steps);
+            .formatted(runs, applied, results, steps)
+        + (exceptions.isEmpty() ? "" : "; undeclared exceptions: " + exceptions);
   }
 
   /**
@@ -134,8 +141,14 @@ public final class Campaign<S> {
     return Plan.draw(seed, List.of(subject()), layouts);
   }
 
-  private static CampaignRun check(Plan plan, List<String> parts) {
-    return new Shrinker(CampaignRun::play)
-        .check(plan, parts, needed -> "repeat(%d, \"%s\")".formatted(plan.seed(), needed));
+  private static TypedApplication<?> check(Plan plan, List<String> parts) {
+    CampaignRun run =
+        new Shrinker(CampaignRun::play)
+            .check(plan, parts, needed -> "repeat(%d, \"%s\")".formatted(plan.seed(), needed));
+    TypedApplication<?> played = (TypedApplication<?>) run.application;
+    if (played.mistake != null) {
+      throw played.mistake;
+    }
+    return played;
   }
 }

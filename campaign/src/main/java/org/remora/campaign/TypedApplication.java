@@ -4,12 +4,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Command;
@@ -24,6 +26,9 @@ import org.remora.memory.Value;
 
 /** An application's own service, with its generator of commands and its invariant. */
 final class TypedApplication<S> extends RecordedApplication {
+  /** Up to this position, the state is encoded before and after the invariant. That takes time. */
+  private static final int COMPARED_MAX = 200;
+
   private final Service<S> service;
   private final Function<Random, ? extends Command<S, ?>> commands;
   private final Predicate<? super S> invariant;
@@ -31,6 +36,9 @@ final class TypedApplication<S> extends RecordedApplication {
 
   /** How many commands have given their caller a result. */
   long results;
+
+  /** Why the generator has ended the run; null if it has not. */
+  @Nullable IllegalArgumentException mistake;
 
   TypedApplication(
       CampaignRun run,
@@ -63,26 +71,44 @@ final class TypedApplication<S> extends RecordedApplication {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // It is the state of the service.
   void afterCommand(History.Replica replica) {
-    S state = (S) ServiceCore.of(replica.service).orElseThrow().state();
-    String broken;
-    try {
-      broken = invariant.test(state) ? "" : "is false";
-    } catch (RuntimeException | AssertionError thrown) {
-      broken = "has thrown " + thrown;
+    ServiceCore core = ServiceCore.of(replica.service).orElseThrow();
+    // No command sees the state of a new group before its migrations.
+    if (!core.awaitsMigration()) {
+      String broken = checkInvariant(core, replica.position() <= COMPARED_MAX);
+      run.require(
+          broken.isEmpty(),
+          Oracle.INVARIANT,
+          () -> "the invariant " + broken + " " + describePosition(replica.position()));
     }
-    String what = broken;
-    run.require(
-        what.isEmpty(),
-        Oracle.INVARIANT,
-        () ->
-            "the invariant "
-                + what
-                + " at position "
-                + replica.position()
-                + ", after "
-                + describe(history.applied.get(replica.position() - 1)));
+  }
+
+  /** Returns what is wrong; else an empty text. */
+  @SuppressWarnings("unchecked") // It is the state of the service.
+  private String checkInvariant(ServiceCore core, boolean compares) {
+    Value before = compares ? encode(core) : Value.BOTTOM;
+    try {
+      if (!invariant.test((S) core.state())) {
+        return "is false";
+      }
+    } catch (RuntimeException | AssertionError thrown) {
+      return "has thrown " + thrown;
+    }
+    return compares && !encode(core).equals(before) ? "has changed the state" : "";
+  }
+
+  private static Value encode(ServiceCore core) {
+    try {
+      return core.encodedState();
+    } catch (IllegalArgumentException reportedBySnapshots) {
+      return Value.BOTTOM;
+    }
+  }
+
+  private String describePosition(int position) {
+    return history.applied.subList(0, position).stream().anyMatch(this::isGenerated)
+        ? "at position " + position + ", after " + describe(history.applied.get(position - 1))
+        : "before the first command: in the initial state, or after a migration";
   }
 
   @Override
@@ -102,7 +128,35 @@ final class TypedApplication<S> extends RecordedApplication {
 
   /** The generated commands that the log has applied. */
   Stream<History.Applied> generated() {
-    return history.applied.stream().filter(each -> sent.containsKey(each.command()));
+    return history.applied.stream().filter(this::isGenerated);
+  }
+
+  private boolean isGenerated(History.Applied applied) {
+    return sent.containsKey(applied.command());
+  }
+
+  /** The classes of the exceptions that commands have thrown, except declared refusals. */
+  Stream<String> exceptions() {
+    return generated()
+        .map(History.Applied::result)
+        .filter(history.exceptions::contains)
+        .map(Value::asText);
+  }
+
+  /** Draws a command, and returns its encoding. A mistake of the generator ends the run. */
+  private Value generate() {
+    try {
+      Command<S, ?> command =
+          Objects.requireNonNull(commands.apply(random), "it has returned null");
+      Value bytes = service.encode(command);
+      sent.put(bytes, command);
+      return bytes;
+    } catch (RuntimeException | AssertionError thrown) {
+      mistake =
+          new IllegalArgumentException("the generator of commands has failed: " + thrown, thrown);
+      run.end();
+      throw mistake;
+    }
   }
 
   @Override
@@ -124,9 +178,8 @@ final class TypedApplication<S> extends RecordedApplication {
     return new Requests() {
       @Override
       public CompletableFuture<?> command() {
-        Command<S, ?> command = commands.apply(random);
-        Value bytes = service.encode(command);
-        sent.put(bytes, command);
+        Value bytes = generate();
+        Command<S, ?> command = Objects.requireNonNull(sent.get(bytes));
         return track(
             caller,
             bytes,

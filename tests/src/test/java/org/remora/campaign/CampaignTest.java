@@ -134,8 +134,40 @@ class CampaignTest {
 
   @Search
   @Test
+  void anInvariantMayNeedAMigrationAndExceptionsAreListed() {
+    Service<Counter> migrated =
+        Service.of(Counter::new, Echo.class, Counter.Refuse.class)
+            .version(2, counter -> counter.count++);
+    Campaign<Counter> campaign =
+        Campaign.of(migrated, random -> random.nextBoolean() ? new Echo() : new Counter.Refuse())
+            .withInvariant(counter -> counter.count == 1);
+    for (Campaign<Counter> each : List.of(campaign, campaign.byzantine())) {
+      assertThat(each.run(2, 1)).endsWith("exceptions: [java.lang.ArithmeticException]");
+    }
+  }
+
+  @Search
+  @Test
+  void anInvariantThatChangesTheStateIsFound() {
+    assertThatThrownBy(() -> TILL.withInvariant(till -> till.payments.add(1)).repeat(1, ""))
+        .hasMessageContaining("the invariant has changed the state");
+  }
+
+  @Search
+  @Test
+  void mistakesOfTheGeneratorAreNamed() {
+    assertThatThrownBy(() -> Campaign.of(Counter.SERVICE, random -> null).run(1, 1))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContainingAll("the generator of commands has failed", "returned null");
+    assertThatThrownBy(() -> Campaign.of(Counter.SERVICE, random -> new Echo()).run(1, 1))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContainingAll("the generator of commands has failed", "Echo");
+  }
+
+  @Search
+  @Test
   void aCampaignOfNothingButRefusalsFails() {
-    assertThatThrownBy(() -> Campaign.of(Counter.SERVICE, random -> new Counter.Refuse()).run(1, 1))
+    assertThatThrownBy(() -> Campaign.of(Counter.SERVICE, random -> new Counter.Refuse()).run(2, 1))
         .hasMessageContainingAll(
             "nothing was tested", "Refuse[] with the exception java.lang.ArithmeticException");
   }

@@ -81,6 +81,7 @@ final class LiveBytes {
   }
 
   /** The fields of the JDK's classes are closed, so their contents come from their methods. */
+  @SuppressWarnings("ByteBufferBackingArray") // A slice keeps its whole array alive.
   private long contentsOf(Object object) {
     if (object instanceof Object[] array) {
       return addAll(Arrays.asList(array));

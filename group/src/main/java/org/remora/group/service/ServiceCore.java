@@ -349,7 +349,7 @@ public final class ServiceCore {
     }
     upgrades.runOwnVersionIfAlone();
     // A newer query may need the migration, and a removed one may read fields that are gone.
-    return agreed.version() < program.version() || program.schema().hasRemovals()
+    return awaitsMigration() || program.schema().hasRemovals()
         ? queryInLog(question)
         : commands.answer(question);
   }
@@ -448,5 +448,19 @@ public final class ServiceCore {
   /** The application's state, for a test that checks it between two commands. */
   public Object state() {
     return state.get();
+  }
+
+  /**
+   * The encoding of {@link #state} on the heap, for the same tests.
+   *
+   * @throws IllegalArgumentException if the state cannot be saved
+   */
+  public Value encodedState() {
+    return state.encode();
+  }
+
+  /** Whether the state still lacks a migration of this program. */
+  public boolean awaitsMigration() {
+    return agreed.version() < program.version();
   }
 }
