@@ -24,6 +24,9 @@ final class Faults {
   /** The last time at which a fault began or ended, or a process started. */
   Duration changedAt = Duration.ZERO;
 
+  /** When the last force of a slow disk ends. It can outlast its fault by many seconds. */
+  Instant slowForcesEnd = Instant.EPOCH;
+
   /** False from the first wrong clock on. */
   boolean areClocksRight = true;
 
@@ -195,6 +198,11 @@ final class Faults {
     Instant hangsUntil = storeHangs.get(host);
     if (hangsUntil != null && path.toString().contains("/replica")) {
       run.group.cluster.spend(Duration.between(run.trueTime(), hangsUntil));
+    }
+    if (operation == SimDisk.Operation.FORCE
+        && at(host).anyMatch(outage -> outage.kind == Feature.SLOW_DISK)
+        && run.trueTime().isAfter(slowForcesEnd)) {
+      slowForcesEnd = run.trueTime();
     }
     SimDisk.Hook crash = crashes.get(host);
     if (crash != null && operation != SimDisk.Operation.READ) {

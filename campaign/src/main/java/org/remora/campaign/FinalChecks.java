@@ -80,6 +80,7 @@ final class FinalChecks {
   /** An idle group writes nothing, and sends little. The crash log's reads write nothing either. */
   void checkIdle() throws IOException {
     run.await("the operator's commands", () -> group.commands.isDone());
+    run.pause(Duration.between(run.trueTime(), run.faults.slowForcesEnd));
     // A typed service compares its replicas 3 s after a command, and 10 s later for each MB.
     boolean mayBeLarge =
         Stream.of(Feature.STATE_LIMIT, Feature.EVENT_BURSTS, Feature.LARGE_COMMANDS)

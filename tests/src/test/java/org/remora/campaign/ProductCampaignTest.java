@@ -115,6 +115,13 @@ class ProductCampaignTest {
     assertThat(play(new CampaignRun(plan, file -> file))).isEmpty();
   }
 
+  /** With this seed, a force of the journal's note ends 16 s after the fault of its slow disk. */
+  @Search
+  @Test
+  void aGroupIsIdleOnlyAfterItsLastSlowForce() throws IOException {
+    assertThat(play(new CampaignRun(Subjects.plan(185_000_257), file -> file))).isEmpty();
+  }
+
   private interface Attempt {
     boolean finds(Plan plan) throws IOException;
   }
