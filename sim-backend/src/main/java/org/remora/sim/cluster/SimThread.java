@@ -64,10 +64,17 @@ final class SimThread extends Thread implements Worker.Steps {
     return nextStep;
   }
 
+  /** Unwinds the stack, but not during another step: that may hold a lock that this one needs. */
   @Override
   public void crashed() {
-    if (getState() != State.NEW) {
+    if (getState() == State.NEW) {
+      return;
+    }
+    Task running = process.cluster.running;
+    if (running == null) {
       var unused = step();
+    } else {
+      running.afterStep.add(this::crashed);
     }
   }
 

@@ -1,5 +1,7 @@
 package org.remora.sim.cluster;
 
+import java.util.ArrayDeque;
+import java.util.Queue;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 
@@ -19,6 +21,9 @@ final class Task implements Worker {
 
   /** The longest wait of the blocking call that the running step has made. */
   long blocksNanos;
+
+  /** The actions that wait for the end of the running step. */
+  final Queue<Runnable> afterStep = new ArrayDeque<>(0);
 
   private final SimPlatform process;
   private final SimCluster cluster;
@@ -78,6 +83,9 @@ final class Task implements Worker {
       SimPlatform.switchTo(previous);
       busyUntil = Math.max(busyUntil, cluster.now);
       ended = nanos == END;
+      while (!afterStep.isEmpty()) {
+        afterStep.remove().run();
+      }
     }
     nanos = woken ? 0 : Math.max(nanos, blocksNanos);
     if (ended) {
