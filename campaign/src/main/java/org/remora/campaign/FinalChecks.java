@@ -90,6 +90,11 @@ final class FinalChecks {
     run.pause(Duration.ofSeconds((mayBeLarge ? 40 : 10) + 8L * turns));
     // A broken link can deliver a rival's claim late. The leader renews its term when it is asked.
     var unused = run.leader();
+    if (!group.layout.byzantine) {
+      // The first read of a term writes the second copy of its promise.
+      run.pause(Duration.ofSeconds(1));
+      run.readAtAll();
+    }
     run.pause(Duration.ofSeconds(2));
     long writes = run.writes;
     List<Long> before =

@@ -115,11 +115,15 @@ class ProductCampaignTest {
     assertThat(play(new CampaignRun(plan, file -> file))).isEmpty();
   }
 
-  /** With this seed, a force of the journal's note ends 16 s after the fault of its slow disk. */
+  /**
+   * With the first seed, a force ends 16 s after the fault of its slow disk. With the second, the
+   * leader renews its term in the idle group.
+   */
   @Search
-  @Test
-  void aGroupIsIdleOnlyAfterItsLastSlowForce() throws IOException {
-    assertThat(play(new CampaignRun(Subjects.plan(185_000_257), file -> file))).isEmpty();
+  @ParameterizedTest
+  @ValueSource(longs = {185_000_257, 188_000_011})
+  void theLastWritesOfAFaultDoNotCountAsIdle(long seed) throws IOException {
+    assertThat(play(new CampaignRun(Subjects.plan(seed), file -> file))).isEmpty();
   }
 
   private interface Attempt {
