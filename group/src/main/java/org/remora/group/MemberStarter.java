@@ -209,8 +209,8 @@ public final class MemberStarter {
   }
 
   /**
-   * The part of the JVM's heap that this member may use, for its {@link StateLimit}; by default
-   * all.
+   * The part of the JVM's heap that this member may use, for its {@link StateLimit} and its store;
+   * by default all.
    *
    * @throws IllegalArgumentException if the number is not positive
    */
@@ -554,9 +554,12 @@ public final class MemberStarter {
 
   private Archive openStore(Resources held) throws IOException {
     Archive archive = held.add(Starts.archive(group, self));
-    held.store = archive instanceof FileArchive files ? files.metrics() : null;
-    if (forTests && archive instanceof FileArchive files) {
-      files.snapshotAfter(0);
+    if (archive instanceof FileArchive files) {
+      held.store = files.metrics();
+      files.heapBytes(heapBytes);
+      if (forTests) {
+        files.snapshotAfter(0);
+      }
     }
     return archive;
   }

@@ -126,6 +126,15 @@ class ProductCampaignTest {
     assertThat(play(new CampaignRun(Subjects.plan(seed), file -> file))).isEmpty();
   }
 
+  /** With this seed, 100 MiB pass while a replica's disk is full. */
+  @Search
+  @Test
+  void entriesThatWaitForAFullDiskDoNotFillTheHeap() throws IOException {
+    Plan plan = Subjects.plan(190_003_749);
+    assertThat(plan.has(Feature.FLOOD)).isTrue();
+    assertThat(play(new CampaignRun(plan, file -> file))).isEmpty();
+  }
+
   private interface Attempt {
     boolean finds(Plan plan) throws IOException;
   }

@@ -343,6 +343,15 @@ public final class FileArchive implements Archive {
   }
 
   /**
+   * Sets the heap that this archive's process may use, in bytes; by default that of the JVM.
+   * Records that wait for the disk are dropped once they take an eighth of it, within 16 to 256
+   * MiB. A snapshot then replaces them. For any thread.
+   */
+  public void heapBytes(long bytes) {
+    records.setHeapBytes(bytes);
+  }
+
+  /**
    * Lets records stay unforced for a few seconds while they arrive fast and the state is small. The
    * archive then asks for a snapshot in their place, so they never reach the disk. {@link #kept}
    * still counts only what is on the disk. A replica {@linkplain #allowDeferral allows} this while

@@ -42,7 +42,16 @@ final class RecordWriter {
   /** How far a file is filled with zeros ahead of its records, if callers wait for each write. */
   private static final int AHEAD_BYTES = 1 << 20;
 
+  /**
+   * From this size on, the queue slows down those who can wait. Its limit is at least twice that.
+   */
+  private static final long BACKLOG_BYTES = 8L << 20;
+
   private static final long QUEUE_BYTES_MAX = 256L << 20;
+
+  /** The queue's part of the heap. The records that are being written can take as much again. */
+  private static final int HEAP_DIVISOR = 8;
+
   private static final long LOOK_MILLIS = 10;
 
   /**
@@ -82,6 +91,7 @@ final class RecordWriter {
   // Guarded by this object's lock.
   private List<Item> queue = new ArrayList<>();
   private long queueBytes;
+  private long queueBytesMax = queueBytesFor(Runtime.getRuntime().maxMemory());
   private int gatherMax = Integer.MAX_VALUE;
   private boolean asleep;
   private boolean hurried;
@@ -249,7 +259,8 @@ final class RecordWriter {
     queueBytes += record.length() + ArchiveFiles.RECORD_HEADER_BYTES;
     added = number;
     deferral.added(record.length());
-    if (queueBytes > QUEUE_BYTES_MAX) {
+    // A single large record is no sign of a slow disk.
+    if (queueBytes - record.length() > queueBytesMax) {
       drop();
     }
     if (asleep || queue.size() == gatherMax) {
@@ -258,7 +269,15 @@ final class RecordWriter {
   }
 
   synchronized boolean isBacklogged() {
-    return queueBytes > QUEUE_BYTES_MAX / 32;
+    return queueBytes > BACKLOG_BYTES;
+  }
+
+  synchronized void setHeapBytes(long bytes) {
+    queueBytesMax = queueBytesFor(bytes);
+  }
+
+  private static long queueBytesFor(long heapBytes) {
+    return Math.max(2 * BACKLOG_BYTES, Math.min(QUEUE_BYTES_MAX, heapBytes / HEAP_DIVISOR));
   }
 
   /** Limits how many records wait for others before they are written. */

@@ -103,6 +103,18 @@ class RecordWriterTest {
   }
 
   @Test
+  void waitingRecordsAreDroppedBeyondAnEighthOfTheHeap() {
+    writer.setHeapBytes(160 << 20);
+    Value large = Value.of(new byte[7 << 20]);
+    for (int number = 1; number <= 3; number++) {
+      writer.add(number, large);
+    }
+    assertThat(writer.hasGap()).isFalse();
+    writer.add(4, large);
+    assertThat(writer.hasGap()).isTrue();
+  }
+
+  @Test
   void aLowerLimitAppliesToWaitingRecords() throws Exception {
     add(1, 3);
     writer.gatherAtMost(0);
