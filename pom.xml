@@ -835,6 +835,8 @@
         <test.tags.excluded>exhaustive,soft-roce</test.tags.excluded>
         <test.sizes></test.sizes>
         <test.process.seconds>172800</test.process.seconds>
+        <!-- The simulated disks of the campaign's largest runs take most of it. -->
+        <test.heap>3g</test.heap>
         <test.timeout>30 m</test.timeout>
         <test.jvm></test.jvm>
       </properties>

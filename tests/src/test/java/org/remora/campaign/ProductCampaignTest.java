@@ -63,7 +63,7 @@ class ProductCampaignTest {
             plan,
             parts,
             needed ->
-                "-Dtest=ProductCampaignTest#oneSeed -D%s=%d -D%s=%s"
+                "-Dtest=ProductCampaignTest#oneSeed -Dtest.heap=3g -D%s=%d -D%s=%s"
                     .formatted(Seeds.PROPERTY, plan.seed(), PARTS, needed));
   }
 
