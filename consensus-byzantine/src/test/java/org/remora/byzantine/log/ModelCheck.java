@@ -358,6 +358,19 @@ final class ModelCheck {
           "entry " + index + " of epoch " + entry.epoch());
     }
 
+    private void clears(Place place, long epoch, int register) {
+      LogHead old =
+          state
+              .newest
+              .computeIfAbsent(place, any -> new HashMap<>())
+              .put(register, new LogHead(0, 0, Value.EMPTY));
+      long index = old == null || old.epoch() != epoch ? 0 : old.index();
+      require(
+          "an entry is overwritten",
+          state.isMarked(self(), epoch, mark -> index <= mark.head().index()),
+          old);
+    }
+
     @Override
     public Links links(int channel, Function<Value, String> notation) {
       Links links = super.links(channel, notation);
@@ -469,6 +482,9 @@ final class ModelCheck {
           require("a certificate is made", state.certifies(mark.certificate()), mark.head());
           require("a mark is written", tag == mark.head().epoch(), "in any epoch");
           acknowledged = () -> state.marked(state.place(this), self(), mark);
+        } else if (value.equals(Value.EMPTY)) {
+          clears(state.place(this), tag, register);
+          acknowledged = () -> {};
         } else {
           RingEntry entry = RingEntry.decode(value);
           appends(entry);

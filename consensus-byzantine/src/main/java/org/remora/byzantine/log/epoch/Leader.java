@@ -197,7 +197,7 @@ final class Leader extends ReplicaPart {
     epoch.actives.stream()
         .filter(active -> active != self)
         .forEach(active -> peers.send(active, first));
-    ring.begin(epoch.number, this::acknowledged);
+    ring.begin(epoch.number, first.index(), this::acknowledged);
     watch.sent(first.index());
     signatures.add(self, first.head(), first.signature());
     if (!rules.holds(Rule.MARKS_FIRST)) {
@@ -238,6 +238,10 @@ final class Leader extends ReplicaPart {
       ring.write(memory);
       acknowledged();
       append();
+      // The log rests. The mark covers each entry in the ring, so any of them may be overwritten.
+      if (last.index <= mark.covered()) {
+        ring.clear(last.index + 1);
+      }
     }
   }
 

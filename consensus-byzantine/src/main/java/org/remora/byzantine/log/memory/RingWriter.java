@@ -1,6 +1,7 @@
 package org.remora.byzantine.log.memory;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,11 +27,17 @@ public final class RingWriter extends ReplicaPart {
    */
   private static final int ENTRIES_IN_FLIGHT = 10;
 
+  /** A longer entry is worth a write that {@linkplain #clear clears} it. */
+  private static final int SMALL_ENTRY_BYTES = 4096;
+
   private final CertificateWriter mark;
   private final FencedWriter writer;
 
   /** By memory and position, whether a write is in flight. */
   private final boolean[][] busy;
+
+  /** By memory and position, whether the register may hold a large entry. */
+  private final boolean[][] large;
 
   /** By memory, the bytes in flight. */
   private final long[] bytes;
@@ -51,14 +58,21 @@ public final class RingWriter extends ReplicaPart {
     this.writer = writer;
 
     busy = new boolean[process.memories() + 1][config.ring()];
+    large = new boolean[busy.length][config.ring()];
     bytes = new long[busy.length];
     for (int memory = 0; memory < busy.length; memory++) {
       waiting.add(new TreeMap<>());
     }
   }
 
-  /** This process begins to lead an epoch. {@code listener} runs after each write in that epoch. */
-  public void begin(long leading, Runnable listener) {
+  /**
+   * This process begins to lead an epoch, after the entry {@code last}. {@code listener} runs after
+   * each write in that epoch.
+   */
+  public void begin(long leading, long last, Runnable listener) {
+    if (epoch == 0 && last > 0) { // An earlier run of this process may have filled the ring.
+      Arrays.stream(large).forEach(positions -> Arrays.fill(positions, true));
+    }
     epoch = leading;
     acknowledged = listener;
     waiting.forEach(Map::clear);
@@ -71,6 +85,21 @@ public final class RingWriter extends ReplicaPart {
     for (int memory = 1; memory < busy.length; memory++) {
       waiting.get(memory).put(index, entry);
       write(memory);
+    }
+  }
+
+  /**
+   * Empties the register of the next entry, where it may hold a large one from the previous lap.
+   * Each read and health check of another replica fetches that register from every memory ({@link
+   * ReadIndex}). The caller must be allowed to write the entry {@code next}.
+   */
+  public void clear(long next) {
+    int position = (int) (next % config.ring());
+    for (int memory = 1; memory < busy.length; memory++) {
+      if (large[memory][position]) {
+        waiting.get(memory).put(next, Value.EMPTY);
+        write(memory);
+      }
     }
   }
 
@@ -105,6 +134,7 @@ public final class RingWriter extends ReplicaPart {
   private void write(int memory, int position, long index, Value entry) {
     long written = epoch;
     busy[memory][position] = true;
+    large[memory][position] = entry.length() > SMALL_ENTRY_BYTES;
     bytes[memory] += entry.length();
     writer.write(
         memory,
@@ -114,7 +144,9 @@ public final class RingWriter extends ReplicaPart {
         done -> {
           busy[memory][position] = false;
           bytes[memory] -= entry.length();
-          if (written == status.epoch() && done) {
+          large[memory][position] |= !done;
+          // A write that clears the register can end after the entry was appended, and is no copy.
+          if (written == status.epoch() && done && entry.length() > 0) {
             boolean[] found = holders.get(index);
             if (found != null) {
               found[memory] = true;

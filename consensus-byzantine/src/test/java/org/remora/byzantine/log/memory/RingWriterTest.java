@@ -35,13 +35,13 @@ class RingWriterTest {
     context.peers().servesClients();
     raiseMemoriesTo(1);
     context.status().enter(1);
-    ring.begin(1, () -> {});
+    ring.begin(1, 0, () -> {});
     ring.write(3, Value.of("measures the memories"));
     rig.pass(Rig.TIMEOUT);
     raiseMemoriesTo(2);
     ring.write(4, Value.of("held"));
 
-    ring.begin(2, () -> {});
+    ring.begin(2, 4, () -> {});
     List<Value> entries = List.of(Value.of("a"), Value.of("b"), Value.of("c"));
     for (int i = 0; i < entries.size(); i++) {
       ring.write(5 + i, entries.get(i));
@@ -50,17 +50,31 @@ class RingWriterTest {
     ring.write(3);
     rig.pass(Rig.TIMEOUT);
 
+    assertThat(readAtMemory3(2, 5, 3)).isEqualTo(entries);
+  }
+
+  @Test
+  void aRunThatFirstLeadsAfterEntriesClearsWhatAnEarlierRunMayHaveLeft() {
+    raiseMemoriesTo(1);
+    context.status().enter(1);
+    ring.begin(1, 4, () -> {});
+    ring.clear(5);
+    rig.pass(Rig.TIMEOUT);
+    assertThat(readAtMemory3(1, 5, 2)).containsExactly(Value.EMPTY, Value.BOTTOM);
+  }
+
+  private List<Value> readAtMemory3(long epoch, long index, int count) {
     List<Value> found = new ArrayList<>();
     context
         .process()
         .memory(3)
-        .at(2)
+        .at(epoch)
         .readRange(
             context.region(),
-            Rig.CONFIG.ringRegister(1, 5),
-            3,
+            Rig.CONFIG.ringRegister(1, index),
+            count,
             (outcome, values) -> found.addAll(values));
     rig.pass(Rig.TIMEOUT);
-    assertThat(found).isEqualTo(entries);
+    return found;
   }
 }
