@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -55,6 +56,21 @@ class RestoreTest {
     for (Path file : Arrays.asList(null, backup)) {
       for (int number = 1; number <= 3; number++) {
         assertThat(start(number, file).read(new One.Show()).get()).isEqualTo("sum 1001");
+      }
+    }
+  }
+
+  /** The stop can save a snapshot before the log has any command of the service. */
+  @Test
+  void aNewGroupTakesABackupWheneverItWasStopped() throws Exception {
+    backUp();
+    for (int millis = 0; millis < 50; millis += 2) {
+      try (var group = TestGroup.of(1, One.SERVICE).seed(1).build()) {
+        group.restart(1);
+        group.simulation().runFor(Duration.ofMillis(millis));
+        group.stop(1);
+        group.restart(1).restore(backup);
+        assertThat(group.any().read(new One.Show()).get()).isEqualTo("sum 1000");
       }
     }
   }

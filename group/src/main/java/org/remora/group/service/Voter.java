@@ -119,7 +119,7 @@ final class Voter {
       fail(own, new IllegalStateException(core.upgrades.failure));
     } else if (!founds() && hasBackup) {
       own.done.complete(null);
-    } else if (!founds()) {
+    } else if (!founds() && (frame.begun || !mayBeNew())) {
       fail(
           own,
           new IllegalStateException(
@@ -273,13 +273,15 @@ final class Voter {
   private @Nullable Value begin(ProcessSet members) {
     ProcessSet silent = missing(members);
     if (!core.isUsed || core.frame.hasShape() || silent.isEmpty()) {
-      // A snapshot counts as use, although a new group may have restarted before it could vote.
-      boolean isBlank =
-          !core.isUsed || (core.frame.hasLimits && !core.frame.hasShape() && isAsAtStart());
-      return Control.of(Control.BEGIN, log.process()).putByte(isBlank ? 1 : 0).toValue();
+      return Control.of(Control.BEGIN, log.process()).putByte(mayBeNew() ? 1 : 0).toValue();
     }
     earlier.ask(silent);
     return null;
+  }
+
+  /** A snapshot counts as use, although a new group may have restarted before it could vote. */
+  private boolean mayBeNew() {
+    return !core.isUsed || (!core.frame.hasShape() && isAsAtStart());
   }
 
   private int partBytes() {
