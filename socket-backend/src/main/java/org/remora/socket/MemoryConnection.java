@@ -105,8 +105,14 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
     }
   }
 
-  boolean awaitsAnswer() {
-    return open && memory.awaited() != null;
+  /** Whether an answer is worth polling for. A forced write takes longer than the loop polls. */
+  boolean awaitsQuickAnswer() {
+    Operation awaited = open ? memory.awaited() : null;
+    return awaited != null && (isRead(awaited) || persistence() != Persistence.FORCED);
+  }
+
+  private static boolean isRead(Operation operation) {
+    return operation.kind == Operation.Kind.READ || operation.kind == Operation.Kind.READ_RANGE;
   }
 
   @Override

@@ -105,7 +105,7 @@ public final class SocketProcess implements Node {
     Group group = settings.group;
     transport = new SocketTransport(this, group, settings.used);
     logCheck = new LogCheck(this, transport, settings.identity);
-    network = new Network(self, settings.looks, transport::awaitsAnswer);
+    network = new Network(self, settings.looks, transport::awaitsQuickAnswer);
     loop = new EventLoop("remora-process-" + self, this::failed, network);
     Endpoint own = settings.bind;
     listening = listener == null ? own : own.of(listener);
@@ -647,7 +647,8 @@ public final class SocketProcess implements Node {
      * How often the event loop polls its sockets before it blocks in the selector, {@value #LOOKS}
      * by default. One poll takes about a microsecond, and other threads may run between two polls.
      * More polls are faster where cores are idle. While the process waits for no memory's answer,
-     * it polls only as long as that finds work. On a busy machine it seldom polls.
+     * or only for forced writes, it polls only as long as that finds work. On a busy machine it
+     * seldom polls.
      */
     public Settings looks(int times) {
       if (times < 0) {

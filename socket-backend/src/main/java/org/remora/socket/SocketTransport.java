@@ -186,10 +186,10 @@ final class SocketTransport implements Transport, Network.Ticking {
         .forEach(memory -> host(memory).learn(source));
   }
 
-  /** Whether an operation is in flight to any memory. */
-  boolean awaitsAnswer() {
+  /** Whether any memory is about to answer an operation. */
+  boolean awaitsQuickAnswer() {
     for (int i = 0; i < connections.size(); i++) {
-      if (connections.get(i).awaitsAnswer()) {
+      if (connections.get(i).awaitsQuickAnswer()) {
         return true;
       }
     }

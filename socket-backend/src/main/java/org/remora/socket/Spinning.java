@@ -5,9 +5,9 @@ import java.util.function.LongSupplier;
 /**
  * Decides how long an idle event loop spins, polling its sockets, before it blocks. Spinning saves
  * a wake-up if work arrives soon, and takes processor time from other threads if not. A memory's
- * answer usually arrives soon, so the loop spins while an answer is outstanding. If no answer is
- * outstanding, the loop spins only if that has recently paid off. After a spin that finds no work,
- * the loop skips spinning the next few times that it is idle, and then tries again.
+ * answer usually arrives soon, so the loop spins while one is outstanding, unless it waits for a
+ * disk. Otherwise the loop spins only if that has recently paid off. After a spin that finds no
+ * work, the loop skips spinning the next few times that it is idle, and then tries again.
  *
  * <p>Between two polls the loop yields its processor. On a busy machine, another program may then
  * keep the processor for milliseconds, whereas a blocked thread would run soon after its wake-up.

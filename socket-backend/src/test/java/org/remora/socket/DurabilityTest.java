@@ -122,12 +122,7 @@ final class DurabilityTest {
     Path file = directory.resolve("journal");
     MemoryHost first = host(SocketScene.freePort(), file, Durability.Policy.NONE);
     Endpoint endpoint = first.endpoint();
-    try (SocketProcess process =
-        SocketProcess.of(
-                1,
-                new SocketProcess.Group(List.of(Endpoint.tcp("127.0.0.1", 0)), List.of(endpoint)),
-                KEYS)
-            .start()) {
+    try (SocketProcess process = process(endpoint)) {
       process.define(1, SLOTS);
       assertThat(write(process, Value.of("before"))).isEqualTo(Outcome.ACK);
       first.close();
@@ -137,6 +132,35 @@ final class DurabilityTest {
         assertThat(write(process, Value.of("after"))).isEqualTo(Outcome.ACK);
       }
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Durability.Policy.class)
+  void aProcessPollsForEveryAnswerButThatOfAForcedWrite(Durability.Policy policy) throws Exception {
+    try (MemoryHost host = host(directory.resolve("journal"), policy);
+        SocketProcess process = process(host.endpoint())) {
+      process.define(1, SLOTS);
+      assertThat(write(process, Value.of("first"))).isEqualTo(Outcome.ACK);
+      CompletableFuture<Boolean> forWrite = new CompletableFuture<>();
+      CompletableFuture<Boolean> forRead = new CompletableFuture<>();
+      Runnable read =
+          () -> {
+            process.memory(1).read(SLOTS, 0, (outcome, value) -> {});
+            forRead.complete(process.transport.awaitsQuickAnswer());
+          };
+      process.execute(
+          () -> {
+            process.memory(1).write(SLOTS, 0, Value.of("second"), outcome -> read.run());
+            forWrite.complete(process.transport.awaitsQuickAnswer());
+          });
+      assertThat(forWrite.get(30, TimeUnit.SECONDS)).isEqualTo(policy != Durability.Policy.EACH);
+      assertThat(forRead.get(30, TimeUnit.SECONDS)).isTrue();
+    }
+  }
+
+  private static SocketProcess process(Endpoint memory) throws IOException {
+    var group = new SocketProcess.Group(List.of(SocketScene.ANYWHERE), List.of(memory));
+    return SocketProcess.of(1, group, KEYS).start();
   }
 
   private static Outcome write(SocketProcess process, Value value) throws Exception {
