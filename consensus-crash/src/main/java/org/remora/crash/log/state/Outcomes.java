@@ -31,10 +31,13 @@ final class Outcomes {
   private final LogContext core;
   private final HashVotes ballots;
 
-  /** The commands from {@link #first} to before {@link #next}, by number modulo the length. */
-  private final long[] positions = new long[KEPT];
+  /**
+   * The commands from {@link #first} to before {@link #next}, by number modulo {@link #KEPT}. The
+   * arrays grow to that length, and always have a place for {@link #next}.
+   */
+  private long[] positions = new long[16];
 
-  private final int[] hashes = new int[KEPT];
+  private int[] hashes = new int[16];
   private long first;
   private long next;
   private long reported;
@@ -74,6 +77,10 @@ final class Outcomes {
     positions[at(next)] = position;
     hashes[at(next++)] = hash;
     first = Math.max(first, next - KEPT);
+    if (at(next) == positions.length) {
+      positions = Arrays.copyOf(positions, 2 * positions.length);
+      hashes = Arrays.copyOf(hashes, positions.length);
+    }
     if (count == ofEntry.length) {
       ofEntry = Arrays.copyOf(ofEntry, 2 * count);
     }
