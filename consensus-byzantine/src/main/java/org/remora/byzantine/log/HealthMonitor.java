@@ -35,7 +35,9 @@ import org.remora.memory.Value;
  * <ul>
  *   <li>The epoch has begun, and the steps of a linearizable read succeed. So a quorum of the
  *       memories answers, and this replica has applied everything that they hold.
- *   <li>The leader answers, and f + 1 replicas in all: so many must sign an entry.
+ *   <li>The leader answers, or an empty request of this replica is decided: a leader that ignores
+ *       this replica can still serve it through the others.
+ *   <li>At least f + 1 replicas answer: so many must sign an entry.
  *   <li>If requests were waiting, an entry was decided. A leader's earlier entries have a
  *       certificate.
  * </ul>
@@ -93,6 +95,9 @@ final class HealthMonitor extends ReplicaPart {
   private @Nullable CompletableFuture<Value> barrier;
 
   private CompletableFuture<Value> emptyRequest = CompletableFuture.completedFuture(Value.EMPTY);
+
+  /** Whether an empty request was decided since the last check began. */
+  private boolean wasServed;
 
   /** The entry that must be applied in this check, unless no request waits any more. */
   private long goal;
@@ -203,6 +208,10 @@ final class HealthMonitor extends ReplicaPart {
         peers.send(p, ping);
       }
     }
+    wasServed = false;
+    if (status.leader() != 0 && !expected[status.leader()]) {
+      appendEmpty();
+    }
     for (int memory = 1; memory < pinged.length; memory++) {
       memoryExpected[memory] = memoryAnswered[memory];
       memoryAnswered[memory] = false;
@@ -282,8 +291,14 @@ final class HealthMonitor extends ReplicaPart {
   private void appendEmpty() {
     if (status.hasBegun() && emptyRequest.isDone()) {
       emptyRequest = new CompletableFuture<>();
+      var unused = emptyRequest.thenRun(this::served);
       core.requests.append(Value.BOTTOM, emptyRequest);
     }
+  }
+
+  private void served() {
+    wasServed = true;
+    passed();
   }
 
   private void finish() {
@@ -369,7 +384,7 @@ final class HealthMonitor extends ReplicaPart {
   private boolean isLeaderUp() {
     return status.hasBegun()
         && status.leader() != 0
-        && (status.leads() ? core.epoch().isLeading() : hasAnswered(status.leader()));
+        && (status.leads() ? core.epoch().isLeading() : wasServed || hasAnswered(status.leader()));
   }
 
   private boolean hasRead() {

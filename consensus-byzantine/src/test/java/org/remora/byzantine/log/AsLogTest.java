@@ -143,6 +143,30 @@ class AsLogTest {
   }
 
   @Test
+  void aReplicaThatTheLeaderIgnoresServesThroughTheOthers() {
+    scene =
+        new ClientScene(
+            LOG,
+            SimWorld.of(5, 3),
+            ByzantineLogRules.KEPT,
+            ClientScene.HONEST,
+            process ->
+                MessageInterceptor.only(process, (to, kind) -> process.self() != 1 || to != 3),
+            null);
+    scene.pass(50);
+    assertThat(summary(3).health()).isEqualTo(Health.NO_LEADER);
+    for (int pause : new int[] {0, 100, 5_000}) {
+      scene.pass(pause);
+      LogStatus status = summary(3);
+      assertThat(status.health()).isEqualTo(Health.DEGRADED);
+      assertThat(status.detail()).isEqualTo("replicas [1] do not answer");
+      assertThat(status.leader()).isEqualTo(1);
+    }
+    scene.world.crashProcess(1);
+    assertThat(summary(3).health()).isEqualTo(Health.NO_LEADER);
+  }
+
+  @Test
   void aReplicaWithoutItsStateIsUpOnlyOnceItHasRejoined() {
     scene = scene(LOG, new Fault.ProcessRestart(2, 100 * DELAY, 0));
     await(log(1).append(Value.of("a")));
