@@ -280,6 +280,30 @@ class HostUnderSeedTest {
   }
 
   @Search
+  @Test
+  @SuppressWarnings("try") // The log only has to be open.
+  void aProbeWhoseClockWasAheadLocksNoLaterRunOutOfTheSuccessor() throws IOException {
+    CampaignRun run = begin(Layout.BYZANTINE_FOUR);
+    String probes = "process 1 cannot reach memory 3 at tcp:192.0.2.5"; // the new machine
+    Deployment.Edit steps =
+        () -> {
+          SimMachine host = run.group.machines.get(0).host;
+          host.clockError(Duration.ofSeconds(1));
+          run.operator.replace(run.group.machines.get(2), false);
+          assertThat(
+                  run.group.cluster.runUntil(
+                      () -> run.story.stream().anyMatch(line -> line.contains(probes)),
+                      Duration.ofSeconds(10)))
+              .isTrue();
+          host.clockError(Duration.ZERO);
+        };
+    try (MemberLog log = new MemberLog(run::note)) {
+      assertThat(run.play(steps)).isEmpty();
+    }
+    assertThat(run.story).noneMatch(line -> line.contains("a newer instance"));
+  }
+
+  @Search
   @ParameterizedTest
   @CsvSource({
     "BYZANTINE_FOUR, NEW_RELEASE, 1",

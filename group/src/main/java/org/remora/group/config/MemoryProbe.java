@@ -51,7 +51,7 @@ public final class MemoryProbe {
       throws IOException, InterruptedException {
     ByzantineGroup keys = ByzantineGroup.of(group);
     ProcessSet used = Starts.usedMemories(group);
-    try (Node node = Starts.process(group, replica, keys.verifier(), false)) {
+    try (Node node = Starts.probe(group, replica)) {
       node.distrustMemories(keys.log().lyingMemories());
       MemoryProbe probe =
           new MemoryProbe(

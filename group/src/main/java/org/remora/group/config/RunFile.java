@@ -27,9 +27,9 @@ final class RunFile {
   private RunFile() {}
 
   /**
-   * Chooses and records the epoch of a run that starts. The caller holds the store's lock. A store
-   * from before the generation {@code since} is refused: with a newer list of machines, a replaced
-   * one would pass for its successor.
+   * Chooses and records the epoch of a run that starts. No replica runs on the store. A store from
+   * before the generation {@code since} is refused: with a newer list of machines, a replaced one
+   * would pass for its successor.
    */
   static long next(Path store, long least, int since) {
     Path file = store.resolve(".run");

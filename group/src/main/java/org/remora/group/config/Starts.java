@@ -208,6 +208,46 @@ public final class Starts {
       @Nullable LogIdentity identity,
       Archive store)
       throws IOException {
+    Path directory = store instanceof FileArchive files ? files.directory() : null;
+    return process(file, self, signer, callerRuns, identity, epoch(file, self, directory));
+  }
+
+  /**
+   * Starts the process of a {@link MemoryProbe}. The replica's next run must be newer, whatever the
+   * clock does: a single memory that knew a newer probe would refuse that run for good. So the
+   * probe is recorded in the store. Before the store is made, it stays half a year behind.
+   */
+  static Node probe(GroupFile file, int self) throws IOException {
+    ByzantineGroup keys = ByzantineGroup.of(file);
+    Path configured = file.storeOf(self);
+    Path store = configured == null ? null : keys.storeAt(configured);
+    long epoch =
+        store == null || Files.isDirectory(store)
+            ? epoch(file, self, store)
+            : epoch(file, self, null) - EPOCHS_OF_A_LOG / 2;
+    return process(file, self, keys.verifier(), false, null, epoch);
+  }
+
+  /** Chooses the epoch of a run, and records it in the store's directory if there is one. */
+  private static long epoch(GroupFile file, int self, @Nullable Path store) {
+    int generation = file.machineList().seat(self).map(Seat::generation).orElse(0);
+    int since = file.machineList().seat(self).map(Seat::since).orElse(0);
+    long successions = file.byzantine() == null ? 0 : ByzantineGroup.of(file).log().number();
+    long byClock =
+        Run.firstEpochOf(generation)
+            + successions * EPOCHS_OF_A_LOG
+            + Platform.current().currentTimeMillis();
+    return store == null ? byClock : RunFile.next(store, byClock, since);
+  }
+
+  private static Node process(
+      GroupFile file,
+      int self,
+      @Nullable Signer signer,
+      boolean callerRuns,
+      @Nullable LogIdentity identity,
+      long epoch)
+      throws IOException {
     // A replica that lags in a former log would break the rules of this one, and count as a liar.
     LogIdentity checked =
         signer != null && file.toleratesLies()
@@ -216,7 +256,7 @@ public final class Starts {
                     .slice(0, Long.BYTES)
                     .word())
             : identity;
-    Node node = connect(file, self, signer, callerRuns, checked, store);
+    Node node = connect(file, self, signer, callerRuns, checked, epoch);
     if (signer != null) {
       disconnectRemoved(file, node);
     }
@@ -238,19 +278,8 @@ public final class Starts {
       @Nullable Signer signer,
       boolean callerRuns,
       @Nullable LogIdentity identity,
-      Archive store)
+      long epoch)
       throws IOException {
-    int generation = file.machineList().seat(self).map(Seat::generation).orElse(0);
-    int since = file.machineList().seat(self).map(Seat::since).orElse(0);
-    long successions = file.byzantine() == null ? 0 : ByzantineGroup.of(file).log().number();
-    long byClock =
-        Run.firstEpochOf(generation)
-            + successions * EPOCHS_OF_A_LOG
-            + Platform.current().currentTimeMillis();
-    long epoch =
-        store instanceof FileArchive files
-            ? RunFile.next(files.directory(), byClock, since)
-            : byClock;
     if (file.isOverRdma()) {
       return Rdma.process(file, self, signer, identity, epoch);
     }
