@@ -28,6 +28,7 @@ final class FinalChecks {
       List<String> aside =
           machine.files().stream()
               .filter(name -> name.matches(".*(damaged|/diverged|barred).*"))
+              .filter(name -> !name.endsWith("/diverged") || !maySaveUnbarred(machine))
               .toList();
       run.require(
           aside.isEmpty() || run.faults.badDisks.contains(machine.host),
@@ -35,6 +36,14 @@ final class FinalChecks {
           () -> machine + " has set aside " + aside);
       machine.member().flatMap(Member::stateLimit).ifPresent(limit -> checkSize(machine, limit));
     }
+  }
+
+  /**
+   * Beside an absent replica, a liar's checkpoints stall the log. A correct replica then saves its
+   * state for the operator, and goes on.
+   */
+  private boolean maySaveUnbarred(Machine machine) {
+    return run.liars.numbers.stream().anyMatch(liar -> liar != machine.number);
   }
 
   /** A group in which a correct replica is called a liar would never be whole. */
