@@ -228,6 +228,19 @@ public final class LogIdentity {
   }
 
   /**
+   * Whether this process may still learn its log from memories that have not answered. That ends
+   * once it {@linkplain #isOverdue is overdue}, or all memories of a new log have answered.
+   */
+  public boolean awaitsMemories(long nowNanos) {
+    if (undecidedSince >= 0) {
+      return !isOverdue(nowNanos);
+    }
+    return !isLog(value)
+        && !metEarlierMemory
+        && !firstMemories.stream().allMatch(ofMemories::containsKey);
+  }
+
+  /**
    * Why a member refuses the identity that this process has named, to follow the member's name in a
    * warning. Empty if one end is only about to learn its log, as at every start without a store.
    */

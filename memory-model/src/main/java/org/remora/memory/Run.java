@@ -22,8 +22,9 @@ import java.util.Comparator;
  *
  * <p><b>Choice of the epoch.</b> A process that starts takes the wall clock as its epoch. It then
  * waits until more than half of the hosts have admitted its run id, and briefly for the others, but
- * at most for {@link #SETTLING_NANOS}. During this wait it sends no operation and no message. If a
- * host refuses the id during this wait, the host replies with the epoch that it has recorded. The
+ * at most for {@link #SETTLING_NANOS}. (A member with an empty store waits longer, because only the
+ * hosts know its previous run.) During this wait it sends no operation and no message. If a host
+ * refuses the id during this wait, the host replies with the epoch that it has recorded. The
  * process then takes a larger epoch, connects to all hosts again, and waits for all of them. That
  * is safe because the run has had no effect yet, so changing its id is the same as starting a new
  * run. After the wait the epoch stays fixed, and a refusal means that a run with a larger id

@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
@@ -124,6 +125,7 @@ public final class SocketProcess implements Node {
             settings.used,
             settings.memoryBytesMax,
             Authentication.newRun(settings.epoch));
+    memories.settleBy(settings.isGuessed, settings.identity, settings.raised);
     channels = new LinkSender.Channels(this);
     refusals = new LinkRefusals(group.processes().size());
     for (int process = 1; process <= group.processes().size(); process++) {
@@ -527,6 +529,8 @@ public final class SocketProcess implements Node {
     private Endpoint bind;
     private EarlierRuns earlierRuns = EarlierRuns.UNKNOWN;
     private long epoch;
+    private boolean isGuessed;
+    private LongConsumer raised = higher -> {};
     private int messageBytesMax = 16 << 20;
     private long linkBytesMax = 64L << 20;
     private long memoryBytesMax = 64L << 20;
@@ -563,6 +567,20 @@ public final class SocketProcess implements Node {
     public Settings epoch(long first) {
       epoch = first;
       return this;
+    }
+
+    /**
+     * As the other method, for a process that records its epochs.
+     *
+     * @param isGuessed whether the record may be lost. The process then waits for the memories
+     *     beyond {@link org.remora.memory.Run#SETTLING_NANOS}, because a late one that knows a
+     *     higher epoch would stop it
+     * @param raised gets each higher epoch that the run takes, on the event loop, before its use
+     */
+    public Settings epoch(long first, boolean isGuessed, LongConsumer raised) {
+      this.isGuessed = isGuessed;
+      this.raised = Objects.requireNonNull(raised);
+      return epoch(first);
     }
 
     /**

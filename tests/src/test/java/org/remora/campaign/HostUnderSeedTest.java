@@ -258,6 +258,27 @@ class HostUnderSeedTest {
   }
 
   @Search
+  @ParameterizedTest
+  @CsvSource({"THREE", "MEMORIES_APART", "BYZANTINE_FOUR"})
+  void aMemberThatHasLostItsDiskAndItsClockWaitsForLateMemories(Layout layout) throws IOException {
+    CampaignRun run = begin(layout);
+    Deployment.Edit steps =
+        () -> {
+          Machine lost = run.group.machines.get(1);
+          Duration outage = Duration.ofSeconds(10);
+          for (String files : List.of(".*", "nothing")) {
+            run.faults.inject(Feature.POWER_CUT, lost, Duration.ofSeconds(1), run.random);
+            lost.wipe(files);
+            lost.host.clockError(Duration.ofDays(-1));
+            run.faults.inject(Feature.ISOLATION, lost, outage, run.random);
+            run.pause(outage.multipliedBy(2));
+          }
+          lost.host.clockError(Duration.ZERO);
+        };
+    assertThat(run.play(steps)).isEmpty();
+  }
+
+  @Search
   @Test
   @SuppressWarnings("try") // The log only has to be open.
   void aRunWhoseClockWasAheadLocksNoLaterRunOutOfTheSuccessor() throws IOException {

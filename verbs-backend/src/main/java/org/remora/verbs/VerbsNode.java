@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -100,6 +101,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
             random,
             settings.signer,
             settings.tuning);
+    process.remotes().settleBy(settings.isGuessed, settings.identity, settings.raised);
     Transport transport = settings.transport;
     ChannelLinks links;
     try {
@@ -218,6 +220,8 @@ public final class VerbsNode extends ForwardingProcess implements Node {
     private EarlierRuns earlierRuns = EarlierRuns.UNKNOWN;
     private boolean linksOnDemand;
     private long epoch;
+    private boolean isGuessed;
+    private LongConsumer raised = higher -> {};
     private int hostsAfter;
     private ProcessSet used;
     private Tuning tuning = Tuning.DEFAULT;
@@ -310,6 +314,20 @@ public final class VerbsNode extends ForwardingProcess implements Node {
     public Settings epoch(long first) {
       epoch = first;
       return this;
+    }
+
+    /**
+     * As the other method, for a process that records its epochs.
+     *
+     * @param isGuessed whether the record may be lost. The process then waits for the memories
+     *     beyond {@link org.remora.memory.Run#SETTLING_NANOS}, because a late one that knows a
+     *     higher epoch would stop it
+     * @param raised gets each higher epoch that the run takes, on the event loop, before its use
+     */
+    public Settings epoch(long first, boolean isGuessed, LongConsumer raised) {
+      this.isGuessed = isGuessed;
+      this.raised = Objects.requireNonNull(raised);
+      return epoch(first);
     }
 
     /**

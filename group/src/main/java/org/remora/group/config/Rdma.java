@@ -175,14 +175,18 @@ public final class Rdma {
   }
 
   static Node process(
-      GroupFile file, int self, @Nullable Signer signer, @Nullable LogIdentity identity, long epoch)
+      GroupFile file,
+      int self,
+      @Nullable Signer signer,
+      @Nullable LogIdentity identity,
+      FirstEpoch epoch)
       throws IOException {
     VerbsNode.Group members =
         new VerbsNode.Group(addresses(file.replicas(), self), addresses(file.memories(), 0));
     try {
       VerbsNode.Settings settings =
           VerbsNode.of(self, members)
-              .epoch(epoch)
+              .epoch(epoch.number(), epoch.isGuessed(), epoch::raised)
               .authentication(authentication(file, self))
               .hostsAfter(file.firstReplicas())
               .tuning(tuning(file.rdma()));

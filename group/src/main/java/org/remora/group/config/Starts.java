@@ -18,7 +18,6 @@ import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.RegionConflictException;
-import org.remora.memory.Run;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
@@ -46,13 +45,6 @@ public final class Starts {
   private static final int BYZANTINE_LINK_BYTES_MAX = 4 << 20;
 
   private static final long LINK_BYTES_MAX = 64L << 20;
-
-  /**
-   * About a year of milliseconds. A run of the former log can reach a memory of the successor,
-   * whose new store has no {@link RunFile}. If the clock of that run was ahead, that one memory
-   * would refuse all later runs, and they would take it for a liar.
-   */
-  private static final long EPOCHS_OF_A_LOG = 1L << 35;
 
   private Starts() {}
 
@@ -208,36 +200,13 @@ public final class Starts {
       @Nullable LogIdentity identity,
       Archive store)
       throws IOException {
-    Path directory = store instanceof FileArchive files ? files.directory() : null;
-    return process(file, self, signer, callerRuns, identity, epoch(file, self, directory));
+    return process(file, self, signer, callerRuns, identity, FirstEpoch.of(file, self, store));
   }
 
-  /**
-   * Starts the process of a {@link MemoryProbe}. The replica's next run must be newer, whatever the
-   * clock does: a single memory that knew a newer probe would refuse that run for good. So the
-   * probe is recorded in the store. Before the store is made, it stays half a year behind.
-   */
+  /** Starts the process of a {@link MemoryProbe}. */
   static Node probe(GroupFile file, int self) throws IOException {
-    ByzantineGroup keys = ByzantineGroup.of(file);
-    Path configured = file.storeOf(self);
-    Path store = configured == null ? null : keys.storeAt(configured);
-    long epoch =
-        store == null || Files.isDirectory(store)
-            ? epoch(file, self, store)
-            : epoch(file, self, null) - EPOCHS_OF_A_LOG / 2;
-    return process(file, self, keys.verifier(), false, null, epoch);
-  }
-
-  /** Chooses the epoch of a run, and records it in the store's directory if there is one. */
-  private static long epoch(GroupFile file, int self, @Nullable Path store) {
-    int generation = file.machineList().seat(self).map(Seat::generation).orElse(0);
-    int since = file.machineList().seat(self).map(Seat::since).orElse(0);
-    long successions = file.byzantine() == null ? 0 : ByzantineGroup.of(file).log().number();
-    long byClock =
-        Run.firstEpochOf(generation)
-            + successions * EPOCHS_OF_A_LOG
-            + Platform.current().currentTimeMillis();
-    return store == null ? byClock : RunFile.next(store, byClock, since);
+    Signer verifier = ByzantineGroup.of(file).verifier();
+    return process(file, self, verifier, false, null, FirstEpoch.ofProbe(file, self));
   }
 
   private static Node process(
@@ -246,7 +215,7 @@ public final class Starts {
       @Nullable Signer signer,
       boolean callerRuns,
       @Nullable LogIdentity identity,
-      long epoch)
+      FirstEpoch epoch)
       throws IOException {
     // A replica that lags in a former log would break the rules of this one, and count as a liar.
     LogIdentity checked =
@@ -278,14 +247,14 @@ public final class Starts {
       @Nullable Signer signer,
       boolean callerRuns,
       @Nullable LogIdentity identity,
-      long epoch)
+      FirstEpoch epoch)
       throws IOException {
     if (file.isOverRdma()) {
       return Rdma.process(file, self, signer, identity, epoch);
     }
     SocketProcess.Settings settings =
         SocketProcess.of(self, file.group(), current(file, file.credentials().ofReplica(self)))
-            .epoch(epoch);
+            .epoch(epoch.number(), epoch.isGuessed(), epoch::raised);
     Endpoint bound = file.boundReplica(self, "listen");
     Bindings.warnOfLoopback(file, "replica " + self, bound);
     settings.bind(bound);

@@ -7,7 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
@@ -66,6 +70,11 @@ public final class RemoteMemories {
   /** Whether the epoch was too low, as after the clock was set back. */
   private boolean wasRefused;
 
+  /** Whether, at a given time, only a quorum of the memories ends the wait. */
+  private LongPredicate needsQuorum = now -> false;
+
+  private LongConsumer raised = epoch -> {};
+
   /** The most hosts that lie. */
   private int lying;
 
@@ -118,6 +127,19 @@ public final class RemoteMemories {
           "onlyMemories names " + missing + ", but the group has only " + count + " memories");
     }
     return used;
+  }
+
+  /**
+   * Chooses how the run's epoch is settled; before {@link #start}.
+   *
+   * @param isGuessed whether the wait for a quorum outlasts {@link Run#SETTLING_NANOS}
+   * @param log null if the connections name none
+   * @param raised gets each higher epoch before any memory does
+   */
+  public void settleBy(boolean isGuessed, @Nullable LogIdentity log, LongConsumer raised) {
+    // A crash log may use only a minority of the listed memories, or be learned from a replica.
+    needsQuorum = now -> isGuessed && (log == null || log.isOfLinks() || log.awaitsMemories(now));
+    this.raised = raised;
   }
 
   /** Starts to connect to all memories that the process uses. */
@@ -326,11 +348,13 @@ public final class RemoteMemories {
   }
 
   /**
-   * Ends the wait, unless a late memory could confirm a refusal: that would end a run that has
+   * Ends the wait, unless a late memory is likely to refuse the run: that would end a run that has
    * begun.
    */
   private void settle() {
-    if (begun || refusals.isEmpty() || hasQuorum()) {
+    if (begun
+        || hasQuorum()
+        || (refusals.isEmpty() && !needsQuorum.test(transport.clock().now()))) {
       begin();
     } else {
       var unused = transport.clock().after(Run.SETTLING_NANOS, this::settle);
@@ -381,6 +405,7 @@ public final class RemoteMemories {
       List<Long> ascending = refusals.values().stream().sorted().toList();
       long believed = ascending.get(ascending.size() - 1 - lying);
       run = run.above(believed);
+      raised.accept(run.epoch());
       wasRefused = true;
       // The higher ones stay, or a liar's low epochs could keep two correct ones from meeting.
       refusals.values().removeIf(known -> known <= believed || known < run.epoch());
