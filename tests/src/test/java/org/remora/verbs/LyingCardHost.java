@@ -186,10 +186,10 @@ public class LyingCardHost {
         default -> {
           out.put(kind == HostMessages.WISH ? HostMessages.CHANGED : HostMessages.TELL)
               .putInt(in.getInt())
-              .put((byte) 1);
+              .put((byte) (liesOnceIn(5) ? 0 : 1));
           int count = HostFuzzing.REGION.registers();
           int key = registers.remoteKey();
-          int flags = liesOnceIn(5) ? random.nextInt(64) : window == 0 ? 0 : Geometry.NOTICES;
+          int rights = Geometry.READ | Geometry.WRITE | (window == 0 ? 0 : Geometry.NOTICES);
           HostMessages.putGeometry(
               out,
               new Geometry(
@@ -200,7 +200,7 @@ public class LyingCardHost {
                   registers.address(),
                   key,
                   1,
-                  Geometry.READ | Geometry.WRITE | flags,
+                  liesOnceIn(4) ? random.nextInt(64) : rights,
                   0,
                   new Geometry.Fence(1, 0, count, key)));
         }
