@@ -88,7 +88,7 @@ final class Losses {
 
   private void wipe(Machine machine) throws IOException {
     run.note("the disk of " + machine + " is lost");
-    machine.wipe(".*");
+    machine.loseDisk();
   }
 
   void loseMachines(Random own) throws IOException {

@@ -175,6 +175,19 @@ final class Machine {
     return host.disk().path("/data/member-" + number);
   }
 
+  /** Deletes the group's whole {@code directory}. The folder of the group file stays. */
+  void loseDisk() throws IOException {
+    wipe(".*");
+    Path successions = data().resolveSibling("successions");
+    group.byHand(
+        host,
+        () -> {
+          if (Files.exists(successions)) {
+            Deployment.delete(successions);
+          }
+        });
+  }
+
   /** Deletes the data whose first name matches a pattern. */
   void wipe(String names) throws IOException {
     group.byHand(

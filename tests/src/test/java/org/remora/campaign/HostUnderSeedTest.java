@@ -280,6 +280,23 @@ class HostUnderSeedTest {
 
   @Search
   @Test
+  void aMemberThatHasLostItsDiskFindsItsGroupAfterAllOthersWereReplaced() throws IOException {
+    CampaignRun run = begin(Layout.BYZANTINE_FOUR);
+    Deployment.Edit steps =
+        () -> {
+          for (Machine other : List.copyOf(run.group.machines.subList(1, 4))) {
+            run.operator.replace(other, false);
+            run.recover();
+          }
+          Machine first = run.group.machines.get(0);
+          run.faults.inject(Feature.POWER_CUT, first, Duration.ofSeconds(1), run.random);
+          first.loseDisk();
+        };
+    assertThat(run.play(steps)).isEmpty();
+  }
+
+  @Search
+  @Test
   @SuppressWarnings("try") // The log only has to be open.
   void aRunWhoseClockWasAheadLocksNoLaterRunOutOfTheSuccessor() throws IOException {
     CampaignRun run = begin(Layout.BYZANTINE_FOUR);

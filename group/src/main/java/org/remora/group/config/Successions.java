@@ -38,7 +38,8 @@ import org.slf4j.LoggerFactory;
  * read.
  *
  * <p>Members keep the files in {@code successions} in the group's directory. Clients, and members
- * without a directory, keep them in a folder of that name beside the group file.
+ * without a directory, keep them in a folder of that name beside the group file. Members also copy
+ * the notes there.
  */
 @SuppressWarnings("exports") // the command requires the Byzantine log
 public final class Successions {
@@ -130,7 +131,11 @@ public final class Successions {
   static Path file(GroupFile ended, String suffix) {
     String name = "log-" + label(ended) + suffix;
     List<Path> files = folders(ended).stream().map(folder -> folder.resolve(name)).toList();
-    return files.stream().filter(Files::exists).findFirst().orElse(files.get(0));
+    // Another user's client may have left a private note beside the group file.
+    return files.stream()
+        .filter(file -> file.equals(files.get(0)) ? Files.exists(file) : Files.isReadable(file))
+        .findFirst()
+        .orElse(files.get(0));
   }
 
   /**
@@ -263,6 +268,34 @@ public final class Successions {
       if (note(step.before).isEmpty()) {
         keepNote(step.before, step.note);
       }
+    }
+  }
+
+  /**
+   * Copies the notes beside the group file, if that folder can be written. A member that has lost
+   * its directory then still knows the group, although all replicas of the file were replaced.
+   *
+   * <p>Call it only once the former log is no longer needed: other members may share that folder.
+   */
+  public static void copyNotes(GroupFile group) {
+    if (group.step() == null || !FoundingSigns.hasFolder(group)) {
+      return;
+    }
+    Path folder = group.beside(FOLDER).toAbsolutePath();
+    if (!Files.isWritable(Files.exists(folder) ? folder : folder.resolveSibling(""))) {
+      return;
+    }
+    try {
+      for (Step step = group.step(); step != null; step = step.before.step()) {
+        Path copy = folder.resolve(file(step.before, ".note").getFileName());
+        byte[] note = step.note.toBytes();
+        if (!Files.exists(copy)) {
+          write(copy, out -> out.write(note));
+        }
+      }
+    } catch (IOException e) {
+      LoggerFactory.getLogger(Successions.class)
+          .warn("cannot copy the notes of the replacements to {}: {}", folder, e.toString());
     }
   }
 

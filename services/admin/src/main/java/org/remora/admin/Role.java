@@ -93,6 +93,13 @@ abstract class Role {
     return follower == null ? Objects.requireNonNull(first) : follower.group();
   }
 
+  /** Called once this machine runs in the newest group. */
+  final void copyNotes() {
+    if (follower != null) {
+      Successions.copyNotes(GroupFile.of(group()));
+    }
+  }
+
   /** Asks the replicas once. Returns whether {@link #group} has changed. */
   final boolean follow(@Nullable Member member) throws IOException, InterruptedException {
     boolean moved = poll(member);

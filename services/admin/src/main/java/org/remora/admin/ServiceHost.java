@@ -311,6 +311,7 @@ public final class ServiceHost implements AutoCloseable {
       try (Host own = role.startMemory()) {
         memory = own;
         if (role.service == null) {
+          role.copyNotes();
           try (HttpPort metrics = role.serveMetrics(Objects.requireNonNull(own))) {
             watch(() -> false, role.follower == null ? POLL_MILLIS : END_POLL_MILLIS);
           }
@@ -331,6 +332,7 @@ public final class ServiceHost implements AutoCloseable {
           Part first = service::drain) {
         Member running = role.startMember(service);
         member = running;
+        role.copyNotes();
         if (watch(role.mayOpen(running), START_POLL_MILLIS)) {
           AdminServer.Builder port = role.port(running).waitsFor(service::obstacle);
           if (memory != null) {
