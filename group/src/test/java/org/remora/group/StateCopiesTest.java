@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.group.config.ByzantineGroup;
@@ -128,6 +129,26 @@ class StateCopiesTest {
 
     assertThat(Site.get(members.get(3).read(new Count()))).isEqualTo(PAGES + 1);
     assertThat(copies()).as("loading").isEqualTo(byzantine ? 1 : 0);
+  }
+
+  @Search
+  @Test
+  void aReplayWritesOnlyTheLastOfItsCheckpoints() throws Exception {
+    checkpointEntries = 4;
+    start(true, 1, 2, 3);
+    for (int i = 0; i < 60; i++) {
+      Site.get(members.get(3).submit(new Add(i == 1 ? PAGES : 0)));
+    }
+    site.cluster.runFor(Duration.ofMillis(100));
+    site.cluster.machine(3).kill();
+    assertThat(copies()).as("checkpoints").isGreaterThan(10);
+
+    start(true, 3);
+
+    assertThat(Site.get(members.get(3).read(new Count()))).isEqualTo(PAGES);
+    site.cluster.runFor(Duration.ofMillis(100));
+    // The loaded state, and four later ones with the store's snapshots of them.
+    assertThat(copies()).isLessThanOrEqualTo(9);
   }
 
   @Search

@@ -21,11 +21,17 @@ public interface Archive extends AutoCloseable {
 
   /**
    * Hands over the state that the previous run of this process has left. Call it once, before any
-   * other method.
+   * other method except {@link #preview}.
    *
    * @return the number of the last record that was found, or that the snapshot holds; 0 for none
    */
   long recover(Recovery recovery);
+
+  /**
+   * Hands over the records that {@link #recover} will find after the snapshot, in order. A process
+   * uses that only to skip work of its recovery, so by default nothing is handed over.
+   */
+  default void preview(Consumer<Value> taker) {}
 
   /** Receives the contents of an archive, in order. */
   interface Recovery {

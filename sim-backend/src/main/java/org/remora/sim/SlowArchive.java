@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
@@ -82,6 +83,11 @@ public class SlowArchive implements Archive {
     }
     new TreeMap<>(records).forEach(recovery::record);
     return last;
+  }
+
+  @Override
+  public void preview(Consumer<Value> taker) {
+    records.values().forEach(taker);
   }
 
   @Override

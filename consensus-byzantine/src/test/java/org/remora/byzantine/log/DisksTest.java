@@ -45,6 +45,17 @@ class DisksTest {
   }
 
   @Test
+  void aReplayCapturesNoStateBeforeItsLastStableCheckpoint() {
+    DiskScene scene = scene(DiskScene.kill(1_000, 1, 2, 3));
+    fill(scene, 2, 60);
+    scene.awaitKill(1_000, 3);
+    assertThat(scene.journals.get(2).origins).as("replayed commands").hasSizeGreaterThan(55);
+    // The stable state, and at most two that the log's limit allows after it.
+    assertThat(scene.journals.get(2).snapshots).isBetween(1, 3);
+    assertThat(scene.hasLostNothing()).isTrue();
+  }
+
+  @Test
   void aRestartBesideALiarThatOmitsMessagesStopsNothing() {
     DiskScene scene = scene(DiskScene.kill(70, 2));
     scene.loss =

@@ -25,6 +25,8 @@ final class Journal implements StateMachine {
   /** How many states of other replicas it has taken over. */
   int restored;
 
+  int snapshots;
+
   @Override
   public Value apply(Origin origin, long index, Value command) {
     origins.add(origin);
@@ -50,6 +52,7 @@ final class Journal implements StateMachine {
 
   @Override
   public Value snapshot() {
+    snapshots++;
     return Value.of(String.join(",", applied));
   }
 

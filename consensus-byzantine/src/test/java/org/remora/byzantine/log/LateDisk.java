@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.remora.memory.Archive;
@@ -83,6 +84,11 @@ final class LateDisk implements Archive {
               }
             });
     return kept;
+  }
+
+  @Override
+  public void preview(Consumer<Value> taker) {
+    contents.preview(record -> taker.accept(corrupts.apply(record)));
   }
 
   @Override

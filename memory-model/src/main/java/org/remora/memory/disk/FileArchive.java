@@ -274,6 +274,15 @@ public final class FileArchive implements Archive {
     return last;
   }
 
+  @Override
+  public void preview(Consumer<Value> taker) {
+    try {
+      check.readRecords((number, record) -> taker.accept(record));
+    } catch (IOException e) {
+      throw new UncheckedIOException("reading " + directory + " failed", e);
+    }
+  }
+
   /** The directory. Names that begin with a dot are free for other files. */
   public Path directory() {
     return directory;

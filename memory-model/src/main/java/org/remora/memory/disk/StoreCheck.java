@@ -11,8 +11,10 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
+import org.remora.memory.Value;
 import org.remora.memory.disk.ArchiveFiles.Kind;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LockFile;
@@ -239,6 +241,11 @@ public final class StoreCheck {
         recovery.snapshot(snapshot, parts);
       }
     }
+    readRecords(recovery::record);
+  }
+
+  /** As {@link #read}, without the snapshot. */
+  void readRecords(BiConsumer<Long, Value> reader) throws IOException {
     long next = Math.max(0, snapshot) + 1;
     for (Map.Entry<Long, Path> file : ArchiveFiles.files(directory, Kind.RECORDS).entrySet()) {
       long from = next;
@@ -246,7 +253,7 @@ public final class StoreCheck {
         ArchiveFiles.RecordTaker taker =
             (number, record) -> {
               if (number >= from) {
-                recovery.record(number, record);
+                reader.accept(number, record);
               }
               return true;
             };

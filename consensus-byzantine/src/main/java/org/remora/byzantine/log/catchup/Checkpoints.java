@@ -65,6 +65,9 @@ public final class Checkpoints extends ReplicaPart {
   /** Its signatures, as an encoded certificate; empty if there is none. */
   private Value proof = Value.EMPTY;
 
+  /** The index of the newest stable checkpoint that the disk had at the start; 0 for none. */
+  private long foreseen;
+
   /** Whether the data that the newest stable checkpoint replaces is still to be discarded. */
   private boolean due;
 
@@ -245,6 +248,20 @@ public final class Checkpoints extends ReplicaPart {
     }
   }
 
+  /**
+   * A replay will find this proof, so it captures no earlier state. The records may pass hundreds
+   * of checkpoints, and a capture can encode the whole state.
+   */
+  public void foresee(Value proven) {
+    Checkpoint checkpoint = proofs.stable(proven);
+    foreseen = checkpoint == null ? 0 : checkpoint.index();
+  }
+
+  /** The index before which nobody needs a state. */
+  private long firstNeeded() {
+    return Math.max(index(), foreseen);
+  }
+
   /** Hashes and compares the states of a replay at once. */
   public void replayed() {
     snapshots.hashAll();
@@ -279,7 +296,7 @@ public final class Checkpoints extends ReplicaPart {
    */
   public boolean mayApply(Node node) {
     return unsized == 0
-        || node.index <= index()
+        || node.index <= firstNeeded()
         || appliedBytes + node.entry.length() < config.checkpointBytes();
   }
 
@@ -294,7 +311,7 @@ public final class Checkpoints extends ReplicaPart {
     boolean isDue =
         node.index % config.checkpointEvery() == 0
             || appliedBytes >= interval
-            || node.index == index()
+            || node.index == firstNeeded()
             || executor.checks.wantsState()
             || node.index == disk.chosen() + 1
             || node.index == executor.end();
@@ -306,10 +323,10 @@ public final class Checkpoints extends ReplicaPart {
     if (node.index < index()) {
       // Nobody needs a state older than the stable one, nor the entries before it.
       forgetBefore(node.index);
-      return;
+    } else if (node.index >= foreseen) {
+      unsized = node.index;
+      snapshots.capture(node);
     }
-    unsized = node.index;
-    snapshots.capture(node);
   }
 
   /** All replicas skip this checkpoint, so all keep their interval. */

@@ -142,6 +142,11 @@ public final class Lifecycle extends ReplicaPart {
     }
 
     @Override
+    public void foresee(Value proof) {
+      core.checkpoints.foresee(proof);
+    }
+
+    @Override
     public void decide(Node node) {
       core.decide(node);
     }

@@ -152,8 +152,7 @@ public final class Disk extends ReplicaPart {
     resolving = archive.resolution().isPresent();
     version = checked ? Records.VERSION : 1;
     try {
-      last = archive.recover(replay);
-
+      last = replay.run();
       outdated = last > 0 && replay.version() < version;
       replay.end();
     } catch (Snapshot.NoRoomException full) {

@@ -30,6 +30,9 @@ public final class Replay implements Archive.Recovery {
     /** A checkpoint is stable, if the proof is valid. */
     void stable(Value proof);
 
+    /** A later record will call {@link #stable} with this proof. */
+    void foresee(Value proof);
+
     /** A history is decided. */
     void decide(Node node);
 
@@ -57,6 +60,9 @@ public final class Replay implements Archive.Recovery {
   private Node decided;
   private Value proof = Value.EMPTY;
 
+  /** The body of the archive's last record of the kind {@link Records#STABLE}; else empty. */
+  private Value lastStable = Value.EMPTY;
+
   /** Whether an own state follows, which replaces the stable one. */
   private boolean awaitsOwn;
 
@@ -77,6 +83,17 @@ public final class Replay implements Archive.Recovery {
   /** The format of the archive; 0 if it is empty. */
   int version() {
     return version;
+  }
+
+  /** Reads the archive, and returns the number of its last record. */
+  long run() {
+    archive.preview(
+        record -> {
+          if (record.length() > 0 && record.byteAt(0) == Records.STABLE) {
+            lastStable = record.slice(1, record.length() - 1);
+          }
+        });
+    return archive.recover(this);
   }
 
   /** The archive has handed over everything. */
@@ -229,5 +246,8 @@ public final class Replay implements Archive.Recovery {
       throw new MalformedValueException("it belongs to replica " + replica);
     }
     begun = true;
+    if (lastStable.length() > 0) {
+      listener.foresee(new ValueReader(lastStable).takeValue());
+    }
   }
 }
