@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.remora.campaign.Feature.STOP;
 
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,6 +31,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.release.Release;
 import org.remora.sim.cluster.SimMachine;
+import org.remora.sim.disk.SimDisk;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
@@ -276,6 +278,28 @@ class HostUnderSeedTest {
           lost.host.clockError(Duration.ZERO);
         };
     assertThat(run.play(steps)).isEmpty();
+  }
+
+  @Search
+  @Test
+  @SuppressWarnings("try") // The log only has to be open.
+  void aMemberWarnsIfItCannotKeepTheNotesBesideItsGroupFile() throws IOException {
+    CampaignRun run = begin(Layout.BYZANTINE_FOUR);
+    SimMachine first = run.group.machines.get(0).host;
+    Deployment.DiskHook usual = run.group.onDisk;
+    run.group.onDisk =
+        (host, operation, path) -> {
+          boolean isCopy = !path.startsWith("/data") && path.toString().contains("successions");
+          if (host.equals(first) && isCopy && operation != SimDisk.Operation.READ) {
+            throw new FileSystemException(path.toString(), null, "Read-only file system");
+          }
+          usual.before(host, operation, path);
+        };
+    try (MemberLog log = new MemberLog(run::note)) {
+      assertThat(run.play(() -> run.operator.replace(run.group.machines.get(2), false))).isEmpty();
+    }
+    assertThat(run.story)
+        .anyMatch(line -> line.contains("Read-only file system. Copy the .note files of /data/"));
   }
 
   @Search

@@ -25,6 +25,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.parts.Rereadable;
 import org.remora.memory.parts.StoredParts;
 import org.remora.socket.TlsSecurity;
@@ -272,8 +273,8 @@ public final class Successions {
   }
 
   /**
-   * Copies the notes beside the group file, if that folder can be written. A member that has lost
-   * its directory then still knows the group, although all replicas of the file were replaced.
+   * Copies the notes beside the group file, or warns that it cannot. A member that has lost its
+   * directory then still knows the group, although all replicas of the file were replaced.
    *
    * <p>Call it only once the former log is no longer needed: other members may share that folder.
    */
@@ -282,20 +283,23 @@ public final class Successions {
       return;
     }
     Path folder = group.beside(FOLDER).toAbsolutePath();
-    if (!Files.isWritable(Files.exists(folder) ? folder : folder.resolveSibling(""))) {
-      return;
-    }
     try {
       for (Step step = group.step(); step != null; step = step.before.step()) {
         Path copy = folder.resolve(file(step.before, ".note").getFileName());
         byte[] note = step.note.toBytes();
         if (!Files.exists(copy)) {
-          write(copy, out -> out.write(note));
+          DurableFiles.createPrivateDirectories(folder);
+          DurableFiles.replace(copy, out -> out.write(note));
         }
       }
     } catch (IOException e) {
       LoggerFactory.getLogger(Successions.class)
-          .warn("cannot copy the notes of the replacements to {}: {}", folder, e.toString());
+          .warn(
+              "cannot write to {}: {}. Copy the .note files of {} there, or this member may not find"
+                  + " its group after the loss of its disk",
+              folder,
+              IoErrors.cause(e, "no such folder"),
+              folders(group).get(0));
     }
   }
 
