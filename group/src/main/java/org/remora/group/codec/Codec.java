@@ -273,6 +273,11 @@ public final class Codec {
         : direct;
   }
 
+  /** Encodes a flat record that decoding would not change; null for all other values. */
+  @Nullable Value encodeIfStable(Value header, Object value) {
+    return flat != null && flat.isKeptByConstructor(value) ? flat.encode(header, value) : null;
+  }
+
   /** Decodes a flat value in the spelling of {@link #encode}; null for all other bytes. */
   @Nullable Object decodeIfFlat(Value bytes) {
     Object direct = flat == null ? null : flat.decode(bytes);

@@ -463,9 +463,13 @@ public final class Schema {
     return out.putBytes(Value.of(text)).toValue();
   }
 
-  /** The bytes of a command or query. They are decoded as a test, before any replica gets them. */
+  /** The bytes of a command or query. Refuses one that a replica would decode as another. */
   public Value encode(Object request) {
     Kind kind = kindOf(request);
+    Value flat = kind.fields().encodeIfStable(kind.header(), request);
+    if (flat != null) {
+      return flat;
+    }
     Value bytes = kind.fields().encode(kind.header(), request);
     if (!bytes.equals(kind.fields().encode(kind.header(), decode(bytes).value()))) {
       throw new IllegalArgumentException(

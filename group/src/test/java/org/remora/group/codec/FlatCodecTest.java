@@ -51,6 +51,15 @@ final class FlatCodecTest {
     }
   }
 
+  @SuppressWarnings("ArrayRecordComponent")
+  record Counting(byte[] content) {
+    Counting {
+      if (content.length % 2 == 1) {
+        content[0]++;
+      }
+    }
+  }
+
   record Nested(Put put) {}
 
   record Case(Class<?> type, Function<Random, Object> values) {}
@@ -77,6 +86,7 @@ final class FlatCodecTest {
                     orNull(r, r.nextBoolean()))),
         new Case(Renamed.class, r -> new Renamed(r.nextInt(3), orNull(r, text(r)), number(r))),
         new Case(Blob.class, r -> new Blob(orNull(r, bytes(r)), null)),
+        new Case(Counting.class, r -> new Counting(bytes(r))),
         new Case(Checked.class, r -> new Checked(text(r), r.nextInt(30))));
   }
 
@@ -139,10 +149,17 @@ final class FlatCodecTest {
     Codec jackson = JACKSON.message(Types.of(each.type), "it");
     Random random = new Random(Graphs.SEED);
     int taken = 0;
+    int undecoded = 0;
     for (int i = 0; i < 300; i++) {
       Object value = i == 0 ? null : each.values.apply(random);
       Value bytes = jackson.encode(Value.EMPTY, value);
+      Value stable = value == null ? null : flat.encodeIfStable(Value.EMPTY, value);
       assertThat(flat.encode(Value.EMPTY, value)).isEqualTo(bytes);
+      if (stable != null) {
+        assertThat(stable).isEqualTo(bytes);
+        assertThat(outcome(jackson, () -> jackson.decode(bytes))).isEqualTo(bytes);
+        undecoded++;
+      }
       taken += flat.decodeIfFlat(bytes) == null ? 0 : 1;
       for (int j = 0; j < 6; j++) {
         Value input = j == 0 ? bytes : damaged(random, bytes);
@@ -152,6 +169,7 @@ final class FlatCodecTest {
       }
     }
     assertThat(taken).isGreaterThanOrEqualTo(each.type == Void.class ? 0 : 50);
+    assertThat(undecoded).isGreaterThanOrEqualTo(each.type.isRecord() ? 50 : 0);
   }
 
   @Test

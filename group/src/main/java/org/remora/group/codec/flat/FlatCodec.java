@@ -11,6 +11,7 @@ import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -113,6 +114,33 @@ public final class FlatCodec {
       }
     }
     return out.putByte(END).toValue();
+  }
+
+  /**
+   * Whether a record's constructor and accessors give its components back unchanged. Decoding the
+   * result of {@link #encode} then gives an equal record, because each item is coded exactly.
+   */
+  public boolean isKeptByConstructor(Object value) {
+    if (constructor == null) {
+      return false;
+    }
+    try {
+      @Nullable Object[] components = new Object[parts.length];
+      for (Part part : parts) {
+        Object content = part.accessor.getValue(value);
+        // The constructor may change an array.
+        components[part.position] = content instanceof byte[] bytes ? bytes.clone() : content;
+      }
+      Object copy = constructor.newInstance(components);
+      for (Part part : parts) {
+        if (!Objects.deepEquals(part.accessor.getValue(copy), part.accessor.getValue(value))) {
+          return false;
+        }
+      }
+      return true;
+    } catch (ReflectiveOperationException | IllegalArgumentException thrownAgainByDecoding) {
+      return false;
+    }
   }
 
   /** The value of these bytes, or {@link #OTHER}. Any input is safe. */
