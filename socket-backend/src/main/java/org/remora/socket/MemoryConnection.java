@@ -105,10 +105,14 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
     }
   }
 
-  /** Whether an answer is worth polling for. A forced write takes longer than the loop polls. */
+  /**
+   * Whether an answer is worth polling for. A forced write takes longer than the loop polls, and a
+   * read of a log's newest entries often waits for one.
+   */
   boolean awaitsQuickAnswer() {
     Operation awaited = open ? memory.awaited() : null;
-    return awaited != null && (isRead(awaited) || persistence() != Persistence.FORCED);
+    return awaited != null
+        && ((isRead(awaited) && awaited.least == 0) || persistence() != Persistence.FORCED);
   }
 
   private static boolean isRead(Operation operation) {

@@ -136,16 +136,22 @@ final class DurabilityTest {
 
   @ParameterizedTest
   @EnumSource(Durability.Policy.class)
-  void aProcessPollsForEveryAnswerButThatOfAForcedWrite(Durability.Policy policy) throws Exception {
+  void aProcessPollsForEveryAnswerThatWaitsForNoDisk(Durability.Policy policy) throws Exception {
     try (MemoryHost host = host(directory.resolve("journal"), policy);
         SocketProcess process = process(host.endpoint())) {
       process.define(1, SLOTS);
       assertThat(write(process, Value.of("first"))).isEqualTo(Outcome.ACK);
       CompletableFuture<Boolean> forWrite = new CompletableFuture<>();
       CompletableFuture<Boolean> forRead = new CompletableFuture<>();
+      CompletableFuture<Boolean> forEntries = new CompletableFuture<>();
+      Runnable readEntries =
+          () -> {
+            process.memory(1).readRangeFrom(1, SLOTS, 0, 1, (outcome, values) -> {});
+            forEntries.complete(process.transport.awaitsQuickAnswer());
+          };
       Runnable read =
           () -> {
-            process.memory(1).read(SLOTS, 0, (outcome, value) -> {});
+            process.memory(1).read(SLOTS, 0, (outcome, value) -> readEntries.run());
             forRead.complete(process.transport.awaitsQuickAnswer());
           };
       process.execute(
@@ -155,6 +161,7 @@ final class DurabilityTest {
           });
       assertThat(forWrite.get(30, TimeUnit.SECONDS)).isEqualTo(policy != Durability.Policy.EACH);
       assertThat(forRead.get(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(forEntries.get(30, TimeUnit.SECONDS)).isEqualTo(forWrite.get());
     }
   }
 
