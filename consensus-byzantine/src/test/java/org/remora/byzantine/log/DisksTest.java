@@ -3,9 +3,11 @@ package org.remora.byzantine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +23,9 @@ import org.remora.tests.support.Seeds;
 
 /** Replicas with disks, in the simulator. {@link DiskRulesTest} has the safety rules. */
 class DisksTest {
+  /** The first byte of a record with the proof of a stable checkpoint. */
+  private static final byte STABLE = 4;
+
   private static DiskScene scene(List<Fault> faults) {
     return new DiskScene(DiskScene.LOG, ByzantineLogRules.KEPT, faults);
   }
@@ -52,6 +57,25 @@ class DisksTest {
     assertThat(scene.journals.get(2).origins).as("replayed commands").hasSizeGreaterThan(55);
     // The stable state, and at most two that the log's limit allows after it.
     assertThat(scene.journals.get(2).snapshots).isBetween(1, 3);
+    assertThat(scene.hasLostNothing()).isTrue();
+  }
+
+  @Test
+  void aReplaySkipsNoStateForAProofWithAFalseSignature() {
+    DiskScene scene = scene(DiskScene.kill(1_000, 2));
+    fill(scene, 2, 60);
+    // Only the first reading of each proof is changed, in the last byte of its last signature.
+    Set<Value> read = new HashSet<>();
+    scene.opened =
+        disk ->
+            disk.corrupts =
+                record -> {
+                  byte[] bytes = record.toBytes();
+                  bytes[bytes.length - 1] ^= 1;
+                  return bytes[0] == STABLE && read.add(record) ? Value.of(bytes) : record;
+                };
+    scene.passUntil(1_001);
+    assertThat(scene.journals.get(2).snapshots).isGreaterThan(20);
     assertThat(scene.hasLostNothing()).isTrue();
   }
 
