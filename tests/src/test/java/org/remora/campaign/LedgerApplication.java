@@ -321,9 +321,11 @@ final class LedgerApplication extends Application {
     public void onGap(long first, long last) {
       if (isCurrent()) {
         // A subscriber is connected only while it reaches the members, and they run.
+        Duration before = heardAt.minusSeconds(2);
         boolean mayBeAbsent =
-            heardAt.minusSeconds(2).compareTo(run.faults.changedAt) <= 0
-                || heardAt.compareTo(run.faults.end()) <= 0
+            before.compareTo(run.faults.changedAt) <= 0
+                // A disk can answer again before the run notes the end of its fault.
+                || before.compareTo(run.faults.end()) <= 0
                 || run.operator.isBusy()
                 || !run.liars.numbers.isEmpty()
                 || plan.has(Feature.NEW_RELEASE);
