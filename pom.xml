@@ -41,14 +41,14 @@
 
   <properties>
     <!-- The number of this release. The examples and the manual repeat it, and VersionTest compares them. -->
-    <remora.release>0.5.0-SNAPSHOT</remora.release>
+    <remora.release>0.5.0</remora.release>
     <!-- The version of the artifacts. -Drevision=0.1.0-SNAPSHOT builds them under that of releases 0.1 to 0.4. -->
     <revision>${remora.release}</revision>
 
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A fixed time in every jar entry: the same sources give the same jar. -->
-    <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-04T00:00:00Z</project.build.outputTimestamp>
 
     <!-- 2.43.0 and later are Java 21 bytecode; 2.42.0 runs on 17, 21 and 25. -->
     <errorprone.version>2.42.0</errorprone.version>
