@@ -321,7 +321,6 @@ class HostUnderSeedTest {
 
   @Search
   @Test
-  @SuppressWarnings("try") // The log only has to be open.
   void aRunWhoseClockWasAheadLocksNoLaterRunOutOfTheSuccessor() throws IOException {
     CampaignRun run = begin(Layout.BYZANTINE_FOUR);
     Deployment.Edit steps =
@@ -335,16 +334,14 @@ class HostUnderSeedTest {
           run.group.machines.get(3).host.forceTime(Duration.ofMillis(20));
           run.operator.replace(run.group.machines.get(2), false);
         };
-    try (MemberLog log = new MemberLog(run::note)) {
-      assertThat(run.play(steps)).isEmpty();
-    }
-    assertThat(run.story).noneMatch(line -> line.contains("a newer instance"));
+    assertNoRunIsRefused(run, steps);
   }
 
   @Search
-  @Test
-  @SuppressWarnings("try") // The log only has to be open.
-  void aProbeWhoseClockWasAheadLocksNoLaterRunOutOfTheSuccessor() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aProbeWhoseClockWasAheadLocksNoLaterRunOutOfTheSuccessor(boolean isKilled)
+      throws IOException {
     CampaignRun run = begin(Layout.BYZANTINE_FOUR);
     String probes = "process 1 cannot reach memory 3 at tcp:192.0.2.5"; // the new machine
     Deployment.Edit steps =
@@ -358,7 +355,32 @@ class HostUnderSeedTest {
                       Duration.ofSeconds(10)))
               .isTrue();
           host.clockError(Duration.ZERO);
+          if (isKilled) {
+            run.faults.inject(Feature.KILL, run.group.machines.get(0), Duration.ZERO, run.random);
+          }
         };
+    assertNoRunIsRefused(run, steps);
+  }
+
+  @Search
+  @Test
+  void aProbeIsNewerThanTheRunOfALostStore() throws IOException {
+    CampaignRun run = begin(Layout.BYZANTINE_FOUR);
+    assertNoRunIsRefused(
+        run,
+        () -> {
+          run.operator.replace(run.group.machines.get(2), false);
+          run.recover();
+          Machine first = run.group.machines.get(0);
+          run.faults.inject(Feature.POWER_CUT, first, Duration.ofSeconds(1), run.random);
+          first.wipe("replica.*");
+        });
+  }
+
+  /** A run that only a few memories refuse takes them for liars, and cannot use them. */
+  @SuppressWarnings("try") // The log only has to be open.
+  private static void assertNoRunIsRefused(CampaignRun run, Deployment.Edit steps)
+      throws IOException {
     try (MemberLog log = new MemberLog(run::note)) {
       assertThat(run.play(steps)).isEmpty();
     }

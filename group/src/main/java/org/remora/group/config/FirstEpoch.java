@@ -1,7 +1,6 @@
 package org.remora.group.config;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
@@ -35,17 +34,14 @@ record FirstEpoch(long number, boolean isGuessed, @Nullable Path store) {
   /**
    * Chooses the epoch of a {@link MemoryProbe}. The replica's next run must be newer, whatever the
    * clock does: a single memory that knew a newer probe would refuse that run for good. So the
-   * probe is recorded in the store. Before the store is made, it stays half a year behind.
+   * probe is recorded in the store, whose directory is made for that.
    */
   static FirstEpoch ofProbe(GroupFile file, int self) throws IOException {
     Path configured = file.storeOf(self);
     if (configured == null) {
       return of(file, self, Archive.NONE);
     }
-    Path store = ByzantineGroup.of(file).storeAt(configured);
-    return Files.isDirectory(store)
-        ? recorded(file, self, store, false)
-        : new FirstEpoch(byClock(file, self) - EPOCHS_OF_A_LOG / 2, false, null);
+    return recorded(file, self, ByzantineGroup.of(file).storeAt(configured), false);
   }
 
   private static FirstEpoch recorded(GroupFile file, int self, Path store, boolean isGuessed) {

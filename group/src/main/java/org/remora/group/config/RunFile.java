@@ -50,6 +50,7 @@ final class RunFile {
         epoch = Math.max(least, Long.parseLong(last.group(1)) + STEP);
       }
       byte[] text = ("1 " + epoch + "\n").getBytes(ISO_8859_1);
+      DurableFiles.createPrivateDirectories(store); // A probe comes before the store is opened.
       DurableFiles.replace(file, store.resolve(".run.partial"), out -> out.write(text));
       return epoch;
     } catch (IOException e) {

@@ -2,7 +2,6 @@ package org.remora.admin;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -27,6 +26,7 @@ import org.remora.group.config.MemoryProbe;
 import org.remora.group.config.Successions;
 import org.remora.log.LogStatus;
 import org.remora.memory.Host;
+import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.platform.Platform;
 import org.slf4j.LoggerFactory;
 
@@ -235,12 +235,12 @@ abstract class Role {
           }
           return false;
         }
-        // A quorum had followed before this store was made. A program may start several members on
-        // one thread, and would wait here for a memory that it has yet to start.
+        // A quorum had followed before this store was named. A program may start several members
+        // on one thread, and would wait here for a memory that it has yet to start.
         Path store = group().storeOf(self);
         if (hosted instanceof EmbeddedService
             && store != null
-            && Files.isDirectory(ByzantineGroup.of(group()).storeAt(store))) {
+            && IdentityFile.read(ByzantineGroup.of(group()).storeAt(store)).isPresent()) {
           return true;
         }
         // A memory that follows after this replica's start counts as emptied, and must be refilled.
