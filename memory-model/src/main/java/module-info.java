@@ -9,6 +9,7 @@ module org.remora.memory {
   exports org.remora.memory.files to
       org.remora.admin,
       org.remora.apps,
+      org.remora.byzantine,
       org.remora.group,
       org.remora.coordination,
       org.remora.ordering,

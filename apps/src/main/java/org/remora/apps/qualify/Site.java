@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
+import org.remora.group.config.InputFile;
 import org.remora.socket.Endpoint;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.Security;
@@ -30,6 +31,8 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 final class Site {
   /** Each machine has a port for the meeting, one for a replica, and one for a memory. */
   private static final int PORTS = 3;
+
+  private static final int FILE_BYTES_MAX = 1 << 20;
 
   /** The settings of the section {@code byzantine} that identify the group, and tune nothing. */
   private static final Set<String> IDENTITY =
@@ -58,7 +61,9 @@ final class Site {
     this.port = port;
     group = Group.readAsWritten(file, null);
     yaml =
-        (Map<?, ?>) new Load(LoadSettings.builder().build()).loadFromString(Files.readString(file));
+        (Map<?, ?>)
+            new Load(LoadSettings.builder().build())
+                .loadFromString(InputFile.read(file, FILE_BYTES_MAX));
     int machines = group.replicas().size();
     if (machines < 3) {
       throw new BadInputException(
@@ -152,7 +157,7 @@ final class Site {
     String password =
         passwordFile == null
             ? ""
-            : Files.readString(file.resolveSibling(passwordFile.toString())).strip();
+            : InputFile.read(file.resolveSibling(passwordFile.toString()), FILE_BYTES_MAX).strip();
     return TlsSecurity.ofDirectory(
         file.resolveSibling(String.valueOf(section("tls").get("stores"))),
         "process-" + self,

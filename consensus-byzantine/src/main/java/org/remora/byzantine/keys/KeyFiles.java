@@ -9,6 +9,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Base64;
 import java.util.List;
+import org.remora.memory.files.SavedText;
 
 /**
  * Saves and loads keys as PEM files in OpenSSL's format: PKCS #8 private keys and X.509 public
@@ -97,7 +98,7 @@ public final class KeyFiles {
       throw new IOException(file + ": the file is too large to be a key file");
     }
     List<String> lines =
-        Files.readString(file, StandardCharsets.ISO_8859_1).lines().map(String::strip).toList();
+        SavedText.decode(file, Files.readAllBytes(file)).lines().map(String::strip).toList();
     int begin = lines.indexOf("-----BEGIN " + label + "-----");
     int end = lines.indexOf("-----END " + label + "-----");
     if (begin < 0 || end < begin) {

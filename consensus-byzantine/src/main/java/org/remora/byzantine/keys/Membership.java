@@ -1,7 +1,6 @@
 package org.remora.byzantine.keys;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,6 +11,7 @@ import java.util.Map;
 import org.remora.byzantine.Statement;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.files.SavedText;
 
 /**
  * The public keys of a group's processes.
@@ -82,7 +82,7 @@ public record Membership(List<PublicKey> keys) {
   public static Membership load(Path file) throws IOException {
     Map<Integer, PublicKey> keys = new HashMap<>();
     Map<PublicKey, Integer> owners = new HashMap<>();
-    List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
+    List<String> lines = SavedText.decode(file, Files.readAllBytes(file)).lines().toList();
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i).strip();
       if (line.isEmpty() || line.startsWith("#")) {

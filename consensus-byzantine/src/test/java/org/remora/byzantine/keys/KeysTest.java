@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -133,6 +134,22 @@ class KeysTest {
     Path file = folder.resolve("members");
     membership.save(file);
     assertThat(Membership.load(file)).isEqualTo(membership);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void filesThatAnEditorHasSavedWithAByteOrderMarkStillLoad(Charset charset) throws IOException {
+    PrivateKey key = PrivateKey.generate();
+    Membership membership = new Membership(List.of(key.publicKey()));
+    Path secret = folder.resolve("1.pem");
+    Path members = folder.resolve("members");
+    KeyFiles.save(key, secret);
+    membership.save(members);
+    for (Path file : List.of(secret, members)) {
+      Files.writeString(file, "\uFEFF" + Files.readString(file).replace("\n", "\r\n"), charset);
+    }
+    assertThat(KeyFiles.loadPrivate(secret)).isEqualTo(key);
+    assertThat(Membership.load(members)).isEqualTo(membership);
   }
 
   @ParameterizedTest
