@@ -94,7 +94,7 @@ public final class Main implements Runnable {
           BenchCommand.class,
           CompletionCommand.class);
 
-  private static final int ERROR_CHARS_MAX = 300;
+  private static final int ERROR_CHARS_MAX = 1000;
 
   /** Long-running commands, and the level from which their libraries log to standard error. */
   private static final Map<String, String> LOGGING =
@@ -274,7 +274,9 @@ public final class Main implements Runnable {
   private static void error(PrintWriter err, String command, @Nullable String message) {
     String line = String.valueOf(message).replaceAll("[\\p{Cntrl}\\u2028\\u2029]", "?");
     if (line.length() > ERROR_CHARS_MAX) {
-      line = line.substring(0, ERROR_CHARS_MAX) + "…";
+      // The remedy is at the end.
+      int half = ERROR_CHARS_MAX / 2;
+      line = line.substring(0, half) + "…" + line.substring(line.length() - half);
     }
     Terminal.clear(err);
     err.println(command + ": " + line);

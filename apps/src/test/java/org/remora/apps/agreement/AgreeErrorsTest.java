@@ -152,7 +152,9 @@ class AgreeErrorsTest {
             "remora agree: unknown algorithm a?b?[31m?; known: paxos, disk-paxos,"
                 + " protected-memory-paxos, aligned-paxos, hybrid-ben-or, robust-backup,"
                 + " preferential-paxos, cheap-quorum, fast-and-robust, pbft\n");
-    assertThat(Ran.of("agree", "--algorithm", "x".repeat(5_000)).err()).hasSizeLessThan(400);
+    assertThat(Ran.of("agree", "--algorithm", "x".repeat(5_000)).err())
+        .hasSizeLessThan(1_100)
+        .endsWith("fast-and-robust, pbft\n");
   }
 
   @Test
