@@ -630,7 +630,7 @@ public final class ClientCommand implements Runnable {
         file,
         client -> {
           if (waitReady) {
-            client.awaitReady();
+            GroupStatus.awaitReady(client, file);
           }
           GroupStatus status = GroupStatus.of(client, file);
           if (json) {

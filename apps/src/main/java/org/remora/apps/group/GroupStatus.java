@@ -8,6 +8,7 @@ import java.util.Optional;
 import org.remora.admin.AdminClient;
 import org.remora.admin.AdminException;
 import org.remora.admin.MachineClient;
+import org.remora.admin.signed.SignedRoutes;
 import org.remora.admin.text.JsonText;
 import org.remora.group.Group;
 import org.remora.memory.ProcessSet;
@@ -33,10 +34,30 @@ record GroupStatus(
               .orElseGet(() -> noAnswer(replica, client.silence(replica).orElse(""))));
     }
     GroupStatus status = Procedures.of(group).status(all, statuses, removed);
-    return statuses.stream().allMatch(Optional::isEmpty)
-        ? new GroupStatus(
-            all, status.summary, Optional.of("no replica answers" + closedPorts(group)))
-        : status;
+    if (statuses.stream().anyMatch(Optional::isPresent)) {
+      return status;
+    }
+    String lack =
+        waits(client, group) ? "no replica serves" : "no replica answers" + closedPorts(group);
+    return new GroupStatus(all, status.summary, Optional.of(lack));
+  }
+
+  /** As {@link AdminClient#awaitReady}, with the likely cause if no port is open. */
+  static void awaitReady(AdminClient client, Group group)
+      throws AdminException, InterruptedException {
+    try {
+      client.awaitReady();
+    } catch (AdminException e) {
+      boolean isSilent =
+          client.statuses().stream().allMatch(Optional::isEmpty) && !waits(client, group);
+      throw isSilent ? new AdminException(e.getMessage() + closedPorts(group)) : e;
+    }
+  }
+
+  /** Whether a replica has said that it is between two logs. */
+  private static boolean waits(AdminClient client, Group group) {
+    return ProcessSet.all(group.replicas().size()).stream()
+        .anyMatch(replica -> client.silence(replica).orElse("").startsWith(SignedRoutes.WAITING));
   }
 
   /** A further sentence for a group that does not answer, if its file may be the cause. */
@@ -47,11 +68,13 @@ record GroupStatus(
   }
 
   private static String noAnswer(int replica, String why) {
+    boolean waits = why.startsWith(SignedRoutes.WAITING);
     return JsonText.object(
         object -> {
           object.writeNumberField("replica", replica);
-          object.writeStringField("health", "NO_ANSWER");
-          object.writeStringField("detail", why);
+          object.writeStringField("health", waits ? "WAITING" : "NO_ANSWER");
+          object.writeStringField(
+              "detail", waits ? why.substring(SignedRoutes.WAITING.length()) : why);
         });
   }
 

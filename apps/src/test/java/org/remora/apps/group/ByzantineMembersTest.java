@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.admin.AdminClient;
 import org.remora.apps.Ran;
 import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.PrivateKey;
@@ -180,6 +181,10 @@ class ByzantineMembersTest {
       URI ready = URI.create("http://127.0.0.1:" + server.address().getPort() + "/ready");
       var probe = (HttpURLConnection) ready.toURL().openConnection();
       assertThat(probe.getResponseCode()).as("a probe without credentials").isEqualTo(503);
+      AdminClient admin = AdminClient.of(next, next.admins(), 1, Duration.ofSeconds(1));
+      GroupStatus status = GroupStatus.of(admin, next);
+      assertThat(status.replicas().get(0)).contains("\"WAITING\",\"detail\":\"the next log");
+      assertThat(status.lack()).contains("no replica serves");
     }
   }
 

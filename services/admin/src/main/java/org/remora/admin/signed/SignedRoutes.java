@@ -58,6 +58,13 @@ public final class SignedRoutes {
   /** The status for a request to a log that a replacement has ended. */
   public static final int GONE = 410;
 
+  /** How a replica between two logs begins its answer to a request for its status or health. */
+  public static final String WAITING = "WAITING: ";
+
+  private static final String BETWEEN_LOGS =
+      "the next log has not begun here. After a change of machines it needs a quorum of the"
+          + " memories, so start the new machine and all that are down";
+
   /** The numbers, signature and header of a request, in addition to its command. */
   private static final int REQUEST_BYTES = 512;
 
@@ -169,9 +176,12 @@ public final class SignedRoutes {
   public static HttpPort between(Group group, int replica, List<InetSocketAddress> addresses)
       throws IOException {
     Access access = Access.ofReplica(group, replica);
-    Response waits = Response.text(503, "WAITING: the next log has not begun here");
-    Route ready = Route.of("GET", "/ready", request -> completedFuture(waits)).open();
-    List<Route> routes = new ArrayList<>(List.of(KEYS, PREFIXES, ready));
+    Route.Handler waits = request -> completedFuture(Response.text(503, WAITING + BETWEEN_LOGS));
+    List<Route> routes = new ArrayList<>(List.of(KEYS, PREFIXES));
+    routes.add(Route.of("GET", "/ready", waits).open());
+    for (String path : List.of("/health", "/status", "/metrics")) {
+      routes.add(Route.of("GET", path, waits).needs(ClientIdentity.Role.MONITOR));
+    }
     routes.addAll(of(group, access, request -> completedFuture(NO_ANSWER_YET)));
     return HttpPort.start("replica " + replica, addresses, access, routes);
   }
