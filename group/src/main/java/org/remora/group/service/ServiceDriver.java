@@ -554,7 +554,7 @@ public final class ServiceDriver implements AutoCloseable {
   private void report() {
     ProcessSet missing = voter == null ? ProcessSet.none() : voter.missing(members);
     boolean isDone = core.agreed.isOwn() || !(core.takesControl() || core.program.needsAgreement());
-    String now = "the group runs version " + version();
+    String now = Supervision.Service.WAITS + version();
     if (!core.upgrades.failure.isEmpty()) {
       now = core.upgrades.failure;
     } else if (voter != null && voter.isHeld()) {

@@ -30,7 +30,10 @@ public abstract class Supervision {
       String upgrade,
       long timeMillis,
       long leadMillis,
-      int timers) {}
+      int timers) {
+    /** How {@link #upgrade} begins, unless the migration has failed. */
+    public static final String WAITS = "the group runs version ";
+  }
 
   /** For the one implementation. */
   protected Supervision() {}

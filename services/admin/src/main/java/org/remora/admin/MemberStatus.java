@@ -34,6 +34,8 @@ import org.remora.socket.TlsSecurity;
  */
 final class MemberStatus {
   static final String PROGRAM_VERSION = "programVersion";
+  static final String UPGRADE = "upgrade";
+  static final String FEATURES = "featuresSince";
 
   /** After so long, the log's own answer would be too late for the port. */
   private static final long BLOCKED_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
@@ -116,7 +118,7 @@ final class MemberStatus {
         .ifPresent(
             exchange -> {
               all.putIfAbsent("replicaReleases", exchange.versions());
-              all.putIfAbsent("featuresSince", exchange.features().since());
+              all.putIfAbsent(FEATURES, exchange.features().since());
             });
     return all;
   }
@@ -125,7 +127,7 @@ final class MemberStatus {
     fields.putIfAbsent("serviceVersion", service.version());
     fields.putIfAbsent(PROGRAM_VERSION, service.programVersion());
     if (!service.upgrade().isEmpty()) {
-      fields.putIfAbsent("upgrade", service.upgrade());
+      fields.putIfAbsent(UPGRADE, service.upgrade());
     }
     if (service.timeMillis() > 0) {
       fields.putIfAbsent("agreedTime", Instant.ofEpochMilli(service.timeMillis()).toString());

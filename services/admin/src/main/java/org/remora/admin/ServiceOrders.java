@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.remora.admin.http.FailureText;
 import org.remora.group.GroupException;
+import org.remora.group.spi.Supervision;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.platform.Platform;
 
@@ -41,6 +43,9 @@ final class ServiceOrders {
         obstacles.add("replica " + replica + " runs no typed service, or a release before 0.5");
       } else if (program != version) {
         obstacles.add("replica " + replica + " has a program of version " + program);
+      } else if (status.get(MemberStatus.UPGRADE) instanceof String why
+          && !why.startsWith(Supervision.Service.WAITS)) {
+        obstacles.add("at replica " + replica + ", " + FailureText.line(why));
       }
     }
     if (!obstacles.isEmpty()) {

@@ -2,6 +2,7 @@ package org.remora.admin;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -23,6 +24,7 @@ import org.remora.group.Replicated;
 import org.remora.group.Service;
 import org.remora.group.TestGroup;
 import org.remora.group.config.NoteSignatures;
+import org.remora.memory.ProcessSet;
 import org.remora.tests.support.Integration;
 
 /** What the admin port shows of a typed service, and who may give it orders. */
@@ -116,12 +118,17 @@ class TypedServicePortTest {
   }
 
   private static HttpPort answering(Access access, boolean changed) throws IOException {
+    return answering(
+        access,
+        Route.of("POST", "/reset-time/*", any -> completedFuture(LogRoutes.changed(changed))));
+  }
+
+  private static HttpPort answering(Access access, Route route) throws IOException {
     return HttpPort.start(
         "a replica",
         List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
         access,
-        List.of(
-            Route.of("POST", "/reset-time/*", any -> completedFuture(LogRoutes.changed(changed)))));
+        List.of(route));
   }
 
   @Test
@@ -138,6 +145,22 @@ class TypedServicePortTest {
               .isEqualTo(changed);
         }
       }
+    }
+  }
+
+  @Test
+  void noReplicaGetsAnUpgradeIfAMigrationHasFailed() throws Exception {
+    String status = "{\"replica\":1,\"programVersion\":2,\"upgrade\":\"the migration fails\"}";
+    Access key = Access.ofKey(new byte[32]);
+    try (var group = TestGroup.of(1, SERVICE).start();
+        HttpPort failed =
+            answering(
+                key,
+                Route.of("GET", "/status", any -> completedFuture(Response.json(200, status))))) {
+      var admin = new AdminClient(List.of(failed.address()), 1, Duration.ofMinutes(1), key, false);
+      var orders = new ServiceOrders(MachineSteps.of(group.any().group(), admin));
+      assertThatThrownBy(() -> orders.upgrade(2, ProcessSet.none()))
+          .hasMessageStartingWith("nothing was changed: at replica 1, the migration fails");
     }
   }
 
