@@ -296,7 +296,7 @@ class MachinesTest extends FixedRun {
     for (int number : List.of(2, 4)) {
       hold(KILL, number);
       handOut(founders.text(), machine(number).host);
-      assertThat(start(machine(number))).contains("belongs to log 5eeded01");
+      assertThat(start(machine(number))).contains("belongs to log 5eeded01", "since a restore");
       restored.add(refound(number, starter -> starter.restoreFrom(backup)));
     }
     assertThat(restored.get(1).read(new Ledger.Count()).get(10, TimeUnit.SECONDS))

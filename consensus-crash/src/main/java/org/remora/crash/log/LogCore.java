@@ -622,7 +622,7 @@ final class LogCore
   public void leave(String why, @Nullable Throwable cause) {
     leave(
         why,
-        "The other replicas continue. Mend the cause and restart this replica, which then fetches the state from them",
+        "Mend the cause and restart this replica. It then loads its store, and fetches the rest from the others",
         cause);
   }
 

@@ -1,8 +1,10 @@
 package org.remora.log.internal;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -116,6 +118,9 @@ public final class ReleaseExchange {
   private volatile Map<Integer, Greeting> heard = new TreeMap<>();
 
   private final SortedMap<String, Value> endorsed = new TreeMap<>();
+
+  /** The endorsed features that this run has logged as on. */
+  private final Set<String> announced = new HashSet<>();
 
   /** By replica that has not answered yet, the timer of the next greeting. */
   private final Map<Integer, Clock.Timer> unanswered = new TreeMap<>();
@@ -244,6 +249,14 @@ public final class ReleaseExchange {
   private void step() {
     hasStep = false;
     for (String feature : own.features()) {
+      if (endorsed.containsKey(feature) && features().isOn(feature) && announced.add(feature)) {
+        LOG.info(
+            "replica {}: the feature '{}' is on since entry {}, so no member can go back to a"
+                + " release without it",
+            process.self(),
+            feature,
+            features().since().get(feature));
+      }
       if (owner.isClosed() || owner.features().isOn(feature) || !allSupport(feature)) {
         continue;
       }

@@ -394,7 +394,7 @@ public final class ByzantineGroup {
                 + stateFile()
                 + ": "
                 + e.getMessage()
-                + ". Without this file, 'remora replica' fetches it from the other replicas");
+                + ". Only a replica's machine has this file. Without it, the replica fetches it from the others");
       }
       throw settings.mistake(
           "state",

@@ -66,7 +66,9 @@ public final class Ownership {
               .formatted(
                   store,
                   recorded.get(),
-                  file,
+                  file.machineList().restored() == null
+                      ? file
+                      : "since a restore, the list of machines beside " + file,
                   group == 0 ? "a group without an id" : LogIdentity.describe(group)));
     }
     LogIdentity identity =
