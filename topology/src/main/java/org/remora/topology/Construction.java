@@ -93,7 +93,7 @@ public sealed interface Construction {
       return "random graph (links from "
           + Names.count(permutations, "permutation and ", "permutations and ")
           + Names.count(matchings, "matching; seed ", "matchings; seed ")
-          + seed.hex()
+          + seed.text()
           + ")";
     }
 

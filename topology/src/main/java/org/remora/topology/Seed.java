@@ -58,6 +58,18 @@ public record Seed(String hex) {
     return new Seed(HexFormat.of().formatHex(bytes));
   }
 
+  /** The seed as {@link #parse} reads it, so a short one as its text. */
+  String text() {
+    String text = new String(HexFormat.of().parseHex(hex), StandardCharsets.UTF_8);
+    if (carriesCertificate()) {
+      return hex;
+    }
+    // A program can make a short seed of bytes that nobody can type.
+    return text.matches("[^\\p{C}\\uFFFD]+") && text.equals(text.trim())
+        ? "'" + text + "'"
+        : "of the bytes " + hex;
+  }
+
   /** Whether the seed is long enough to carry a certificate. */
   public boolean carriesCertificate() {
     return hex.length() * 4 >= BITS_MIN;

@@ -114,6 +114,8 @@ class PlannerTest {
     Plan plan = Planner.plan(PlanRequest.of(300, 8).withSeed(Seed.parse("7")));
     assertThat(plan.assessment().certificates()).noneMatch(c -> c.kind() == Certificate.Kind.SEED);
     assertThat(plan.notes()).anyMatch(note -> note.contains("this seed is shorter"));
+    assertThat(plan.construction().name()).as("as it was typed").endsWith("seed '7')");
+    assertThat(new Seed("00ff").text()).isEqualTo("of the bytes 00ff");
     assertSound(plan);
   }
 
