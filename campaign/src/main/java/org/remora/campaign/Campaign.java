@@ -11,6 +11,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.remora.group.Command;
 import org.remora.group.Service;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs a service through random lives of a group, as Remora tests itself. Each seed draws a layout
@@ -30,6 +32,8 @@ import org.remora.group.Service;
  * @param <S> the type of the state
  */
 public final class Campaign<S> {
+  private static final Logger LOG = LoggerFactory.getLogger(Campaign.class);
+
   private final Service<S> service;
   private final Function<Random, ? extends Command<S, ?>> commands;
   private final Predicate<? super S> invariant;
@@ -96,6 +100,7 @@ public final class Campaign<S> {
     Set<Feature> steps = EnumSet.noneOf(Feature.class);
     Set<String> exceptions = new TreeSet<>();
     for (int i = 0; i < runs; i++) {
+      LOG.info("the campaign plays seed {}, which is run {} of {}", firstSeed + i, i + 1, runs);
       Plan plan = plan(firstSeed + i);
       TypedApplication<?> played = check(plan, plan.parts());
       applied += played.generated().count();
