@@ -1,12 +1,12 @@
 package org.remora.log.internal;
 
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Links;
@@ -120,7 +120,7 @@ public final class ReleaseExchange {
   private final SortedMap<String, Value> endorsed = new TreeMap<>();
 
   /** The endorsed features that this run has logged as on. */
-  private final Set<String> announced = new HashSet<>();
+  private final Set<String> announced = new TreeSet<>();
 
   /** By replica that has not answered yet, the timer of the next greeting. */
   private final Map<Integer, Clock.Timer> unanswered = new TreeMap<>();
