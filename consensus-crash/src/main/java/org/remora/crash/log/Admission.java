@@ -2,6 +2,7 @@ package org.remora.crash.log;
 
 import java.util.function.BiConsumer;
 import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.context.Messenger;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.memory.ProcessSet;
@@ -88,11 +89,29 @@ final class Admission {
     overdue = true;
     judge();
     if (!started) {
-      silent = firstMembers.without(accepted).without(refused);
+      silent = toReport(firstMembers.without(accepted).without(refused));
       // From now on messages count as lost. They would pile up while the memories are away.
       messenger.onReceive((from, message) -> {});
       silent.stream().forEach(core.listener()::memorySilent);
     }
+  }
+
+  /**
+   * Those of the unanswering memories that are the cause. A process with an empty store sends
+   * nothing while it reaches no majority (see {@link Run}), so those that it reaches were not
+   * asked.
+   */
+  private ProcessSet toReport(ProcessSet unanswering) {
+    ProcessSet reached = ProcessSet.none();
+    for (int memory : unanswering.stream().toArray()) {
+      if (Memories.newest(core.process().memory(memory)).isReachable()) {
+        reached = reached.union(ProcessSet.of(memory));
+      }
+    }
+    return reached.size() < Quorum.majority(firstMembers.size())
+            && reached.size() < unanswering.size()
+        ? unanswering.without(reached)
+        : unanswering;
   }
 
   private void answered(int memory) {

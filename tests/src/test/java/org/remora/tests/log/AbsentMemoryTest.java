@@ -78,4 +78,17 @@ class AbsentMemoryTest {
     startMemories();
     assertThat(early.get(2, TimeUnit.SECONDS).word()).isEqualTo(3);
   }
+
+  /** As on the first machine of a new group, which an operator starts before the others. */
+  @Test
+  void aMemoryThatWasNotAskedYetIsNotReportedAsSilent() throws Exception {
+    sim.startMemory(1);
+    SocketProcess.Settings emptyStore =
+        SocketProcess.of(1, sim.group(2, 3), KEYS).epoch(1, true, raised -> {});
+    SocketProcess process = sim.process(1).run(emptyStore::start);
+    Replica replica = ReplicatedLog.starter(process, new Sum(), LogSettings.of(1)).start();
+    sim.runFor(Duration.ofSeconds(4));
+
+    assertThat(sim.get(replica.status()).silentMemories()).containsExactly(2, 3);
+  }
 }
