@@ -97,21 +97,20 @@ final class Admission {
   }
 
   /**
-   * Those of the unanswering memories that are the cause. A process with an empty store sends
-   * nothing while it reaches no majority (see {@link Run}), so those that it reaches were not
-   * asked.
+   * The memories to report as silent. If no majority is reachable, these are only the unreachable
+   * ones. A process with an empty store sends no operation then (see {@link Run}), so the reachable
+   * ones have had nothing to answer.
    */
-  private ProcessSet toReport(ProcessSet unanswering) {
+  private ProcessSet toReport(ProcessSet pending) {
     ProcessSet reached = ProcessSet.none();
-    for (int memory : unanswering.stream().toArray()) {
+    for (int memory : pending.stream().toArray()) {
       if (Memories.newest(core.process().memory(memory)).isReachable()) {
         reached = reached.union(ProcessSet.of(memory));
       }
     }
-    return reached.size() < Quorum.majority(firstMembers.size())
-            && reached.size() < unanswering.size()
-        ? unanswering.without(reached)
-        : unanswering;
+    return reached.size() < Quorum.majority(firstMembers.size()) && reached.size() < pending.size()
+        ? pending.without(reached)
+        : pending;
   }
 
   private void answered(int memory) {
