@@ -12,6 +12,7 @@ import net.jqwik.api.Property;
 import org.remora.checking.plan.LogPlans;
 import org.remora.checking.plan.LogPlans.Kind;
 import org.remora.checking.program.LogEvents;
+import org.remora.memory.Clock;
 import org.remora.sim.Fault;
 import org.remora.testing.Counterexample;
 import org.remora.testing.LeaderChange;
@@ -77,6 +78,31 @@ abstract class LogProperties {
   @Property(tries = 200, edgeCases = EdgeCasesMode.NONE)
   void holdsWhileMostMemoriesLoseTheirContentsAtOnce(@ForAll long seed) {
     check(Kind.LOST, seed);
+  }
+
+  @Property(tries = 200, edgeCases = EdgeCasesMode.NONE)
+  void goesOnWhenALogInUseLosesMostMemories(@ForAll long seed) {
+    assertThat(check(lostWhileInUse(seed)).finished).isTrue();
+  }
+
+  /**
+   * A plan of {@link Kind#LOST} whose faults begin when every replica has opened a session. Before
+   * that, a replica cannot tell its first start from a lost store, so the log may wait for an
+   * operator.
+   */
+  static Plan lostWhileInUse(long seed) {
+    long start = 450 * Clock.DELAY_NANOS;
+    Plan plan = new LogPlans().random(Kind.LOST, seed, Given.nothing());
+    List<Fault> faults = new ArrayList<>();
+    for (Fault fault : plan.faults()) {
+      if (fault instanceof Fault.SlowMemory slow) {
+        faults.add(new Fault.SlowMemory(slow.memory(), start, start + slow.until(), slow.nanos()));
+      } else {
+        var loss = (Fault.MemoryRebirth) fault;
+        faults.add(new Fault.MemoryRebirth(loss.memory(), start + loss.nanos(), loss.unaware()));
+      }
+    }
+    return plan.withFaults(faults);
   }
 
   @Property(tries = 300, edgeCases = EdgeCasesMode.NONE)
