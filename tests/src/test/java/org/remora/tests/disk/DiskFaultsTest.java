@@ -49,6 +49,7 @@ final class DiskFaultsTest {
         new Case("backup", 20, SmallFileScenarios::backup),
         new Case("saved backup", 10, SmallFileScenarios::savedBackup),
         new Case("succession", 20, SmallFileScenarios::succession),
+        new Case("copied notes", 5, SmallFileScenarios::copiedNotes),
         new Case("ownership", 20, SmallFileScenarios::ownership),
         new Case("keys", 20, SmallFileScenarios::keys),
         new Case("first start", 5, SmallFileScenarios::firstStart),

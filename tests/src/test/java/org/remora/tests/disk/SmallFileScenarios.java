@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.platform.commons.support.ReflectionSupport;
@@ -26,8 +27,10 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.MachineList;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.MemorySettings;
+import org.remora.group.config.Replacement;
 import org.remora.group.config.Revocations;
 import org.remora.group.config.SettingSource;
+import org.remora.group.config.Successions;
 import org.remora.group.sparse.Deployment;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.memory.Value;
@@ -40,6 +43,7 @@ import org.remora.memory.files.KeptNotes;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.TemporaryParts;
 import org.remora.ordering.ledger.Adoption;
+import org.remora.sim.disk.SimDisk;
 import org.remora.socket.Endpoint;
 
 /**
@@ -148,13 +152,17 @@ final class SmallFileScenarios {
     writes(trial, "/started", "", disk -> StartFile.record(disk.path("/started")));
   }
 
-  /** The clock stands still, so only the file can make the next epoch larger. */
+  /**
+   * The clock stands still, so only the file can make the next epoch larger. The store does not
+   * exist yet, as when a successor probes its memories.
+   */
   static void run(Trial trial) throws Exception {
-    long first = (long) call("group.config.RunFile", "next", trial.disk.path("/"), 1_000L, 0);
-    trial.afterCuts(
-        disk ->
-            assertThat((long) call("group.config.RunFile", "next", disk.path("/"), 1_000L, 0))
-                .isGreaterThan(first));
+    long first = nextEpoch(trial.disk);
+    trial.afterCuts(disk -> assertThat(nextEpoch(disk)).isGreaterThan(first));
+  }
+
+  private static long nextEpoch(SimDisk disk) throws Exception {
+    return (long) call("group.config.RunFile", "next", disk.path("/data/replica"), 1_000L, 0);
   }
 
   static void machines(Trial trial) throws Exception {
@@ -216,8 +224,8 @@ final class SmallFileScenarios {
         call("group.config.Ownership", "claimDefaultDirectory", Group.read(disk.path(file)));
   }
 
-  /** The record of a first start has a copy beside the group file, and returns from there. */
-  static void firstStart(Trial trial) throws Exception {
+  /** Writes the keys and the file of a Byzantine group to {@code /etc}. */
+  private static GroupFile byzantineGroup(Trial trial) throws IOException {
     ByzantineGroup.createKeys(trial.disk.path("/etc"), 3, 1, trial.random());
     Files.writeString(
         trial.disk.path("/etc/group.yaml"),
@@ -227,9 +235,26 @@ final class SmallFileScenarios {
         replicas: [{listen: "tcp:p:1"}, {listen: "tcp:p:2"}, {listen: "tcp:p:3"}]
         byzantine: {members: members, keys: ., administrator: 1}
         """);
+    return GroupFile.read(trial.disk.path("/etc/group.yaml"));
+  }
+
+  /** A member that loses its directory finds its group only by these copies. */
+  static void copiedNotes(Trial trial) throws Exception {
+    GroupFile first = byzantineGroup(trial);
+    trial.disk.sync();
+    var change =
+        new Replacement(0, null, Map.of(), new Replacement.Memory(1, null, null), Set.of());
+    Object successor =
+        call("group.config.Successions", "after", first, change, "", Value.of("signed"));
+    Successions.copyNotes((GroupFile) successor);
+    trial.afterCuts(has("/etc/successions/log-" + Successions.label(first) + ".note", "signed"));
+  }
+
+  /** The record of a first start has a copy beside the group file, and returns from there. */
+  static void firstStart(Trial trial) throws Exception {
+    GroupFile file = byzantineGroup(trial);
     Path journal = Files.createDirectory(trial.disk.path("/volume")).resolve("memory");
     trial.disk.sync();
-    GroupFile file = GroupFile.read(trial.disk.path("/etc/group.yaml"));
     ByzantineGroup group = ByzantineGroup.of(file);
     var given = new MemorySettings(List.of(new SettingSource.Options().with("store", journal)));
 
