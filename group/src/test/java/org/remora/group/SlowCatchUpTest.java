@@ -224,12 +224,15 @@ class SlowCatchUpTest {
     for (int n = 1; n <= 3; n++) {
       cluster.machine(n).links(speed, Duration.ofMillis(1));
     }
-    Duration last = Duration.ZERO;
-    for (int burst = 0; burst < 8; burst++) {
-      last = append(atLeader ? leader : away, 64, 1_000);
+    List<Duration> bursts = new ArrayList<>();
+    for (int burst = 0; burst < 24; burst++) {
+      bursts.add(append(atLeader ? leader : away, 64, 1_000));
     }
-    // The first bursts may depose a leader, until the timeouts have grown.
+    // The first bursts may depose a leader, until the timeouts have grown. That mostly takes two
+    // bursts, but can take a dozen.
     // A follower's command crosses a link three times: to the leader, to a memory, and back.
-    assertThat(last).isLessThan(Duration.ofMillis(3 * 64_000_000 / speed));
+    assertThat(Collections.max(bursts.subList(16, 24)))
+        .as("the slowest of the last eight in %s", bursts)
+        .isLessThan(Duration.ofMillis(3 * 64_000_000 / speed));
   }
 }
