@@ -95,6 +95,10 @@ final class ExchangeWindow {
       size = 1;
       boolean isSlow = FailureText.cause(failure, HttpConnectTimeoutException.class) != null;
       timeout = isSlow ? connectMax : answerMax;
+    } else if (size > FIRST_SIZE) {
+      // A restarted replica must not meet the whole window at once. A full port closes the oldest
+      // handshake for each new connection, so none would complete, and none would time out.
+      size = Math.max(FIRST_SIZE, size / 2);
     }
     if (!waiting.isEmpty()) {
       thread.execute(this::beginSome);
