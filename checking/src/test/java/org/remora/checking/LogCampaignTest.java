@@ -41,15 +41,17 @@ class LogCampaignTest extends LogProperties {
     int resized = 0;
     int founded = 0;
     int foundedInUse = 0;
-    for (long seed = 121; seed <= 180; seed++) {
+    for (long seed = 121; seed <= 720; seed++) {
       LogEvents lost = check(Kind.LOST, seed);
       founded += lost.healed > 0 && !lost.stuck ? 1 : 0;
+    }
+    for (long seed = 121; seed <= 180; seed++) {
       foundedInUse += check(lostWhileInUse(seed)).healed > 0 ? 1 : 0;
       resized += check(Kind.RESIZED, seed).resized > 1 ? 1 : 0;
     }
     assertThat(resized).as("logs that moved to another region").isGreaterThan(30);
-    // About one in seven: most of these losses come before the log has begun.
-    assertThat(founded).as("young logs that went on from the replicas' state").isPositive();
+    // About one in seven does. The bound is three standard deviations below that.
+    assertThat(founded).as("young logs that went on from the replicas' state").isGreaterThan(60);
     assertThat(foundedInUse).as("logs in use that did so").isGreaterThan(50);
     assertThat(wrapped).as("rings that wrapped around twice").isGreaterThan(40);
     assertThat(behind).as("replicas that missed entries").isGreaterThan(20);
