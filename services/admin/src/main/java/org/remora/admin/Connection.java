@@ -179,6 +179,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return isNew;
   }
 
+  /** Whether a TLS handshake has begun, and has not succeeded. */
+  boolean isInHandshake() {
+    return !shookHands && channel.pipeline().get(SslHandler.class) != null;
+  }
+
   /** Whether the client has shown a certificate or the token. */
   boolean isAuthenticated() {
     return authenticated;
@@ -251,7 +256,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         handshakeFailed(handshake.cause());
       }
     } else if (event instanceof ChannelInputShutdownEvent) {
-      if (!shookHands && channel.pipeline().get(SslHandler.class) != null) {
+      if (isInHandshake()) {
         handshakeFailed(new ClosedChannelException());
       }
       // A client that has sent a whole request may still read the answer.

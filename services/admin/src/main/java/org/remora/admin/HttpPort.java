@@ -1,5 +1,7 @@
 package org.remora.admin;
 
+import static java.util.stream.Collectors.toSet;
+
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -70,6 +72,7 @@ import org.slf4j.LoggerFactory;
  *   <li>There is one connection for each 256 KiB of heap, or 512 KiB with TLS, and at most 4,096.
  *       They take at most half of the open files that Linux allows the process. A further one
  *       replaces the one that has waited longest for its client, and an unauthenticated one first.
+ *       The oldest TLS handshakes go last, up to a quarter of the connections.
  *   <li>While seven eighths of that many requests wait for their handlers, further ones get 503,
  *       except those for health and metrics.
  *   <li>Requests and answers of more than 4 KiB hold an eighth of the heap at most, unless there is
@@ -394,17 +397,23 @@ public final class HttpPort implements AutoCloseable {
 
   /**
    * Closes the candidate that has waited longest for its client; false if there is none. A few new
-   * connections go last, or each would be replaced by the next before it can show credentials.
+   * connections go last, or each would be replaced by the next before it can show credentials. So
+   * do the oldest TLS handshakes, or none would end while the replaced clients keep reconnecting.
    */
   private boolean evict(Predicate<Connection> candidate) {
     long now = now();
     Predicate<Connection> isNew = each -> each.isNew() && now - each.since() < limits.slowNanos;
-    boolean fewAreNew = connections.stream().filter(isNew).count() <= connections.size() / 4;
+    int few = connections.size() / 4;
+    boolean fewAreNew = connections.stream().filter(isNew).count() <= few;
+    Set<Connection> oldestHandshakes =
+        connections.stream().filter(Connection::isInHandshake).limit(few).collect(toSet());
+    Predicate<Connection> goesLast =
+        each -> (fewAreNew && isNew.test(each)) || oldestHandshakes.contains(each);
     Optional<Connection> found =
         connections.stream()
             .filter(each -> each.state() != Connection.State.WORKING && candidate.test(each))
             .min(
-                Comparator.comparing((Connection each) -> fewAreNew && isNew.test(each))
+                Comparator.comparing(goesLast::test)
                     .thenComparing(Connection::isAuthenticated)
                     .thenComparingLong(each -> each.since() - now));
     found.ifPresent(Connection::close);

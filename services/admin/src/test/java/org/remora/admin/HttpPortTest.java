@@ -447,6 +447,24 @@ class HttpPortTest {
   }
 
   @Test
+  void theOldestHandshakesOutlastAnyNumberOfNewConnections() throws Exception {
+    SSLContext context = SSLContext.getDefault();
+    start(Access.ofTls(peer -> context), 8, 1 << 24);
+    String recordBegins = "\u0016\u0003\u0001";
+    List<RawClient> oldest = List.of(send(recordBegins), send(recordBegins));
+    RawClient third = send(recordBegins);
+    for (int i = 0; i < 20; i++) {
+      send(recordBegins);
+      assertThat(send("GET /open HTTP/1.1\r\n\r\n").answer()).isEqualTo("200 hi");
+    }
+    assertThat(third.awaitEnd()).as("only a quarter of the connections is kept").isZero();
+    String emptyHello = "\0\4\1\0\0\0";
+    for (RawClient client : oldest) {
+      assertThat(client.send(emptyHello).awaitEnd()).as("the bytes of an alert").isPositive();
+    }
+  }
+
+  @Test
   void largeBodiesShareABudgetThatSlowUploadsCannotKeep() throws Exception {
     start(TOKEN, 1000, 50_000);
     String large = put("large", 60_000) + "\r\n" + "x".repeat(60_000);
