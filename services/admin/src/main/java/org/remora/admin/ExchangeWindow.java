@@ -96,8 +96,8 @@ final class ExchangeWindow {
       boolean isSlow = FailureText.cause(failure, HttpConnectTimeoutException.class) != null;
       timeout = isSlow ? connectMax : answerMax;
     } else if (size > FIRST_SIZE) {
-      // A restarted replica must not meet the whole window at once. A full port closes the oldest
-      // handshake for each new connection, so none would complete, and none would time out.
+      // A restarted replica must not meet the whole window at once. A full port closes a handshake
+      // for each new connection, so few would complete, and none would time out.
       size = Math.max(FIRST_SIZE, size / 2);
     }
     if (!waiting.isEmpty()) {
