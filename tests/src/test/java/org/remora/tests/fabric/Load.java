@@ -124,6 +124,10 @@ final class Load implements AutoCloseable {
     allowMore();
   }
 
+  int acknowledged() {
+    return acknowledged.size();
+  }
+
   private void allowMore() {
     counts.forEach((orderer, count) -> limits.put(orderer, count.get() + ALLOWANCE));
   }

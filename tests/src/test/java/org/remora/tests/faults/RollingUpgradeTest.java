@@ -22,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
@@ -134,6 +136,21 @@ class RollingUpgradeTest {
   void aTypedServiceFromCommit8c2d4b42() throws Exception {
     TypedUpgrade.fromVersioned(directory.resolve("crash"), classes(RELEASE_04), false);
     TypedUpgrade.fromVersioned(directory.resolve("byzantine"), classes(RELEASE_04), true);
+  }
+
+  @ParameterizedTest(name = "{0}, Byzantine: {1}")
+  @CsvSource({
+    "store, false",
+    "store, true",
+    "coordination, false",
+    "coordination, true",
+    "ordering, false",
+    "ordering, true"
+  })
+  void everyServiceFromCommit8c2d4b42(String service, boolean byzantine) throws Exception {
+    try (ServiceUpgrade upgrade = new ServiceUpgrade(directory, service, byzantine)) {
+      upgrade.from(release(RELEASE_04));
+    }
   }
 
   /** The log is named while its memories cannot record that yet. */
