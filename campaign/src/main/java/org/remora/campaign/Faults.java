@@ -250,19 +250,10 @@ final class Faults {
       run.situations.add(Coverage.STOP_FOR_A_BAD_DISK);
     } else {
       run.require(
-          machine.isFaulty
-              || machine.equals(run.operator.leaving)
-              || mayMissChange(machine, failure),
+          machine.isFaulty || machine.equals(run.operator.leaving),
           Oracle.NO_STOP,
           () -> machine + ": " + failure);
     }
-  }
-
-  /** Only the other replicas can tell a Byzantine one of a successor. */
-  private boolean mayMissChange(Machine machine, String failure) {
-    return failure.contains("has missed a change of machines")
-        && (!held.isEmpty()
-            || outages.stream().anyMatch(outage -> !outage.host.equals(machine.host)));
   }
 
   private Stream<Outage> at(SimMachine host) {

@@ -55,6 +55,13 @@ sealed class HostedLifetime implements Lifetime, HostProvider.Listener permits S
       next = new LoopFuture<>(parts.node);
     }
 
+    /** Empty while the host may still find a successor. If it finds none, it reports the reason. */
+    Optional<String> failure() {
+      return parts
+          .failure()
+          .filter(why -> parts.log.feature(LogEnd.class).filter(LogEnd::mayBeMissed).isEmpty());
+    }
+
     /** A log that was handed over to another group file has no successor to wait for. */
     boolean isOver() {
       return isStopping
@@ -193,8 +200,7 @@ sealed class HostedLifetime implements Lifetime, HostProvider.Listener permits S
 
   @Override
   public Optional<String> failure() {
-    return Optional.ofNullable(failure)
-        .or(() -> Optional.ofNullable(newest).flatMap(run -> run.parts.failure()));
+    return Optional.ofNullable(failure).or(() -> Optional.ofNullable(newest).flatMap(Run::failure));
   }
 
   @Override

@@ -443,6 +443,57 @@ class HostUnderSeedTest {
     assertThat(run.play(steps)).isEmpty();
   }
 
+  @Test
+  @SuppressWarnings("try") // The log only has to be open.
+  void aReplicaThatHasMissedAChangeWaitsForTheOthers() throws IOException {
+    CampaignRun run = begin(Layout.BYZANTINE_TRUSTED_MEMORIES);
+    Deployment.Edit steps =
+        () -> {
+          Machine late = run.group.machines.get(1);
+          run.faults.hold(STOP, late);
+          run.operator.replace(run.group.machines.get(5), false);
+          run.pause(Duration.ofSeconds(10)); // The memories follow too.
+          for (int other : List.of(0, 2)) {
+            run.faults.hold(Feature.POWER_CUT, run.group.machines.get(other));
+          }
+          run.faults.held.remove(late);
+          run.pause(Duration.ofMinutes(1));
+          assertThat(late.member().orElseThrow().failure()).isEmpty();
+          run.faults.held.clear();
+        };
+    try (MemberLog log = new MemberLog(run::note)) {
+      assertThat(run.play(steps)).isEmpty();
+    }
+    assertThat(run.story)
+        .filteredOn(line -> line.contains("waits for the other replicas"))
+        .hasSize(1);
+  }
+
+  @Test
+  void aReplicaWithWrongSettingsStopsOnceTheOthersHaveAnswered() throws IOException {
+    CampaignRun run = begin(Layout.BYZANTINE_TRUSTED_MEMORIES);
+    Deployment.Edit steps =
+        () -> {
+          Machine wrong = run.group.machines.get(1);
+          run.faults.hold(STOP, wrong);
+          run.await("the stop", () -> !wrong.host.isRunning());
+          wrong.loseDisk();
+          Path file = wrong.host.disk().path("/group.yaml");
+          String right = Files.readString(file);
+          Files.writeString(file, run.plan.layout().log().withRing(right, 32, 4));
+          run.faults.expectStop(
+              wrong,
+              "the memories belong to another log",
+              () -> {
+                wrong.loseDisk(); // The new store names the wrong log.
+                Files.writeString(wrong.host.disk().path("/group.yaml"), right);
+              });
+          run.faults.held.clear();
+        };
+    assertThat(run.play(steps)).isEmpty();
+    assertThat(run.story).filteredOn(line -> line.contains("2 has stopped")).hasSize(1);
+  }
+
   @Search
   @Test
   void aReplicaThatLagsInTheFormerLogIsNotTakenForALiar() throws IOException {

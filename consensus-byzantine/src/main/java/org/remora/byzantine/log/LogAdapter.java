@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Report;
+import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Poll;
@@ -120,8 +121,7 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
       return Optional.of(kind.cast(new Meters.Feature(meters, () -> calls.ask(this::lag))));
     }
     if (kind == LogEnd.class) {
-      LogEnd end = () -> Optional.ofNullable(core.executor.successor()).map(Successor::note);
-      return Optional.of(kind.cast(end));
+      return Optional.of(kind.cast(new End()));
     }
     if (kind == ReleaseExchange.class) {
       return Optional.of(kind.cast(core.releases));
@@ -129,6 +129,18 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
     return kind == SignedRequests.class
         ? Optional.of(kind.cast(signedRequests))
         : Log.super.feature(kind);
+  }
+
+  private final class End implements LogEnd {
+    @Override
+    public Optional<Value> note() {
+      return Optional.ofNullable(core.executor.successor()).map(Successor::note);
+    }
+
+    @Override
+    public boolean mayBeMissed() {
+      return core.status.failure() instanceof Memories.RefusedException;
+    }
   }
 
   private void lag(CompletableFuture<Long> entries) {

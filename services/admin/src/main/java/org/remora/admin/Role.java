@@ -25,6 +25,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.MemoryProbe;
 import org.remora.group.config.Successions;
 import org.remora.log.LogStatus;
+import org.remora.log.internal.LogEnd;
 import org.remora.memory.Host;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.platform.Platform;
@@ -166,8 +167,8 @@ abstract class Role {
     return AdminServer.of(member);
   }
 
-  /** Whether the member has failed only because of a successor that is not known yet. */
-  boolean awaitsSuccessor(@Nullable Member member) {
+  /** Whether the member may have failed only because of a successor that is not known yet. */
+  boolean awaitsSuccessor(@Nullable Member member) throws InterruptedException {
     return false;
   }
 
@@ -179,6 +180,7 @@ abstract class Role {
     private final int self;
     private List<InetSocketAddress> addresses = List.of();
     private boolean hasRun;
+    private boolean hasReportedRefusal;
 
     /** The starter of the latest run. It passes no backup on once its member has restored it. */
     private MemberStarter latest;
@@ -263,6 +265,7 @@ abstract class Role {
     @Override
     Member startMember(HostedService hosted) throws IOException {
       hasRun = true;
+      hasReportedRefusal = false;
       if (starter.hostsMemory() && GroupFile.of(group()).memoryMetrics(self).isPresent()) {
         say("ignores 'metrics' of the memory that it hosts: its admin port has those metrics");
       }
@@ -278,6 +281,25 @@ abstract class Role {
       port.addresses.clear();
       addresses.forEach(port::alsoListen);
       return port;
+    }
+
+    /** Only the other replicas can tell a successor from wrong settings, and they may be down. */
+    @Override
+    boolean awaitsSuccessor(@Nullable Member member) throws InterruptedException {
+      if (follower == null
+          || member == null
+          || member.log().feature(LogEnd.class).filter(LogEnd::mayBeMissed).isEmpty()
+          || stops.test(PROBE_PAUSE_MILLIS)
+          || follower.allOthersDenyEnd(self)) {
+        return false;
+      }
+      if (!hasReportedRefusal) {
+        hasReportedRefusal = true;
+        say(
+            "waits for the other replicas, which may know a change of machines; it has found that "
+                + member.failure().orElse("the memories refuse it"));
+      }
+      return true;
     }
   }
 

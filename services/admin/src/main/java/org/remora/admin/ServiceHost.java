@@ -408,7 +408,7 @@ public final class ServiceHost implements AutoCloseable {
           .or(() -> isOpen && role.service != null ? role.service.failure() : Optional.empty());
     }
 
-    private void require(Optional<String> failure) {
+    private void require(Optional<String> failure) throws InterruptedException {
       if (failure.isPresent() && !role.awaitsSuccessor(member)) {
         throw new ClosedReplicaException(role.name + " has stopped: " + failure.get());
       }

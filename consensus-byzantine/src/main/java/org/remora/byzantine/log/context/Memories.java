@@ -138,15 +138,24 @@ public final class Memories {
                   refusal -> {
                     // Other failures report the end of the process, which stops the replica anyway.
                     if (refusal instanceof IllegalArgumentException) {
-                      status.stop(
-                          new IllegalStateException(
-                              "the memories belong to another log, and were left unchanged: "
-                                  + refusal.getMessage()
-                                  + ". Use the keys and settings with which that log began. If this replica has missed a change of machines, start it again once the others run",
-                              refusal));
+                      status.stop(new RefusedException(refusal));
                     }
                     return null;
                   });
+    }
+  }
+
+  /** Too many memories have another log's region. That log may be this one's successor. */
+  public static final class RefusedException extends IllegalStateException {
+    private static final long serialVersionUID = 1;
+
+    private RefusedException(Throwable refusal) {
+      super(
+          "the memories belong to another log, and were left unchanged: "
+              + refusal.getMessage()
+              + ". Use the keys and settings with which that log began. After a change of"
+              + " machines, a replica that reaches no other one needs the group's '.note' files",
+          refusal);
     }
   }
 

@@ -239,6 +239,21 @@ public final class Follower {
     return true;
   }
 
+  /**
+   * Whether each other replica answers that it knows no end of this log. Fewer would not do: f + 1
+   * replicas have the note when the memories follow, but f of them may lie.
+   */
+  public boolean allOthersDenyEnd(int self) throws InterruptedException {
+    for (int replica = 1; replica <= group.replicas().size(); replica++) {
+      if (replica != self
+          && !group.removed().contains(replica)
+          && !await(exchange(group, replica, label, "").thenApply(Answer::isDenial), false)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Each timeout is twice the previous one, so that a large state arrives in the end. */
   private BooleanSupplier withTimeout(BooleanSupplier stop) {
     long end = Platform.current().nanoTime() + fetchNanos;
@@ -389,10 +404,24 @@ public final class Follower {
     return answers;
   }
 
+  private record Answer(int status, Value body) {
+    static final Answer NONE = new Answer(0, Value.EMPTY);
+
+    boolean isDenial() {
+      return status == 404;
+    }
+  }
+
   /** The body of an answer; empty if the replica has none. */
   private CompletableFuture<Value> get(GroupFile among, int replica, String path, String claim) {
+    return exchange(among, replica, path, claim)
+        .thenApply(answer -> answer.status == 200 ? answer.body : Value.EMPTY);
+  }
+
+  private CompletableFuture<Answer> exchange(
+      GroupFile among, int replica, String path, String claim) {
     if (among.removed().contains(replica)) {
-      return CompletableFuture.completedFuture(Value.EMPTY);
+      return CompletableFuture.completedFuture(Answer.NONE);
     }
     if (replica > http.size()) {
       http = access().connections(among.replicas().size(), exchangeMax);
@@ -403,7 +432,7 @@ public final class Follower {
       request.uri(
           URI.create(access.scheme() + "://" + authority + SignedRoutes.SUCCESSIONS + path));
     } catch (UnknownHostException unreachable) {
-      return CompletableFuture.completedFuture(Value.EMPTY);
+      return CompletableFuture.completedFuture(Answer.NONE);
     }
     if (!claim.isEmpty()) {
       request.header(SignedRoutes.REPLICA_HEADER, claim);
@@ -414,16 +443,19 @@ public final class Follower {
         claim.isEmpty()
             ? AdminClient.exchange(client, request.build(), bytesMax, exchangeMax)
             : BoundedBody.exchange(client, request, bytesMax, PART_SILENCE);
-    return exchange.thenApply(
-        answer -> answer.statusCode() == 200 ? Value.of(answer.body()) : Value.EMPTY);
+    return exchange.thenApply(answer -> new Answer(answer.statusCode(), Value.of(answer.body())));
   }
 
   /** A replica that is down, slow or lying is one that has nothing to say. */
   private static Value await(CompletableFuture<Value> answer) throws InterruptedException {
+    return await(answer, Value.EMPTY);
+  }
+
+  private static <T> T await(CompletableFuture<T> answer, T otherwise) throws InterruptedException {
     try {
       return Platform.current().get(answer, ANSWER_MAX.toNanos());
     } catch (ExecutionException | TimeoutException none) {
-      return Value.EMPTY;
+      return otherwise;
     }
   }
 }
