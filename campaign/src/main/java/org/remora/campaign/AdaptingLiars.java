@@ -67,6 +67,11 @@ final class AdaptingLiars {
 
   /** Lies for so many stretches. */
   void lie(int stretches) throws IOException {
+    lie(stretches, true);
+  }
+
+  /** As above. Liars that do not adapt keep their first tactic. */
+  void lie(int stretches, boolean adapts) throws IOException {
     // A liar must be able to restart its memory alone.
     restartLiars(true);
     call(TRY / 2, null);
@@ -78,7 +83,7 @@ final class AdaptingLiars {
     Tactic best = new Tactic(Duration.ofMillis(4), Duration.ofMillis(4), true);
     Duration worst = Duration.ZERO;
     for (int tries = 0; tries < (GRACE + stretches * STRETCH) / TRY; tries++) {
-      Tactic tactic = own.nextBoolean() ? best : Tactic.draw(own);
+      Tactic tactic = own.nextBoolean() || !adapts ? best : Tactic.draw(own);
       call(TRY, tactic);
       int calls = times.get(0).size();
       Duration median = median(times.get(0), calls - TRY * CALLS_PER_TIMEOUT, calls);

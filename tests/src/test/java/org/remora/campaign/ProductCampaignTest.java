@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Search;
@@ -159,6 +160,21 @@ class ProductCampaignTest {
     assertThat(run.play(() -> new AdaptingLiars(run, new Random(Seeds.SEED)).lie(stretches)))
         .isEmpty();
     run.story.stream().filter(line -> line.contains("median")).forEach(System.out::println);
+  }
+
+  /**
+   * With the first two seeds a slow leader hides behind commands of some KiB. With the others, slow
+   * signers let their memories end each epoch before the leader would name them.
+   */
+  @Search
+  @ParameterizedTest
+  @CsvSource({"BYZANTINE_FOUR, 2", "BYZANTINE_FOUR, 5", "BYZANTINE_SEVEN, 6", "BYZANTINE_SEVEN, 7"})
+  void liarsThatKeepOneDelayAreReplaced(Layout layout, long seed) throws IOException {
+    Plan plan =
+        Subjects.fixed(
+            seed, Subjects.LEDGER, layout, Feature.CLIENTS, Feature.STATE_LIMIT, Feature.BRISK);
+    CampaignRun run = new CampaignRun(plan, file -> file);
+    assertThat(run.play(() -> new AdaptingLiars(run, new Random(seed)).lie(1, false))).isEmpty();
   }
 
   /** Without this test, the runs could pass because no power cut ever meets an answered command. */

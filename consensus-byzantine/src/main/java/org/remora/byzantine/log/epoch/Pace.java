@@ -24,8 +24,11 @@ import org.remora.memory.Value;
 public final class Pace extends ReplicaPart {
   private static final int STEPS = 5;
 
-  /** A request gets its time once more for so many bytes that were decided while it waited. */
-  private static final int BYTES = 4 * 1024;
+  /**
+   * A request gets its time once more for so many bytes that were decided while it waited. At 1
+   * Gbit/s a leader sends them to six memories and six replicas in less than 2 ms.
+   */
+  private static final int BYTES = 16 * 1024;
 
   /** A sender is starved once so many more of its requests were slow than not. */
   private static final int EXCESS = 8;
@@ -143,6 +146,9 @@ public final class Pace extends ReplicaPart {
 
   void entered() {
     Arrays.fill(excess, 0);
+    // A leader judges its signers only once a follower has counted that excess. If it counted the
+    // same again, the epoch could end first, and the followers would blame the leader.
+    excess[0] = EXCESS - 1;
     starved = false;
     marking = NONE;
     proposed = NONE;
