@@ -28,6 +28,7 @@ import org.remora.group.MemberStarter;
 import org.remora.group.Replicated;
 import org.remora.group.TestGroup;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.MemoryProbe;
 import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.release.Release;
 import org.remora.sim.cluster.SimMachine;
@@ -375,6 +376,25 @@ class HostUnderSeedTest {
           run.faults.inject(Feature.POWER_CUT, first, Duration.ofSeconds(1), run.random);
           first.wipe("replica.*");
         });
+  }
+
+  /** A probe stands for any run of the old machine that reaches the memories before a replica. */
+  @Test
+  void aReplacedMachineThatStartsDoesNotOutbidTheNewOne() throws IOException {
+    CampaignRun run = begin(Layout.BYZANTINE_FOUR);
+    Deployment.Edit steps =
+        () -> {
+          Machine machine = run.group.machines.get(0);
+          SimMachine old = machine.host;
+          run.faults.hold(Feature.POWER_CUT, machine);
+          run.operator.replace(machine, false);
+          run.recover();
+          GroupFile former = GroupFile.of(Deployment.groupAt(old));
+          var unused = Deployment.spawn(old, () -> MemoryProbe.haveFollowed(former, 1, 1, false));
+          run.work(Duration.ofSeconds(5));
+          old.kill();
+        };
+    assertThat(run.play(steps)).isEmpty();
   }
 
   /** A run that only a few memories refuse takes them for liars, and cannot use them. */

@@ -50,11 +50,28 @@ record FirstEpoch(long number, boolean isGuessed, @Nullable Path store) {
   }
 
   private static long byClock(GroupFile file, int self) {
-    int generation = file.machineList().seat(self).map(Seat::generation).orElse(0);
     long successions = file.byzantine() == null ? 0 : ByzantineGroup.of(file).log().number();
-    return Run.firstEpochOf(generation)
+    return Run.firstEpochOf(generation(file, self))
         + successions * EPOCHS_OF_A_LOG
         + Platform.current().currentTimeMillis();
+  }
+
+  /**
+   * A replaced machine must have a lower one, or it could outbid its successor. In a Byzantine
+   * group it is the number of the log that has brought this replica or the group file. A count of
+   * the replacements would begin anew with a hand-over.
+   */
+  private static int generation(GroupFile file, int self) {
+    if (file.byzantine() == null) {
+      return file.machineList().seat(self).map(Seat::generation).orElse(0);
+    }
+    GroupFile since = file;
+    for (var step = since.step();
+        step != null && step.replacement().replica() != self;
+        step = since.step()) {
+      since = step.before();
+    }
+    return Math.min(Seat.GENERATION_MAX, ByzantineGroup.of(since).log().number());
   }
 
   /** Records that the run has outbid an earlier one. The next start must be above both. */

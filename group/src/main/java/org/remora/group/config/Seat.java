@@ -31,7 +31,7 @@ public record Seat(
   static final List<String> KEYS = List.of("memory", "listen", "clients", "admin", "learners");
 
   /** The epochs of later generations would not fit into a {@link RunFile}. */
-  private static final int GENERATION_MAX = 3000;
+  static final int GENERATION_MAX = 3000;
 
   /** The most {@link #former} addresses. The list must fit into an entry of the log. */
   private static final int FORMER_MAX = 20;

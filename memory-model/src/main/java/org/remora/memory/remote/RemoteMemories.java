@@ -389,21 +389,18 @@ public final class RemoteMemories {
     if (refusals.size() <= lying) {
       return;
     }
-    if (lying == 0
-        && rules.yieldsToLaterGenerations()
-        && refusals.values().stream().anyMatch(run::isOfGenerationBefore)) {
-
+    // A liar's far epoch would end this run, or be recorded and lock out all later runs.
+    List<Long> ascending = refusals.values().stream().sorted().toList();
+    long believed = ascending.get(ascending.size() - 1 - lying);
+    if (rules.yieldsToLaterGenerations() && run.isOfGenerationBefore(believed)) {
       transport.error(
           "another machine has replaced machine "
               + transport.self()
-              + ". Switch this one off; if it is the new one, copy the group's newest .machines file to it");
+              + ". Switch this one off; if it is the new one, copy the group's newest .machines or .note files to it");
       transport.replaced();
     } else if (begun) {
       transport.replaced();
     } else {
-      // A liar's far epoch would be recorded by the correct hosts, and lock out all later runs.
-      List<Long> ascending = refusals.values().stream().sorted().toList();
-      long believed = ascending.get(ascending.size() - 1 - lying);
       run = run.above(believed);
       raised.accept(run.epoch());
       wasRefused = true;
