@@ -16,10 +16,10 @@ import org.remora.log.Origin;
 public interface Context {
   /**
    * The agreed time, in whole milliseconds. While the clocks are right, it is at most 3 s before
-   * the call of {@code submit}. On the crash log that needs a majority of the replicas after a
-   * restart. No minority of wrong or lying clocks moves it ahead, and only {@link Member#resetTime}
-   * moves it back. If most clocks are set back, it runs on ahead of them. A {@link Service#machine}
-   * outside a group stays at 1970.
+   * the call of {@code submit}. No minority of wrong or lying clocks moves it ahead, except that of
+   * a replica of the crash log that restarts and stays alone for 10 s. Only {@link
+   * Member#resetTime} moves it back. If most clocks are set back, it runs on ahead of them. A
+   * {@link Service#machine} outside a group stays at 1970.
    */
   Instant now();
 

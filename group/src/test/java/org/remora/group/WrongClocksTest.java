@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.log.LogStatus;
 import org.remora.tests.support.Search;
@@ -20,8 +21,7 @@ import org.remora.tests.support.Search;
 @ParameterizedClass(name = "byzantine: {0}")
 @ValueSource(booleans = {false, true})
 class WrongClocksTest {
-  private static final Service<Lease> LEASE =
-      Service.of(Lease::new, Take.class, End.class, IsHeld.class);
+  static final Service<Lease> LEASE = Service.of(Lease::new, Take.class, End.class, IsHeld.class);
 
   @Parameter boolean byzantine;
 
@@ -203,6 +203,41 @@ class WrongClocksTest {
         group.await("an answer", lag::isDone);
         assertThat(lag.get()).isLessThan(Duration.ofSeconds(3));
       }
+    }
+  }
+
+  @Search
+  @ParameterizedTest(name = "restarts: {0}")
+  @ValueSource(booleans = {false, true})
+  void aSlowLogIsNotTakenForAWrongClock(boolean restarts) throws Exception {
+    try (var group = start()) {
+      group.member(1).submit(new Take()).get();
+      IntStream.rangeClosed(1, 3)
+          .forEach(n -> group.simulation().machine(n).forceTime(Duration.ofSeconds(3)));
+      if (restarts) {
+        group.restart(1);
+      }
+      assertRecentFor(Duration.ofMinutes(4), group);
+      IntStream.rangeClosed(1, 3)
+          .forEach(n -> group.simulation().machine(n).forceTime(Duration.ofMillis(1)));
+      assertRecentFor(Duration.ofSeconds(20), group);
+    }
+  }
+
+  /** Gives member 1 commands at an even pace. All must be answered, and see a recent time. */
+  private static void assertRecentFor(Duration time, TestGroup<Replicated<Lease>> group)
+      throws Exception {
+    Duration pause = Duration.ofMillis(700);
+    List<CompletableFuture<Duration>> lags = new ArrayList<>();
+    for (long left = time.dividedBy(pause); left > 0; left--) {
+      Instant called = group.simulation().machine(1).wallClock();
+      lags.add(group.member(1).submit(new Take()).thenApply(at -> Duration.between(at, called)));
+      group.simulation().runFor(pause);
+    }
+    assertThat(lags.get(0)).as("an answer while the commands keep coming").isDone();
+    for (CompletableFuture<Duration> lag : lags) {
+      group.await("an answer", lag::isDone);
+      assertThat(lag.get()).isLessThan(Duration.ofSeconds(3));
     }
   }
 

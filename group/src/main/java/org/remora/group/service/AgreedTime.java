@@ -23,7 +23,8 @@ final class AgreedTime {
    * The report of one replica.
    *
    * @param estimate an earlier agreed time, plus the time that has elapsed at the replica since
-   *     then. It keeps the time of a crash log going with a single replica
+   *     then. It keeps the time of a crash log going with a single replica. 0 while the replica has
+   *     seen no recent time
    * @param members those of a crash log
    * @param resets as the replica knew them. Replicas of release 0.4 neither send nor read this
    * @param resetTo the replica's own clock, if the operator has told it to set the time back; else

@@ -27,11 +27,6 @@ final class ClockReporter {
   /** A command would set its timers too early by the lag, so it waits if that is longer. */
   static final long LAG_MILLIS_MAX = 2000;
 
-  /**
-   * If no majority of a crash log answers its reports for so long, one clock sets the first time.
-   */
-  private static final long ALONE_MILLIS = 30_000;
-
   private static final long QUIET_MILLIS = 2000;
 
   /** A time that is ahead loses one millisecond in so many, so the clocks catch up with it. */
@@ -65,7 +60,6 @@ final class ClockReporter {
 
   private long reportedAt = NEVER;
   private long reported;
-  private long firstReportAt = Long.MAX_VALUE;
 
   /** The seed at the last call. Each report changes it. */
   private Value seed = Value.EMPTY;
@@ -130,16 +124,27 @@ final class ClockReporter {
     return slowOffset == NEVER ? clock : slowOffset + slow;
   }
 
-  /**
-   * Whether the agreed time has stood still for too long. A wrong clock here adds at most the error
-   * that {@link #startIfFresh} has accepted.
-   */
+  /** Whether the agreed time has stood still for too long. */
   boolean hasStalled() {
+    return expected(true) - core.frame.time.now >= LAG_MILLIS_MAX;
+  }
+
+  /**
+   * What the agreed time would be without any lag.
+   *
+   * @param hasBeenRecent if so, a wrong clock here adds at most the error that {@link
+   *     #startIfFresh} has accepted. Otherwise only that clock can tell
+   */
+  long expected(boolean hasBeenRecent) {
     long estimate = estimate();
     // In a quiet group no other replica keeps the time recent, so a slow clock must not hide a lag.
     long seen = isQuiet ? offset + elapsed() : estimate;
-    long sinceStart = Math.min(time(), startOffset + elapsed());
-    return Math.max(seen, sinceStart) - core.frame.time.now >= LAG_MILLIS_MAX;
+    return Math.max(seen, hasBeenRecent ? Math.min(time(), startOffset + elapsed()) : time());
+  }
+
+  /** Lets the agreed time run on from this machine's clock. */
+  void trustClock() {
+    offset = time() - elapsed();
   }
 
   /** Measures {@link #hasStalled} from now on. */
@@ -162,8 +167,9 @@ final class ClockReporter {
    * The report to send now; null if none is due.
    *
    * @param isAwaited whether commands wait for a recent time
+   * @param hasBeenRecent if not, the report has no estimate, which would continue an old time
    */
-  AgreedTime.@Nullable Report next(ProcessSet members, boolean isAwaited) {
+  AgreedTime.@Nullable Report next(ProcessSet members, boolean isAwaited, boolean hasBeenRecent) {
     AgreedTime agreed = core.frame.time;
     long clock = time();
     long elapsed = elapsed();
@@ -202,11 +208,9 @@ final class ClockReporter {
     }
     reported = clock;
     reportedAt = elapsed;
-    firstReportAt = Math.min(firstReportAt, elapsed);
     core.hasReadTime = false;
-    boolean isAlone = agreed.now == 0 && elapsed - firstReportAt >= ALONE_MILLIS;
     // The estimate of one replica counts alone, so it must never pass that replica's clock.
-    long estimate = isAlone ? clock : Math.min(clock(), estimate());
+    long estimate = hasBeenRecent ? Math.min(clock(), estimate()) : 0;
     return new AgreedTime.Report(
         clock, estimate, random.nextLong(), members, resets, wantsReset ? clock() : 0);
   }

@@ -53,17 +53,38 @@ final class Gate {
     isOpen = false;
   }
 
-  synchronized boolean holdsAny() {
-    return !held.isEmpty();
+  boolean holdsAny() {
+    return held() > 0;
+  }
+
+  synchronized int held() {
+    return held.size();
   }
 
   void open() {
     for (Held next = poll(); next != null; next = poll()) {
-      try {
-        Futures.forward(next.send.get(), next.answer);
-      } catch (IllegalArgumentException refused) {
-        next.answer.completeExceptionally(refused);
+      send(next);
+    }
+  }
+
+  /** Sends so many of the held requests, and stays shut. */
+  void sendOldest(int count) {
+    for (int left = count; left > 0; left--) {
+      Held next;
+      synchronized (this) {
+        next = held.poll();
       }
+      if (next != null) { // Else they have failed meanwhile.
+        send(next);
+      }
+    }
+  }
+
+  private static void send(Held request) {
+    try {
+      Futures.forward(request.send.get(), request.answer);
+    } catch (IllegalArgumentException refused) {
+      request.answer.completeExceptionally(refused);
     }
   }
 

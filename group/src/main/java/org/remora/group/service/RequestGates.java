@@ -4,7 +4,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.group.UpgradePendingException;
 import org.remora.group.codec.Schema;
@@ -48,8 +47,11 @@ public final class RequestGates {
   private final Platform platform = Platform.current();
   private volatile long checkedAt;
 
-  /** The answer that all calls of {@link #permit} wait for; null before the first. */
-  private @Nullable CompletableFuture<Value> permit;
+  /** The newest answer of {@link #permit}. */
+  private CompletableFuture<Value> permit = CompletableFuture.completedFuture(Value.EMPTY);
+
+  /** Whether that one still waits for the one before it, and so may answer further calls. */
+  private boolean isPermitQueued;
 
   /** The cause of the failure of a request that never reached the log. */
   public static final class NotSentException extends RuntimeException {
@@ -177,17 +179,28 @@ public final class RequestGates {
    */
   public CompletableFuture<Value> permit() {
     CompletableFuture<Value> fresh = new CompletableFuture<>();
+    CompletableFuture<Value> before;
     synchronized (this) {
-      // Clients repeat their calls, which would fill the gates in an outage.
-      if (permit != null && !permit.isDone()) {
+      // Clients repeat their calls, which would fill the gates in an outage. A permit that is in
+      // the gates is for an earlier time than this call.
+      if (isPermitQueued) {
         return permit;
       }
+      before = permit;
       permit = fresh;
+      isPermitQueued = true;
+    }
+    var unused = before.whenComplete((description, thrown) -> askPermit(fresh));
+    return fresh;
+  }
+
+  private void askPermit(CompletableFuture<Value> answer) {
+    synchronized (this) {
+      isPermitQueued = false;
     }
     Futures.forward(
         whenReady(() -> CompletableFuture.completedFuture(GroupProgram.describe(core.agreed))),
-        fresh);
-    return fresh;
+        answer);
   }
 
   private boolean isTimely() {

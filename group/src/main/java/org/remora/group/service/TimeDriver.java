@@ -16,13 +16,18 @@ import org.remora.memory.platform.Platform;
  * that time lags, and sets it back for the operator. Used on the event loop.
  */
 final class TimeDriver {
-  /** So many reports, in at least so many seconds, show that the log goes on. */
-  private static final int REPORTS_IN_VAIN = 5;
+  /**
+   * For so long the log of a restarted replica goes on without the time, until its clock counts.
+   */
+  private static final long ALONE_MILLIS = 10_000;
 
-  private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /** The same for the first time of a group, whose other replicas may still be starting. */
+  private static final long ALONE_AT_FIRST_MILLIS = 30_000;
+
+  private static final long SECOND_MILLIS = 1000;
 
   /** How long a reset waits for the other replicas. */
-  private static final long RESET_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long RESET_MILLIS = 10_000;
 
   private final ServiceCore core;
   private final Node node;
@@ -35,30 +40,43 @@ final class TimeDriver {
   /** Whether the agreed time has been recent in this run, and since its last reset. */
   private boolean hasBeenRecent;
 
-  /** The resets of the agreed time at the last call of {@link #hasTime}. */
+  /** Whether it has at least reached a time at which this member waited for it. */
+  private boolean hasPassedAny;
+
+  /** The resets of the agreed time at the last call of {@link #isRecent}. */
   private int resets;
 
-  /** The last time at which nothing waited for the agreed time, and the reports since then. */
-  private long waitsSince;
+  private TimeWait wait = new TimeWait(0);
 
-  private int reportsWhileWaiting;
+  /** The commands that the gate held at some time; null while it is open. */
+  private @Nullable Batch oldest;
 
   private boolean holdsVote;
 
-  /** The agreed time at the last check, and how often it has changed during the wait. */
+  /** Whether the last check has let a batch pass. A vote may follow it. */
+  private boolean hasJustPassed;
+
+  /** The agreed time at the last check. */
   private long lastTime;
 
-  private int stepsWhileWaiting;
+  /** For how long the log has applied this replica's reports since that time last advanced. */
+  private long aloneMillis;
 
-  /** The seed of the last report that a learner has counted, and when it did. */
+  /** When the last report was sent. */
+  private long sentAt;
+
+  /** When the last report was counted, and at a learner its seed. */
+  private long countedAt;
+
   private Value seed = Value.EMPTY;
-
-  private long seedAt;
 
   /** The operator's order; null unless one is under way. */
   private @Nullable CompletableFuture<Boolean> reset;
 
   private long resetAt;
+
+  /** So many commands were called before the time {@code expected}. */
+  private record Batch(int commands, long expected) {}
 
   /** {@code ended} gets the failure of each report, or null. */
   TimeDriver(
@@ -74,21 +92,35 @@ final class TimeDriver {
             node,
             log,
             thrown -> {
-              reportsWhileWaiting += thrown == null ? 1 : 0;
+              if (thrown == null) {
+                countReport(millis() - sentAt);
+              }
               ended.accept(thrown);
             });
   }
 
-  /** The replica has caught up. */
-  void begin() {
-    waitsSince = node.clock().now();
+  private long millis() {
+    return TimeUnit.NANOSECONDS.toMillis(node.clock().now());
   }
 
-  /** Whether a migration or a command would get a time that has been recent in this run. */
+  /** The replica has caught up. */
+  void begin() {
+    wait = new TimeWait(millis());
+  }
+
+  /** Whether a migration or a command would get a time of this run. */
   boolean hasTime() {
+    return isRecent() || hasPassedAny;
+  }
+
+  private boolean isRecent() {
     // A member that learns of a reset late cannot tell how old the new time is.
-    hasBeenRecent &= resets == core.frame.time.resets;
-    resets = core.frame.time.resets;
+    if (resets != core.frame.time.resets) {
+      resets = core.frame.time.resets;
+      hasBeenRecent = false;
+      hasPassedAny = false;
+      oldest = null;
+    }
     hasBeenRecent = hasBeenRecent || !needsTime() || clock.startIfFresh();
     return hasBeenRecent;
   }
@@ -100,46 +132,58 @@ final class TimeDriver {
   }
 
   private boolean isAwaited() {
-    return !hasTime() || timely.holdsAny() || holdsVote;
+    return !isRecent() || timely.holdsAny() || holdsVote;
   }
 
   /** A vote, or null while it must wait: it may start a migration, which needs a recent time. */
   @Nullable Value whenTimely(@Nullable Value vote) {
-    holdsVote = vote != null && needsTime() && clock.hasStalled();
+    holdsVote = vote != null && needsTime() && clock.hasStalled() && !hasJustPassed;
     return holdsVote ? null : vote;
   }
 
   /** Sends a report if one is due. */
   void report(ProcessSet members) {
-    AgreedTime.Report report =
-        reports.isBusy() || !core.frame.begun ? null : clock.next(members, isAwaited());
+    if (reports.isBusy() || !core.frame.begun) {
+      return;
+    }
+    AgreedTime.Report report = clock.next(members, isAwaited(), needsTime() && isRecent());
     if (report != null) {
+      sentAt = millis();
       reports.send(report.put(Control.of(Control.CLOCK, log.process())).toValue());
     }
   }
 
+  private void countReport(long millis) {
+    wait.reported(millis);
+    // An outage does not count, because nobody could answer in it.
+    aloneMillis += Math.min(millis() - countedAt, SECOND_MILLIS);
+    countedAt = millis();
+  }
+
   /** Opens or shuts the gate. */
   void check() {
-    long now = node.clock().now();
+    long now = millis();
     AgreedTime agreed = core.frame.time;
-    if (isLearner && !agreed.seed.equals(seed) && now - seedAt >= SECOND_NANOS) {
+    if (isLearner && !agreed.seed.equals(seed) && now - countedAt >= SECOND_MILLIS) {
       seed = agreed.seed;
-      seedAt = now;
-      reportsWhileWaiting++;
+      countReport(0);
     }
-    stepsWhileWaiting += agreed.now == lastTime ? 0 : 1;
-    lastTime = agreed.now;
-    if (!isAwaited()) {
-      waitsSince = now;
-      stepsWhileWaiting = 0;
-      reportsWhileWaiting = 0;
-    } else if (waitsInVain(now)) {
-      clock.acceptLag();
-      hasBeenRecent |= agreed.now > 0;
+    if (agreed.now != lastTime) {
+      lastTime = agreed.now;
+      aloneMillis = 0;
+      wait.stepped();
     }
-    if (needsTime() && (clock.hasStalled() || (!hasTime() && agreed.now > 0))) {
-      timely.shut();
+    if (isAwaited()) {
+      weighWait(now);
     } else {
+      wait = new TimeWait(now);
+    }
+    hasJustPassed = false;
+    if (needsTime() && (clock.hasStalled() || (!isRecent() && agreed.now > 0))) {
+      timely.shut();
+      passOldest();
+    } else {
+      oldest = null;
       timely.open();
     }
     if (reset != null) {
@@ -147,18 +191,45 @@ final class TimeDriver {
     }
   }
 
-  /**
-   * Whether the time lags although the log goes on, so that clocks are wrong. While the log stands
-   * still, commands must go on waiting: they would precede the new reports, and see a time from
-   * long before their call.
-   */
-  private boolean waitsInVain(long now) {
-    boolean sendsNoReports = !isLearner && reportsWhileWaiting == 0 && !reports.isBusy();
+  /** On a slow log the time always lags, so each command waits only for the time of its call. */
+  private void passOldest() {
+    if (oldest != null && oldest.expected - core.frame.time.now < ClockReporter.LAG_MILLIS_MAX) {
+      int commands = oldest.commands;
+      oldest = null;
+      hasPassedAny = true;
+      hasJustPassed = true;
+      wait.passed();
+      timely.sendOldest(commands);
+    }
+    if (oldest == null) {
+      oldest = new Batch(timely.held(), clock.expected(isRecent()));
+    }
+  }
+
+  /** Ends a wait that would last for ever, because clocks are wrong or replicas are absent. */
+  private void weighWait(long now) {
+    long agreed = core.frame.time.now;
+    boolean needsMajority = core.voters.keepTimeGoing();
+    if (!isRecent()
+        && !needsMajority
+        && aloneMillis >= (agreed > 0 ? ALONE_MILLIS : ALONE_AT_FIRST_MILLIS)) {
+      // The crash log serves with one replica, and only its clock knows how long that was down.
+      clock.trustClock();
+      hasBeenRecent = true;
+      wait = new TimeWait(now);
+    }
+    wait.lagged(clock.expected(isRecent()) - agreed);
+    boolean sendsNoReports = !isLearner && !wait.hasReports() && !reports.isBusy();
     // A liar can keep the log going without reporting its clock, while a correct replica is cut
-    // off.
-    boolean lacksClocks = core.voters.keepTimeGoing() && stepsWhileWaiting < REPORTS_IN_VAIN;
-    return now - waitsSince >= REPORTS_IN_VAIN * SECOND_NANOS
-        && ((reportsWhileWaiting >= REPORTS_IN_VAIN && !lacksClocks) || sendsNoReports);
+    // off. After a start, only the clocks of others can show that this one is wrong.
+    if (wait.hasLasted(now)
+        && (sendsNoReports || wait.hasSeenProgress(needsMajority || !isRecent()))) {
+      if (!wait.mayBeLatency(!isLearner)) {
+        clock.acceptLag();
+        hasBeenRecent |= agreed > 0;
+      }
+      wait = new TimeWait(now);
+    }
   }
 
   /** By how many milliseconds the agreed time is ahead of this machine's clock. */
@@ -188,14 +259,14 @@ final class TimeDriver {
                   : "the time can be reset once all replicas have run together with release 0.5 or later"));
     }
     reset = reset == null ? new CompletableFuture<>() : reset;
-    resetAt = node.clock().now();
+    resetAt = millis();
     clock.wantsReset = true;
     return reset;
   }
 
   private void checkReset(CompletableFuture<Boolean> order, long now) {
     boolean isDone = trouble().isEmpty();
-    if (isDone || now - resetAt >= RESET_NANOS) {
+    if (isDone || now - resetAt >= RESET_MILLIS) {
       reset = null;
       clock.wantsReset = false;
       if (isDone) {
