@@ -95,7 +95,7 @@ final class StatusReporter {
         leadership.leaderProposal(),
         core.decided(),
         Math.max(core.decided(), catchUp.highestClaimed()),
-        catchUp.isFetching() || catchUp.needsState(),
+        catchUp.isBehind(),
         core.isDisputed()
             || monitor.isCutOff()
             || catchUp.isCutOff()

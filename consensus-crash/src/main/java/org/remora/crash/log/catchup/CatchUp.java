@@ -131,6 +131,11 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
     return transfer.isActive();
   }
 
+  /** Whether this replica lacks entries, or a state, that only another replica can give it. */
+  public boolean isBehind() {
+    return transfer.isNeeded() || needsState();
+  }
+
   @Override
   public void behind() {
     follower.awaitNothing();

@@ -147,8 +147,8 @@ final class Transfer {
   private boolean logged;
 
   /**
-   * How many transfers in a row have begun at the same entry. Only a warning depends on this and on
-   * the next three fields.
+   * How many transfers in a row have begun at the same entry. Only a warning and the status depend
+   * on this and on the next three fields.
    */
   @Forgettable private int attempts;
 
@@ -173,6 +173,17 @@ final class Transfer {
 
   boolean isActive() {
     return phase != Phase.IDLE;
+  }
+
+  /**
+   * For the status: whether this replica needs the transfer. A first inquiry does not show that,
+   * because another memory may have the entries, as after a change of the leader.
+   */
+  boolean isNeeded() {
+    boolean isStuck =
+        core.decided() == attemptsAt
+            && core.process().clock().now() - attemptsSince >= silenceNanos;
+    return isActive() && (hasSource() || core.decided() < wanted || isStuck);
   }
 
   /** Whether one replica was chosen to send all that is missing. */

@@ -105,6 +105,24 @@ class CatchUpPartsTest {
     }
 
     @Test
+    void anInquiryIsNeededOnlyWhileTheMemoriesBringNothing() {
+      run(
+          1,
+          () -> {
+            transfer.begin(2, 0);
+            transfer.countAttempt();
+          });
+      assertThat(transfer.isNeeded()).isFalse();
+      run(settings().timing().silenceNanos() / LogWorld.DELAY, () -> {});
+      assertThat(transfer.isNeeded()).isTrue();
+      run(1, () -> decide(1, batch("red")));
+      assertThat(transfer.isActive()).isTrue();
+      assertThat(transfer.isNeeded()).isFalse();
+      run(1, () -> transfer.received(3, new LogMessage.Offer(9, 5)));
+      assertThat(transfer.isNeeded()).isTrue();
+    }
+
+    @Test
     void aChunkForAnEarlierRunBindsToNoTransfer() {
       run(1, () -> transfer.begin(2, 0));
       transfer.received(2, new LogMessage.SnapshotChunk(4, 9, -7, 512, false, Value.of("late")));
