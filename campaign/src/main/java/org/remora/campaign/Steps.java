@@ -112,6 +112,15 @@ final class Steps {
     Duration bound = SERVED_BESIDE_FAULT.multipliedBy(others.size());
     others.forEach(each -> run.faults.inject(Feature.POWER_CUT, each, bound.multipliedBy(2), own));
     run.serveBeside(others, bound.multipliedBy(2), bound);
+    if (own.nextBoolean()) {
+      // The last replica restarts alone, so only its own clock has the time of its outage.
+      Duration down = run.plan.upTo(20_000, own);
+      Duration alone = down.plus(CampaignRun.SERVED).plus(bound);
+      others.forEach(each -> run.faults.inject(Feature.POWER_CUT, each, alone, own));
+      run.faults.inject(Feature.STOP, left, down, own);
+      run.work(down);
+      run.serveBeside(others, CampaignRun.SERVED.plus(bound), CampaignRun.SERVED.plus(down));
+    }
   }
 
   /** A backup that succeeds must have all that was answered before. Faults may make it fail. */
