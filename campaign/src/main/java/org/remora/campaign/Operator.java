@@ -21,6 +21,9 @@ final class Operator {
   /** The machine whose number is being removed, or given to another; null for none. */
   @Nullable Machine leaving;
 
+  /** The added machine whose admission is not confirmed yet; null for none. */
+  @Nullable Machine joining;
+
   /** Whether any change of machines has begun, or a new group has followed the first. */
   boolean hasChanged;
 
@@ -255,6 +258,7 @@ final class Operator {
               if (seat.hasReplica()) {
                 run.callers.add(new Caller(run, added));
               }
+              joining = added;
               admit(seat);
             });
   }
@@ -270,7 +274,7 @@ final class Operator {
               client.admit(added.name());
               return true;
             },
-            done -> {});
+            done -> joining = null);
   }
 
   private void remove(Machine machine) {

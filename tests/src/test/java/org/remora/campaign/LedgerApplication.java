@@ -398,6 +398,11 @@ final class LedgerApplication extends Application {
 
   private void restart(Machine machine, int version, Random own) throws IOException {
     machine.version = version;
+    Machine joining = run.operator.joining;
+    if (joining != null && joining.version < version) {
+      // Votes that are cast before its admission do not wait for it.
+      run.faults.expectStop(joining, "upgrade this member", () -> joining.version = 2);
+    }
     Duration down = plan.upTo(5_000, own);
     // After a kill, one program replays the commands of the other.
     boolean kills = plan.has(Feature.KILL) && down.toMillis() % 2 == 1;

@@ -136,6 +136,18 @@ class ProductCampaignTest {
     assertThat(play(new CampaignRun(plan, file -> file))).isEmpty();
   }
 
+  /** With this seed, the three members switch before the fourth machine is admitted. */
+  @Search
+  @Test
+  void aMachineThatMissesTheSwitchWhileItIsAddedJoinsWithTheNewProgram() throws IOException {
+    Plan plan = Subjects.plan(270_105_114_304_000_941L).only(List.of("BRISK", "2", "5"));
+    CampaignRun run = new CampaignRun(plan, file -> file);
+    assertThat(play(run)).isEmpty();
+    assertThat(String.join("\n", run.story))
+        .containsSubsequence(
+            "4 has stopped", "upgrade this member", "start 4 with version 2", "admit 4 is done");
+  }
+
   private interface Attempt {
     boolean finds(Plan plan) throws IOException;
   }
