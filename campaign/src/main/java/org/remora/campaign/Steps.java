@@ -87,10 +87,11 @@ final class Steps {
     }
     List<Feature> drawn = faulty.stream().map(each -> Plan.any(run.plan.faults(), own)).toList();
     // The faulty machines may lead one after the other.
-    Duration bound =
+    Duration usual =
         drawn.stream()
             .map(kind -> kind == Feature.FIREWALL ? SERVED_BESIDE_FIREWALL : SERVED_BESIDE_FAULT)
             .reduce(Duration.ZERO, Duration::plus);
+    Duration bound = GrownTimeout.bound(run, faulty, usual);
     long least = bound.toSeconds() + 2;
     long seconds =
         run.plan.has(Feature.BRISK) ? least : own.nextInt(5) == 0 ? 600 : Math.max(40, 2 * least);

@@ -430,6 +430,31 @@ class HostUnderSeedTest {
     assertThat(run.story).filteredOn(line -> line.contains("has a new program")).hasSize(warnings);
   }
 
+  /** The timeout grows 32 times while two of three stores hang. */
+  @Search
+  @ParameterizedTest
+  @CsvSource({"0, 25600", "260, 5000"})
+  void aFailedLeaderCostsMoreOnlyForMinutesAfterAStall(long calmSeconds, long boundMillis)
+      throws IOException {
+    CampaignRun run = begin(Layout.BYZANTINE_TRIAL);
+    Duration minute = Duration.ofMinutes(1);
+    Deployment.Edit steps =
+        () -> {
+          run.recover();
+          for (Machine each : run.group.machines.subList(1, 3)) {
+            run.faults.inject(Feature.HANGING_STORE, each, minute, run.random);
+          }
+          run.recover();
+          run.pause(Duration.ofSeconds(calmSeconds));
+          List<Machine> leader = List.of(run.leader().orElseThrow());
+          Duration bound = GrownTimeout.bound(run, leader, Duration.ofSeconds(5));
+          assertThat(bound).hasMillis(boundMillis);
+          run.faults.inject(Feature.ISOLATION, leader.get(0), minute, run.random);
+          run.serveBeside(leader, minute, bound);
+        };
+    assertThat(run.play(steps)).isEmpty();
+  }
+
   /** A killed member replays what the former program has refused before the feature. */
   @Search
   @ParameterizedTest
