@@ -36,6 +36,9 @@ final class Copies {
   private final String directory;
   private final LogKind log;
 
+  /** The searches since the journal was read. Each write of a disk repeats them. */
+  private final Map<String, Boolean> isInRegisters = new HashMap<>();
+
   private Stored stored = Stored.NOTHING;
   private String inRegisters = "";
   private boolean storeMayHaveLess = true;
@@ -85,7 +88,7 @@ final class Copies {
     if (journalChanged) {
       readJournal();
     }
-    return inRegisters.contains(beginning(command));
+    return isInRegisters.computeIfAbsent(beginning(command), inRegisters::contains);
   }
 
   private void readStore() {
@@ -102,6 +105,7 @@ final class Copies {
   private void readJournal() {
     journalChanged = false;
     inRegisters = "";
+    isInRegisters.clear();
     Path journal = disk.copyAfterPowerCut().path(directory + "/memory");
     if (!Files.exists(journal)) {
       return;
