@@ -401,7 +401,13 @@ final class LedgerApplication extends Application {
     Machine joining = run.operator.joining;
     if (joining != null && joining.version < version) {
       // Votes that are cast before its admission do not wait for it.
-      run.faults.expectStop(joining, "upgrade this member", () -> joining.version = 2);
+      run.faults.expectStop(
+          joining,
+          "upgrade this member",
+          () -> {
+            joining.version = 2;
+            run.faults.expectNoStop(joining);
+          });
     }
     Duration down = plan.upTo(5_000, own);
     // After a kill, one program replays the commands of the other.
