@@ -23,12 +23,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.admin.ServiceHost;
 import org.remora.admin.SignedClient;
 import org.remora.admin.signed.Follower;
 import org.remora.apps.Ran;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.group.Group;
+import org.remora.group.MemberStarter;
 import org.remora.group.Service;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
@@ -114,6 +117,33 @@ class ReplacedKeysTest {
         return false;
       }
     }
+  }
+
+  /** A wrong clock at the start has the same effect as this damaged certificate. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMemberFollowsOnceItsCertificateIsValidAgain(boolean isEmbedded) throws Exception {
+    init("--members 4");
+    copy("fourth");
+    Files.delete(directory.resolve("fourth/certificates/client.crt")); // as on a machine of its own
+    Path certificate = directory.resolve("fourth/clients/members.crt");
+    String valid = Files.readString(certificate);
+    Files.writeString(certificate, "damaged");
+    startReplicas();
+    MemberStarter starter = Group.read(directory.resolve("fourth/group.yaml")).member(4);
+    if (isEmbedded) {
+      own(starter.start(SUM));
+    } else {
+      own(ServiceHost.start(starter, SUM));
+    }
+    client(0, "status --wait-ready");
+    Files.writeString(certificate, valid);
+
+    client(0, "replace-replica 3");
+    await("the note at the fourth machine")
+        .until(
+            () -> !Successions.notes(Group.read(directory.resolve("fourth/group.yaml"))).isEmpty());
+    client(0, "status --wait-ready");
   }
 
   @Test

@@ -54,6 +54,7 @@ abstract class Role {
 
   private final @Nullable Group first;
   private @Nullable InetSocketAddress metrics;
+  private boolean hasReportedFailure;
 
   Role(String name, @Nullable Group first, @Nullable HostedService service) {
     this.name = name;
@@ -67,18 +68,32 @@ abstract class Role {
     if (first != null) {
       Successions.keepNotes(GroupFile.of(first)); // They may come from Group.withMachines.
     }
-    connect(true);
     follow(null);
   }
 
-  final void connect(boolean isMember) {
-    if (first != null && first.toleratesLies() && Follower.mayMove(first)) {
+  /**
+   * Makes the {@link #follower} if it is missing. Every question tries again, because the cause of
+   * a failure may pass: a wrong clock makes a certificate invalid.
+   */
+  final void connect() {
+    if (follower == null && first != null && first.toleratesLies() && Follower.mayMove(first)) {
       try {
-        follower = isMember ? Follower.ofMember(first) : Follower.ofClient(first);
+        follower = newFollower(first);
       } catch (GroupException e) {
-        say("cannot follow 'remora client replace-replica': " + e.getMessage());
+        if (!hasReportedFailure) {
+          hasReportedFailure = true;
+          say("cannot follow 'remora client replace-replica': " + e.getMessage());
+        }
+        return;
+      }
+      if (hasReportedFailure) {
+        say("can follow 'remora client replace-replica' now");
       }
     }
+  }
+
+  Follower newFollower(Group group) {
+    return Follower.ofMember(group);
   }
 
   final void say(String line) {
@@ -112,10 +127,12 @@ abstract class Role {
 
   /** Whether a member without a failure should {@link #follow} now. */
   boolean mayHaveMoved(@Nullable Member member) throws InterruptedException {
+    connect();
     return follower != null && follower.seesEnd(member == null ? null : member.log());
   }
 
   boolean poll(@Nullable Member member) throws IOException, InterruptedException {
+    connect();
     return follower != null && follower.poll();
   }
 
@@ -195,6 +212,7 @@ abstract class Role {
 
     @Override
     boolean poll(@Nullable Member member) throws IOException, InterruptedException {
+      connect();
       return follower != null
           && follower.poll(self, member == null ? null : member.log(), () -> stops.test(0));
     }
@@ -312,7 +330,6 @@ abstract class Role {
     private final LearnerStarter starter;
     private long reportsAt;
     private boolean hasReported;
-    private boolean hasAsked;
     private boolean isOpen;
     private CompletableFuture<LogStatus> check = new CompletableFuture<>();
 
@@ -326,6 +343,11 @@ abstract class Role {
     void begin(LongPredicate pause) {}
 
     @Override
+    Follower newFollower(Group group) {
+      return Follower.ofClient(group);
+    }
+
+    @Override
     boolean mayHaveMoved(@Nullable Member member) {
       return true;
     }
@@ -337,10 +359,6 @@ abstract class Role {
           && isOpen
           && Objects.requireNonNull(service).obstacle().isEmpty()) {
         return false;
-      }
-      if (!hasAsked) {
-        hasAsked = true;
-        connect(false);
       }
       return super.poll(member);
     }

@@ -34,8 +34,8 @@ public final class EmbeddedService implements HostedService {
   private volatile List<InetSocketAddress> addresses = List.of();
   private @Nullable Log log;
 
-  /** Why this machine cannot ask the others for a successor; null if it can. */
-  private @Nullable String cannotFollow;
+  /** The group, if this machine could not ask the others for a successor at its start. */
+  private @Nullable Group withoutAccess;
 
   EmbeddedService(HostProvider.Listener listener) {
     this.listener = listener;
@@ -75,12 +75,8 @@ public final class EmbeddedService implements HostedService {
   @Override
   public void open(Member member, AdminServer.Builder port) throws IOException {
     log = member.log();
-    try {
-      if (member.log().toleratesLies()) {
-        var unused = Follower.accessOfMember(member.group());
-      }
-    } catch (GroupException e) {
-      cannotFollow = e.getMessage();
+    if (member.log().toleratesLies() && whyNoAccess(member.group()).isPresent()) {
+      withoutAccess = member.group();
     }
     if (!addresses.isEmpty()) {
       OPEN.put(member.log(), new OpenPort(this, port.start()));
@@ -93,14 +89,25 @@ public final class EmbeddedService implements HostedService {
     return listener.waitsFor();
   }
 
-  /** Requests would otherwise wait for ever. */
+  /** Requests would otherwise wait for ever. The cause may have passed since the start. */
   @Override
   public Optional<String> failure() {
-    return cannotFollow == null || log == null
+    Group group = withoutAccess;
+    return group == null || log == null
         ? Optional.empty()
         : log.feature(LogEnd.class)
             .flatMap(LogEnd::note)
-            .map(note -> "its log has ended, and it cannot follow: " + cannotFollow);
+            .flatMap(note -> whyNoAccess(group))
+            .map(why -> "its log has ended, and it cannot follow: " + why);
+  }
+
+  private static Optional<String> whyNoAccess(Group group) {
+    try {
+      var unused = Follower.accessOfMember(group);
+      return Optional.empty();
+    } catch (GroupException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
   }
 
   @Override
