@@ -72,8 +72,8 @@ abstract class Role {
   }
 
   /**
-   * Makes the {@link #follower} if it is missing. Every question tries again, because the cause of
-   * a failure may pass: a wrong clock makes a certificate invalid.
+   * Makes the {@link #follower} if it is missing. Called before each poll, because a failure may be
+   * temporary: a wrong clock makes a certificate invalid.
    */
   final void connect() {
     if (follower == null && first != null && first.toleratesLies() && Follower.mayMove(first)) {
