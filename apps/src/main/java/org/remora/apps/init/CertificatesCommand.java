@@ -94,12 +94,12 @@ public final class CertificatesCommand extends Subcommand {
       Authority authority = authority(directory, authorityDirectory);
       Instant now = Instant.now();
       for (Holder holder : holders) {
-        Path old = directory.resolve(holder.certificateFile());
-        if (Revocation.isRevoked(group, old)) {
-          Files.deleteIfExists(directory.resolve(holder.keyFile()));
-          Files.delete(old);
-        }
-        issued.add(issue(authority, holder, files, now, lifetime));
+        // Revoked files stay until they are replaced, since a member may be starting with them.
+        SubjectPublicKeyInfo key =
+            Revocation.isRevoked(group, directory.resolve(holder.certificateFile()))
+                ? null
+                : certifiedKey(authority, holder);
+        issued.add(issue(authority, holder, key, files, now, lifetime));
       }
       if (aliases != null) {
         files.write(newDraft(NewGroup.ALIASES), aliases + "\n");
@@ -203,13 +203,10 @@ public final class CertificatesCommand extends Subcommand {
     return authority;
   }
 
-  /** Writes a draft of the certificate, and of a key unless this authority has certified one. */
-  private Issued issue(
-      Authority authority, Holder holder, NewFiles files, Instant now, Duration lifetime)
+  /** The key that this authority has certified for a holder; null if there is none. */
+  private @Nullable SubjectPublicKeyInfo certifiedKey(Authority authority, Holder holder)
       throws IOException {
-    List<String> toCopy = new ArrayList<>(List.of(holder.certificateFile()));
     Path old = directory.resolve(holder.certificateFile());
-    SubjectPublicKeyInfo key = null;
     // A killed run has left a key without its certificate, which nobody can have used.
     boolean wasInterrupted = Files.exists(directory.resolve(holder.certificateFile() + DRAFT));
     if (Files.exists(old)) {
@@ -225,14 +222,27 @@ public final class CertificatesCommand extends Subcommand {
                 + "; restore it, or delete it and its key to get new ones");
       }
       // Safety: a certificate is public, so the thief of an old key would have the new pair too.
-      key =
-          Authority.isSigned(previous, authority.certificate())
-              ? previous.getSubjectPublicKeyInfo()
-              : null;
+      return Authority.isSigned(previous, authority.certificate())
+          ? previous.getSubjectPublicKeyInfo()
+          : null;
     } else if (Files.exists(directory.resolve(holder.keyFile())) && !wasInterrupted) {
       throw new BadInputException(
           old + " is missing, but its key exists; restore the certificate, or delete the key");
     }
+    return null;
+  }
+
+  /** Writes a draft of the certificate, and of a new key if {@code kept} is null. */
+  private Issued issue(
+      Authority authority,
+      Holder holder,
+      @Nullable SubjectPublicKeyInfo kept,
+      NewFiles files,
+      Instant now,
+      Duration lifetime)
+      throws IOException {
+    List<String> toCopy = new ArrayList<>(List.of(holder.certificateFile()));
+    SubjectPublicKeyInfo key = kept;
     if (key == null) {
       KeyPair pair = Authority.newKey();
       files.writeSecret(newDraft(holder.keyFile()), Authority.text(pair));

@@ -1,5 +1,6 @@
 package org.remora.apps.group;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.tests.support.Await.await;
@@ -39,6 +40,7 @@ import org.remora.group.config.NoteSignatures;
 import org.remora.group.config.Replacement;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Successions;
+import org.remora.memory.Host;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.socket.SocketGuest;
@@ -208,6 +210,72 @@ class ReplacedKeysTest {
         .until(
             () -> "" + CompletableFuture.supplyAsync(learner::troubles, learner::execute).join(),
             seen -> seen.contains("is revoked"));
+  }
+
+  /**
+   * In the operator's directory, as with {@code remora up}, a memory may learn of its replacement
+   * before the command has written the new certificate. The copy here forces that order.
+   */
+  @Test
+  void aMemoryThatKeepsItsAddressTakesItsNewCertificateLater() throws Exception {
+    init("--members 3");
+    edit(file, "\nreplicas:", "\n  - listen: tcp:127.0.0.1:" + Ports.reserve() + "\nreplicas:");
+    edit(file, "byzantine:", "byzantine:\n  lying-memories: 1");
+    assertThat(Ran.remora("certificates " + file.getParent()).code()).isZero();
+    CompletableFuture<Host> successor = new CompletableFuture<>();
+    ServiceHost fourth =
+        own(
+            ServiceHost.start(
+                copy("fourth"),
+                4,
+                newest -> {
+                  Host memory = newest.startMemory(4);
+                  Successions.predecessor(newest).ifPresent(_ -> successor.complete(memory));
+                  return memory;
+                }));
+    startReplicas();
+
+    client(0, "replace-memory 4");
+    CompletableFuture.anyOf(successor, fourth.ended()).get();
+    assertThat(fourth.ended()).isNotDone();
+    Endpoint at = Group.read(file).memories().get(3);
+    assertThat(admits(at, GroupFile.read(file).tls("process-1", "memory-4").orElseThrow()))
+        .as("a replica accepts the revoked certificate")
+        .isFalse();
+
+    for (String name : List.of("certificates/memory-4.key", "certificates/memory-4.crt")) {
+      Files.copy(file.resolveSibling(name), directory.resolve("fourth/" + name), REPLACE_EXISTING);
+    }
+    client(0, "status --wait-ready");
+  }
+
+  /** A member that starts meanwhile must find files, and a failed run must lose none. */
+  @Test
+  void aRevokedCertificateStaysUntilItsSuccessorIsWritten() throws Exception {
+    init("--members 4");
+    copy("before");
+    own(ServiceHost.start(Group.read(file).member(4), SUM));
+    startReplicas();
+    client(0, "replace-replica 3");
+    stop();
+    List<String> names = List.of("certificates/process-3.key", "certificates/process-3.crt");
+    for (String name : names) {
+      Files.copy(directory.resolve("before/" + name), file.resolveSibling(name), REPLACE_EXISTING);
+    }
+    Path obstacle =
+        Files.createDirectories(file.resolveSibling("certificates/process-3.crt.new/obstacle"));
+    String certify = "certificates " + file.getParent() + " process-3";
+
+    assertThat(Ran.remora(certify).code()).isEqualTo(2);
+    for (String name : names) {
+      assertThat(file.resolveSibling(name))
+          .hasSameBinaryContentAs(directory.resolve("before/" + name));
+    }
+
+    Files.delete(obstacle);
+    assertThat(Ran.remora(certify).code()).isZero();
+    assertThat(Successions.hasRevokedCertificate(Group.read(file), "process-3")).isFalse();
+    assertThat(Group.read(file).tls("process-3")).isPresent();
   }
 
   @Test

@@ -29,6 +29,7 @@ import org.remora.log.internal.LogEnd;
 import org.remora.memory.Host;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.platform.Platform;
+import org.remora.socket.Endpoint;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -187,6 +188,52 @@ abstract class Role {
   /** Whether the member may have failed only because of a successor that is not known yet. */
   boolean awaitsSuccessor(@Nullable Member member) throws InterruptedException {
     return false;
+  }
+
+  /** A memory that runs without a replica. */
+  static final class OfMemory extends Role {
+    private final int self;
+    private final ServiceHost.MemoryStarter starter;
+
+    /** The address of the latest run; null before the first. */
+    private @Nullable Endpoint address;
+
+    OfMemory(Group group, int self, ServiceHost.MemoryStarter starter) {
+      super("memory " + self, group, null);
+      this.self = self;
+      this.starter = starter;
+    }
+
+    @Override
+    Host startMemory() throws IOException {
+      Host memory = starter.start(group());
+      address = listedAddress();
+      return memory;
+    }
+
+    private @Nullable Endpoint listedAddress() {
+      List<Endpoint> all = group().memories();
+      return self >= 1 && self <= all.size() ? all.get(self - 1) : null;
+    }
+
+    @Override
+    boolean isReplaced() {
+      if (!succeeds()) {
+        return false;
+      } else if (group().removedMemories().contains(self)) {
+        say("was removed; it stops");
+        return true;
+      } else if (!Successions.hasRevokedCertificate(group(), "memory-" + self)) {
+        return false;
+      } else if (address != null && address.equals(listedAddress())) {
+        // The new certificate is written after the change, and may be on its way to this machine.
+        // Going on is safe, because it is the others who refuse a revoked one.
+        say("was replaced at the same address; it is refused until it has the new certificate");
+        return false;
+      }
+      say("was replaced, and this machine has the revoked certificate; it stops");
+      return true;
+    }
   }
 
   /** A replica, with or without its memory. */

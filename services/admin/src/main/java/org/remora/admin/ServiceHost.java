@@ -19,7 +19,6 @@ import org.remora.group.LearnerStarter;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.Service;
-import org.remora.group.config.Successions;
 import org.remora.group.spi.Supervision;
 import org.remora.log.internal.LogEnd;
 import org.remora.memory.Host;
@@ -103,27 +102,7 @@ public final class ServiceHost implements AutoCloseable {
   public static ServiceHost start(
       Group group, int number, MemoryStarter memory, @Nullable InetSocketAddress metrics)
       throws IOException {
-    return start(
-        new Role("memory " + number, group, null) {
-          @Override
-          Host startMemory() throws IOException {
-            return memory.start(group());
-          }
-
-          @Override
-          boolean isReplaced() {
-            if (!succeeds()) {
-              return false;
-            } else if (group().removedMemories().contains(number)) {
-              say("was removed; it stops");
-            } else if (Successions.hasRevokedCertificate(group(), "memory-" + number)) {
-              say("was replaced, and this machine has the revoked certificate; it stops");
-            } else {
-              return false;
-            }
-            return true;
-          }
-        }.withMetricsAt(metrics));
+    return start(new Role.OfMemory(group, number, memory).withMetricsAt(metrics));
   }
 
   private static ServiceHost start(Role role) throws IOException {

@@ -60,14 +60,24 @@ public final class CredentialWatch {
 
   private Instant refusedAt = Instant.MIN;
 
+  /** {@code pause} gives a tool that is between two files the time to write the second. */
   CredentialWatch(
-      CredentialFiles files, @Nullable String uri, Instant now, BiConsumer<Level, String> log)
+      CredentialFiles files,
+      @Nullable String uri,
+      Instant now,
+      BiConsumer<Level, String> log,
+      Runnable pause)
       throws IOException, GeneralSecurityException {
     this.files = files;
     this.uri = uri;
     this.log = log;
     taken = files.read();
     Credentials first = files.parse(taken, uri);
+    if (!first.keyMatches()) {
+      pause.run();
+      taken = files.read();
+      first = files.parse(taken, uri);
+    }
     first.check(uri, now);
     if (first.trustsNobody() && !files.isOfPemServer()) {
       // Clients without a certificate may still be accepted.
@@ -96,9 +106,21 @@ public final class CredentialWatch {
       throws IOException, GeneralSecurityException {
     CredentialWatch watch =
         new CredentialWatch(
-            files, uri, Instant.now(), (level, text) -> LOG.atLevel(level).log(text));
+            files,
+            uri,
+            Instant.now(),
+            (level, text) -> LOG.atLevel(level).log(text),
+            CredentialWatch::pause);
     schedule(new WeakReference<>(watch));
     return watch;
+  }
+
+  private static void pause() {
+    try {
+      Thread.sleep(PERIOD_MILLIS);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /**

@@ -169,7 +169,7 @@ final class Credentials {
     }
   }
 
-  private boolean keyMatches() throws GeneralSecurityException {
+  boolean keyMatches() throws GeneralSecurityException {
     if (key instanceof RSAKey own) {
       return chain.get(0).getPublicKey() instanceof RSAKey certified
           && own.getModulus().equals(certified.getModulus());

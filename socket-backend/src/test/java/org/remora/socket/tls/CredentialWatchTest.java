@@ -3,6 +3,7 @@ package org.remora.socket.tls;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -40,6 +41,7 @@ class CredentialWatchTest {
   @TempDir Path directory;
   private final List<String> log = new ArrayList<>();
   private Instant now = Instant.now();
+  private Runnable pause = () -> {};
 
   @BeforeEach
   void copyTheFilesOfProcess1() throws IOException {
@@ -248,6 +250,15 @@ class CredentialWatchTest {
   }
 
   @Test
+  void aStartWaitsForTheSecondFileOfANewPair() throws Exception {
+    put("other.key", "tls.key");
+    pause = () -> assertThatNoException().isThrownBy(() -> put("process-1.key", "tls.key"));
+
+    assertThat(served(watch(), PROCESS)).isEqualTo(certificate("process-1.crt"));
+    assertThat(log).isEmpty();
+  }
+
+  @Test
   void aKindOfPeerAdmitsNoOtherKind() throws Exception {
     SSLContext toProcesses = client().context("remora:process:");
     shakeHands(toProcesses, watch().context("remora:client"));
@@ -288,7 +299,8 @@ class CredentialWatchTest {
   }
 
   private CredentialWatch watch(CredentialFiles files, String uri) throws Exception {
-    return new CredentialWatch(files, uri, now, (level, text) -> log.add(level + " " + text));
+    return new CredentialWatch(
+        files, uri, now, (level, text) -> log.add(level + " " + text), pause);
   }
 
   private CredentialWatch client() throws Exception {
