@@ -392,6 +392,11 @@ public final class Successions {
             .isPresent();
   }
 
+  /** Whether a memory of a group has the same address in a later one. */
+  public static boolean keepsAddress(Group before, Group after, int memory) {
+    return before.memories().get(memory - 1).equals(after.memories().get(memory - 1));
+  }
+
   private static String keyHash(Path certificate) {
     try (var in = Files.newInputStream(certificate)) {
       return TlsSecurity.keyHash(

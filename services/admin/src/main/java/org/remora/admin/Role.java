@@ -29,7 +29,6 @@ import org.remora.log.internal.LogEnd;
 import org.remora.memory.Host;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.platform.Platform;
-import org.remora.socket.Endpoint;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -195,8 +194,8 @@ abstract class Role {
     private final int self;
     private final ServiceHost.MemoryStarter starter;
 
-    /** The address of the latest run; null before the first. */
-    private @Nullable Endpoint address;
+    /** The group of the latest run; null before the first. */
+    private @Nullable Group ranIn;
 
     OfMemory(Group group, int self, ServiceHost.MemoryStarter starter) {
       super("memory " + self, group, null);
@@ -206,14 +205,8 @@ abstract class Role {
 
     @Override
     Host startMemory() throws IOException {
-      Host memory = starter.start(group());
-      address = listedAddress();
-      return memory;
-    }
-
-    private @Nullable Endpoint listedAddress() {
-      List<Endpoint> all = group().memories();
-      return self >= 1 && self <= all.size() ? all.get(self - 1) : null;
+      ranIn = group();
+      return starter.start(ranIn);
     }
 
     @Override
@@ -225,7 +218,7 @@ abstract class Role {
         return true;
       } else if (!Successions.hasRevokedCertificate(group(), "memory-" + self)) {
         return false;
-      } else if (address != null && address.equals(listedAddress())) {
+      } else if (ranIn != null && Successions.keepsAddress(ranIn, group(), self)) {
         // The new certificate is written after the change, and may be on its way to this machine.
         // Going on is safe, because it is the others who refuse a revoked one.
         say("was replaced at the same address; it is refused until it has the new certificate");
