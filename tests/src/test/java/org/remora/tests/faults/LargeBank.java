@@ -71,6 +71,7 @@ final class LargeBank {
 
   /** The arguments are the group file and the member's number. */
   public static void main(String[] args) throws Exception {
+    CollectorPauses.log();
     try (var member = Group.read(Path.of(args[0])).member(Integer.parseInt(args[1])).start(BANK)) {
       Thread load = new Thread(() -> load(member));
       load.setDaemon(true);

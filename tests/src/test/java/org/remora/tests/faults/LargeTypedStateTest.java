@@ -10,9 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
@@ -35,6 +37,8 @@ class LargeTypedStateTest {
   private static final int ACCOUNTS = Integer.getInteger("remora.test.accounts", 1_000_000);
   private static final int CHECKPOINT_ENTRIES = 1024;
   private static final Pattern LEADS = Pattern.compile("replica (\\d+) leads in epoch (\\d+)");
+  private static final Pattern TERM_ENDS =
+      Pattern.compile("(\\S+) INFO replica \\d+ is no longer the leader of term (\\d+)");
   private static final List<String> MEMBERS = List.of("1", "2", "3");
 
   @TempDir Path directory;
@@ -172,19 +176,47 @@ class LargeTypedStateTest {
         .sum();
   }
 
-  /** A Byzantine leader begins a new epoch itself to replace a signer that pauses. */
   private void assertLeaderStays(boolean byzantine, Status begun, List<Status> later)
       throws IOException {
-    assertThat(later).extracting(Status::leader).as(cluster.logs()).containsOnly(begun.leader);
-    if (!byzantine) {
-      assertThat(later).extracting(Status::term).as(cluster.logs()).containsOnly(begun.term);
+    if (byzantine) {
+      assertSameLeaderInEachEpoch(begun, later);
+    } else {
+      assertOnlyCollectorEndsTerms(begun, later);
     }
+  }
+
+  /** A Byzantine leader begins a new epoch itself to replace a signer that pauses. */
+  private void assertSameLeaderInEachEpoch(Status begun, List<Status> later) throws IOException {
+    assertThat(later).extracting(Status::leader).as(cluster.logs()).containsOnly(begun.leader);
     for (String member : MEMBERS) {
       assertThat(LEADS.matcher(cluster.log(member)).results())
           .filteredOn(line -> Long.parseLong(line.group(2)) > begun.term)
           .extracting(line -> Long.parseLong(line.group(1)))
           .as(cluster.logs())
           .isSubsetOf(begun.leader);
+    }
+  }
+
+  /**
+   * A full collection of this heap can take longer than a leader may be silent. The others must
+   * then replace it, because they cannot tell that from a crash. Nothing else may end a term.
+   */
+  private void assertOnlyCollectorEndsTerms(Status begun, List<Status> later) throws IOException {
+    boolean hasEnded = false;
+    for (String member : MEMBERS) {
+      String log = cluster.log(member);
+      for (MatchResult end : TERM_ENDS.matcher(log).results().toList()) {
+        if (Long.parseLong(end.group(2)) >= begun.term) {
+          hasEnded = true;
+          assertThat(CollectorPauses.endedNear(log, Instant.parse(end.group(1))))
+              .as("a long collection at '%s'%n%s", end.group(), cluster.logs())
+              .isTrue();
+        }
+      }
+    }
+    if (!hasEnded) {
+      assertThat(later).extracting(Status::leader).as(cluster.logs()).containsOnly(begun.leader);
+      assertThat(later).extracting(Status::term).as(cluster.logs()).containsOnly(begun.term);
     }
   }
 
