@@ -277,6 +277,27 @@ class RevocationTest {
   }
 
   @Test
+  void refusalsAtOneReplicaDoNotSilenceAnotherInTheSameJvm() throws Exception {
+    PrintStream before = System.err;
+    ByteArrayOutputStream logged = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(logged, true, UTF_8));
+    try (SecuredGroup group = new SecuredGroup(top, "--members 2", null)) {
+      for (int number = 1; number <= 17; number++) {
+        Caller caller = Caller.of(group.issue("app-" + number, "--role writer"), 1);
+        assertThat(caller.ask("GET /backup")).startsWith("403");
+      }
+      assertThat(Caller.of(group.issue("bob", "--role writer"), 2).ask("GET /backup"))
+          .startsWith("403");
+      assertThat(logged.toString(UTF_8))
+          .contains("replica 1 refuses a request: app-16 ")
+          .doesNotContain("refuses a request: app-17 ")
+          .contains("replica 2 refuses a request: bob ");
+    } finally {
+      System.setErr(before);
+    }
+  }
+
+  @Test
   void theRemovalOfASigningClientIsLoggedWithItsNumber() throws Exception {
     PrintStream before = System.err;
     ByteArrayOutputStream logged = new ByteArrayOutputStream();

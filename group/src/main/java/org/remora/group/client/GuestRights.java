@@ -16,7 +16,7 @@ import org.remora.socket.ClientIdentity.Role;
 public sealed class GuestRights
     implements BiFunction<ClientIdentity, Value, CompletableFuture<Value>> {
   private final GroupFile group;
-  private final int replica;
+  private final Audit audit;
   private final Function<Value, CompletableFuture<Value>> answers;
 
   /** That of the token which all clients may share; empty under TLS. */
@@ -27,7 +27,7 @@ public sealed class GuestRights
       GroupFile group, int replica, Function<Value, CompletableFuture<Value>> answers) {
 
     this.group = group;
-    this.replica = replica;
+    audit = new Audit("replica " + replica);
     this.answers = answers;
     sharedId = group.credentials().sharedTokenId().orElse("");
   }
@@ -42,7 +42,7 @@ public sealed class GuestRights
     if (refusal.isEmpty()) {
       return answers.apply(call);
     }
-    Audit.refused("replica " + replica, client, refusal);
+    audit.refused(client, refusal);
     return Calls.isCall(call)
         ? CompletableFuture.completedFuture(Calls.answer(Calls.DENIED, Value.of(refusal)))
         : Reception.noAnswer();

@@ -7,30 +7,39 @@ import org.remora.socket.ClientIdentity;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs administrative actions with their authors, and requests that lack a right. Thread-safe. */
+/**
+ * Logs the administrative actions at one port with their authors, and requests that lack a right.
+ * Each port has its own limits, so that its clients cannot silence another member in the same JVM.
+ * Thread-safe.
+ */
 public final class Audit {
   private static final Logger LOG = LoggerFactory.getLogger("org.remora.audit");
   private static final int CHARS_MAX = 300;
-  private static final LogThrottle PIECES = new LogThrottle();
-  private static final LogThrottle REFUSALS = new LogThrottle();
 
-  private Audit() {}
+  private final String member;
+  private final LogThrottle pieces = new LogThrottle();
+  private final LogThrottle refusals = new LogThrottle();
+
+  /** Each line begins with {@code member}, such as "replica 1". */
+  public Audit(String member) {
+    this.member = member;
+  }
 
   /** A member has got a request that needs the administrator's role, and will now handle it. */
-  public static void action(String member, ClientIdentity author, String request) {
+  public void action(ClientIdentity author, String request) {
     LOG.info("{}: {} asks for {}", member, author, printable(request));
   }
 
   /** As {@link #action}, for one of many requests of the same action. Once a minute is enough. */
-  public static void piece(String member, ClientIdentity author, String action) {
-    if (PIECES.isDue(List.of(member, author, action))) {
-      action(member, author, action);
+  public void piece(ClientIdentity author, String action) {
+    if (pieces.isDue(List.of(author, action))) {
+      action(author, action);
     }
   }
 
   /** A member has refused a request. A client can repeat that, so each is logged once a minute. */
-  public static void refused(String member, @Nullable ClientIdentity client, String why) {
-    if (REFUSALS.isDue(member + client)) {
+  public void refused(@Nullable ClientIdentity client, String why) {
+    if (refusals.isDue(String.valueOf(client))) {
       LOG.warn("{} refuses a request: {}", member, printable(why));
     }
   }

@@ -26,7 +26,7 @@ public final class SignedRights {
 
   private final ByzantineLog log;
   private final Store store;
-  private final String member;
+  private final Audit audit;
 
   /** The {@linkplain StateMachine#feature feature} of the store. Any input and thread are safe. */
   public interface Store {
@@ -48,7 +48,7 @@ public final class SignedRights {
   public SignedRights(GroupFile group, int replica, StateMachine machine) {
     log = ByzantineGroup.of(group).log();
     store = machine.feature(Store.class).orElse(NO_STORE);
-    member = "replica " + replica;
+    audit = new Audit("replica " + replica);
   }
 
   /** Reads a signed request or a learner's poll, and logs it if it is a permitted order. */
@@ -57,9 +57,9 @@ public final class SignedRights {
     boolean restores = contents.commands().stream().anyMatch(store::restores);
     if (restores || !contents.order().isEmpty()) {
       if (client.role() == Role.ADMINISTRATOR && restores) {
-        Audit.piece(member, client, "a restore");
+        audit.piece(client, "a restore");
       } else if (client.role() == Role.ADMINISTRATOR) {
-        Audit.action(member, client, contents.order());
+        audit.action(client, contents.order());
       }
       return new Needed(Role.ADMINISTRATOR, List.of());
     }

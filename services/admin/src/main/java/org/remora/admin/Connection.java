@@ -340,7 +340,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   private void begin(HttpRequest head) {
     isNew = false;
-    Request request = new Request(head);
+    Request request = new Request(head, port.audit);
     isHead = request.isHead();
     keepAlive = HttpUtil.isKeepAlive(head);
     String token = head.headers().get(HttpHeaderNames.AUTHORIZATION, "");

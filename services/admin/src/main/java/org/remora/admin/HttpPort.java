@@ -151,6 +151,7 @@ public final class HttpPort implements AutoCloseable {
   private long dateSecond;
   private String date = "";
 
+  final Audit audit;
   private final String name;
   private final Map<String, Route> exact = new HashMap<>();
   private final Map<String, Route> below = new HashMap<>();
@@ -181,6 +182,7 @@ public final class HttpPort implements AutoCloseable {
       throw new IllegalArgumentException(name + " needs an address to listen on");
     }
     this.name = name;
+    audit = new Audit(name);
     this.access = access;
     this.limits = limits;
     this.clock = clock;
@@ -435,7 +437,6 @@ public final class HttpPort implements AutoCloseable {
     // For each request, because a connection may outlive a revocation.
     boolean isRevoked = client != null && access.revoked.test(client.id());
     request.client = isRevoked ? null : client;
-    request.member = name;
     String first = request.firstSegment();
     Route route = request.restLength() > 0 ? below.get(first) : null;
     if (route == null && request.restLength() <= 1) {
@@ -444,7 +445,7 @@ public final class HttpPort implements AutoCloseable {
     if (request.client == null && !(route == null ? isForMonitors() : route.open)) {
       if (isRevoked) {
         String why = "the credential of " + client + " is revoked";
-        Audit.refused(name, client, why);
+        audit.refused(client, why);
         throw new HttpException(403, why);
       }
       throw unauthenticated(from);
@@ -463,9 +464,9 @@ public final class HttpPort implements AutoCloseable {
     ClientIdentity client = request.client;
     if (route.isAudited && client != null) {
       if (route.path.equals("/restore")) { // Its pieces and polls differ only in their queries.
-        Audit.piece(name, client, "the restore of " + request.path());
+        audit.piece(client, "the restore of " + request.path());
       } else {
-        Audit.action(name, client, request.line() + " from " + from);
+        audit.action(client, request.line() + " from " + from);
       }
     }
     return route.handler.handle(request);

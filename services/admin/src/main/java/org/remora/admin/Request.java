@@ -28,6 +28,7 @@ import org.remora.socket.ClientIdentity;
 /** An HTTP request that has arrived completely. Any thread may read it. */
 public final class Request {
   private final HttpRequest head;
+  private final Audit audit;
   private final String path;
   private final String query;
 
@@ -36,12 +37,12 @@ public final class Request {
 
   private Value body = Value.EMPTY;
 
-  // The port sets these before a handler sees the request.
+  // The port sets this before a handler sees the request.
   @Nullable ClientIdentity client;
-  String member = "";
 
-  Request(HttpRequest head) {
+  Request(HttpRequest head, Audit audit) {
     this.head = head;
+    this.audit = audit;
     String uri = head.uri();
     if (!uri.startsWith("/")) {
       uri = uri.replaceFirst("^(?i)https?://[^/?]*", ""); // the form that proxies get
@@ -140,7 +141,7 @@ public final class Request {
 
   private HttpException forbidden(String why) {
     String text = (client == null ? "an unknown client" : client) + " " + why;
-    Audit.refused(member, client, text);
+    audit.refused(client, text);
     return new HttpException(403, text);
   }
 

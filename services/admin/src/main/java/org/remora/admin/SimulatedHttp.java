@@ -64,7 +64,7 @@ final class SimulatedHttp extends HttpClient {
         new DefaultHttpRequest(
             HttpVersion.HTTP_1_1, HttpMethod.valueOf(sent.head.method()), "" + sent.head.uri());
     sent.head.headers().map().forEach((name, values) -> head.headers().add(name, values));
-    Request request = new Request(head);
+    Request request = new Request(head, port.audit);
     request.complete(sent.body);
     CompletableFuture<Response> answer;
     try {
