@@ -14,6 +14,6 @@ public final class LogEndedException extends RuntimeException {
   LogEndedException(Successor successor) {
     super(
         "the log has ended, and a successor log continues from the final state: "
-            + successor.note());
+            + successor.title());
   }
 }

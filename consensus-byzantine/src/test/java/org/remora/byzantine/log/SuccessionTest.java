@@ -138,6 +138,13 @@ class SuccessionTest {
   }
 
   @Test
+  void theRefusalNamesTheSuccessorInOneLineOfText() {
+    Value note = Value.of("in room\t2\nkey " + "A".repeat(500));
+    assertThat(new LogEndedException(new Successor(Value.EMPTY, note)))
+        .hasMessageEndingWith("continues from the final state: in room?2");
+  }
+
+  @Test
   void aReadIsLeftToTheSuccessor() {
     CompletableFuture<Value> answer = readAfterTheEnd(ByzantineLogRules.KEPT);
     assertThatThrownBy(answer::join).hasCauseInstanceOf(LogEndedException.class);

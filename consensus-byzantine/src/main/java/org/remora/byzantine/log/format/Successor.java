@@ -15,6 +15,11 @@ import org.remora.memory.ValueWriter;
  */
 public record Successor(Value identity, Value note) {
 
+  /** The first line of the note, for messages. The other lines may hold keys and signatures. */
+  public String title() {
+    return note.asText().lines().findFirst().orElse("no note").replaceAll("\\p{Cc}", "?");
+  }
+
   /** The bytes that {@link #decode} reads. */
   public Value encode() {
     return new ValueWriter().putBytes(identity).putBytes(note).toValue();

@@ -381,9 +381,7 @@ public final class Learner {
 
   private void ended(Successor successor) {
     successorNote = successor.note();
-    stop(
-        "the log has ended. Start a learner of its successor: "
-            + successor.note().asText().lines().findFirst().orElse("no note"));
+    stop("the log has ended. Start a learner of its successor: " + successor.title());
   }
 
   /** Stops for good. Pending requests fail, and may or may not take effect. */
