@@ -8,7 +8,6 @@ import java.util.List;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.Envelope;
 import org.hyperledger.fabric.protos.orderer.BatchTimeout;
-import org.remora.tests.upgrade.Traffic;
 
 /** A client of the channel that {@code remora init} writes, for the tests of other packages. */
 public final class DemoChannel {
@@ -48,33 +47,6 @@ public final class DemoChannel {
           channel.awaitBlocksWith(orderer, 1, List.of(channel.awaitAnyAccepted(orderer))).size();
       return hashes(channel.commonChain(channel.orderers(), last));
     }
-  }
-
-  /** Starts a writer and a reader at each orderer. */
-  public static Traffic traffic(Path directory, List<Integer> ports) throws Exception {
-    Channel channel = new Channel(Network.read(directory, "demo", ports));
-    for (Client orderer : channel.orderers()) {
-      channel.awaitBlock(orderer, 0);
-    }
-    Load load = new Load(channel, channel.orderers());
-    return new Traffic() {
-      @Override
-      public void awaitProgress(int replica) throws Exception {
-        load.awaitProgress(List.of(channel.orderer(replica)));
-      }
-
-      @Override
-      public long verify() throws Exception {
-        load.verify();
-        return load.acknowledged();
-      }
-
-      @Override
-      public void close() {
-        load.close();
-        channel.close();
-      }
-    };
   }
 
   private static List<String> hashes(List<Block> blocks) throws IOException {

@@ -66,8 +66,6 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
   private final Set<Integer> forgotten = new HashSet<>();
 
   /** Of the processes that are started from now on. */
-  private String classPath = System.getProperty("java.class.path");
-
   private List<String> javaOptions = List.of();
 
   /** Added to the command line of memory m. */
@@ -102,31 +100,6 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
       Files.writeString(
           directory.resolve("group-" + p + ".yaml"), group(p, memories, replicas), WRITE);
     }
-  }
-
-  /**
-   * Three memories with stores and three replicas, whose group file has nothing that release 0.1
-   * does not know.
-   *
-   * @param classPath that release
-   */
-  static StoreCluster ofRelease01(Path directory, String classPath, String log) throws IOException {
-    StoreCluster cluster = new StoreCluster(directory, 3, 0, 3, 0, false, log);
-    cluster.release(classPath);
-    for (int p = 0; p <= 3; p++) {
-      String group = Files.readString(cluster.group(p)).replaceAll(" +store: .*\n", "");
-      for (int m = 1; m <= 3; m++) {
-        String listen = "/m" + m + "\n";
-        group = group.replace(listen, listen + "    store: memory-" + m + ".store\n");
-      }
-      Files.writeString(cluster.group(p), group);
-    }
-    return cluster;
-  }
-
-  /** The classes that processes run which are started from now on. */
-  void release(String theirs) {
-    classPath = theirs;
   }
 
   private static final StandardOpenOption[] WRITE = {
@@ -344,7 +317,7 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
 
   private Process java(String name, List<String> arguments) throws IOException {
     List<String> options = new ArrayList<>(javaOptions);
-    options.addAll(List.of("-Xmx192m", "-cp", classPath));
+    options.add("-Xmx192m");
     return processes.start(name, Processes.java(options, Main.class.getName(), arguments));
   }
 

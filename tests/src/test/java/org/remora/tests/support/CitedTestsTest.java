@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * test reads the sources, because it cannot load the tests of other modules.
  */
 class CitedTestsTest {
-  private static final List<String> ALSO_REQUIRED = List.of("RollingUpgradeTest", "ExcusesTest");
+  private static final List<String> ALSO_REQUIRED = List.of("ExcusesTest");
 
   private static final Path OMITTED = Path.of("../.ci/full-only");
   private static final String SOURCES = ".*/src/.*\\.java";
