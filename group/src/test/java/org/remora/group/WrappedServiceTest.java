@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.StateMachine;
-import org.remora.group.service.ServiceCore;
 import org.remora.memory.Value;
 
 /** A state machine that wraps a typed service has all its abilities, or does not start. */
@@ -142,21 +141,16 @@ final class WrappedServiceTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aWrapperThatHidesVersionsOrTimeIsRefused(boolean byzantine) {
-    for (Service<Sum> service : List.of(SECOND, TIMED)) {
-      assertThatThrownBy(() -> start(byzantine, () -> new Partial(service.machine())).close())
-          .hasMessageContainingAll("Partial wraps a state machine", "feature(Class)");
-    }
-  }
-
-  @Test
-  void aHiddenServiceThatNoEarlierReleaseRanIsRefused() {
+  void aWrapperThatHidesAServiceIsRefused(boolean byzantine) {
     for (Service<Sum> service :
         List.of(
+            PLAIN,
+            SECOND,
+            TIMED,
             PLAIN.allowWhenFull(Add.class),
             PLAIN.withUndo(),
             PLAIN.withDecisions(sum -> new DecisionTable()))) {
-      assertThatThrownBy(() -> start(false, () -> new Partial(service.machine())).close())
+      assertThatThrownBy(() -> start(byzantine, () -> new Partial(service.machine())).close())
           .hasMessageContainingAll("Partial wraps a state machine", "feature(Class)");
     }
   }
@@ -174,14 +168,5 @@ final class WrappedServiceTest {
     assertThatThrownBy(() -> start(true, machines).close())
         .hasMessageContainingAll("apply(Origin, long, Value)", "capture()", "restore(Iterator)")
         .hasMessageNotContaining("feature(");
-  }
-
-  @Test
-  void aServiceWithoutVersionsAndTimeStillRunsInAnyWrapper() throws Exception {
-    assertThat(ServiceCore.hiddenIn(new Partial(PLAIN.machine())))
-        .isEqualTo(ServiceCore.Hidden.TOLERATED);
-    try (var group = start(false, () -> new Partial(PLAIN.machine()))) {
-      assertThat(Replicated.of(group.any(), PLAIN).submit(new Add(3)).get()).isEqualTo(3);
-    }
   }
 }

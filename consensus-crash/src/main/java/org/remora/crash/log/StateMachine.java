@@ -150,9 +150,7 @@ public interface StateMachine {
    *
    * <p>The log calls the result directly, also to restore the state. So a wrapper that changes
    * commands or adds to snapshots must not forward this method. A member refuses to start with a
-   * wrapper that forwards it but not all other methods, or that hides a service which uses
-   * versions, the time, {@code withUndo}, {@code withDecisions} or {@code allowWhenFull}. It warns
-   * of other hidden services.
+   * wrapper that forwards it but not all other methods, or that hides a typed service.
    *
    * @param kind the interface of the ability
    * @return empty if this machine lacks it

@@ -233,11 +233,6 @@ public final class Schema {
     return known.has(UNDO);
   }
 
-  /** Whether the program has requests for a part of its state, or commands for a full state. */
-  public boolean hasPartOrWhenFull() {
-    return program.part != null || !program.whenFull.isEmpty();
-  }
-
   /** The class of the state, as the requests declare it. */
   public Class<?> stateClass() {
     return stateClass;

@@ -8,18 +8,13 @@ import java.util.stream.Stream;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.database.DatabaseMachine;
 import org.remora.group.service.ServiceCore;
-import org.remora.group.service.ServiceCore.Hidden;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Refuses a state machine that wraps another one, and would break it without a sign. */
 public final class Wrappers {
-  private static final Logger LOG = LoggerFactory.getLogger(Wrappers.class);
-
   private Wrappers() {}
 
   /**
-   * Checks a machine before its start. A wrapper that worked with release 0.4 only gets a warning.
+   * Checks a machine before its start.
    *
    * @throws IllegalArgumentException that names the methods to forward
    */
@@ -30,15 +25,7 @@ public final class Wrappers {
     }
     boolean forwards =
         machine.feature(StateMachine.class).filter(inner -> inner != machine).isPresent();
-    Hidden hidden = forwards ? Hidden.NONE : ServiceCore.hiddenIn(machine);
-    if (hidden == Hidden.TOLERATED) {
-      LOG.warn(
-          "{} hides a typed service, which therefore has no state limit, no bound on the crash"
-              + " log's kept results, no comparison of replicas, and no typed clients, events or"
-              + " restore. Forward all methods of StateMachine, including feature(Class)",
-          machine.getClass().getName());
-    }
-    if (!forwards && hidden != Hidden.REFUSED) {
+    if (!forwards && !ServiceCore.isHiddenIn(machine)) {
       return;
     }
     List<String> inherited =
@@ -51,7 +38,11 @@ public final class Wrappers {
       throw new IllegalArgumentException(
           machine.getClass().getName()
               + " wraps a state machine, which needs all its calls: forward "
-              + (inherited.isEmpty() ? "feature(Class)" : String.join(", ", inherited)));
+              + (inherited.isEmpty() ? "feature(Class)" : String.join(", ", inherited))
+              // Its entries were applied without the service's rules, so a replay could differ.
+              + (forwards
+                  ? ""
+                  : ". If a group has run with this wrapper, restore its backup into a new one"));
     }
   }
 

@@ -50,17 +50,10 @@ public record Program(
 
   /** Whether the service works as written only after the group has agreed on it. */
   boolean needsAgreement() {
-    return needsMember() || (hasRefusals && !isInDatabase) || Schema.undoes(schema.shape());
-  }
-
-  /** Whether replicas go wrong unless their members vote and report their clocks. */
-  boolean needsMember() {
-    return version() > 1 || usesTime;
-  }
-
-  /** Whether release 0.4 could run this service rightly in a wrapper that hides it. */
-  boolean mayBeHidden() {
-    return !needsMember() && !Schema.undoes(schema.shape()) && !schema.hasPartOrWhenFull();
+    return version() > 1
+        || usesTime
+        || (hasRefusals && !isInDatabase)
+        || Schema.undoes(schema.shape());
   }
 
   /** Names a transient field that nothing rebuilds, if there is one. */

@@ -32,9 +32,8 @@ public final class ServiceCore {
   static final String HALF_RESTORED = "it was made during a restore, and lacks data";
 
   private static final Value NEEDS_MEMBER = Value.of("this service needs a member");
-  private static final Value RUNS_HIDDEN = Value.of("this service runs without a member");
 
-  /** Spares the state machines of all other programs the question of {@link #hiddenIn}. */
+  /** Spares the state machines of all other programs the question of {@link #isHiddenIn}. */
   private static final AtomicBoolean ANY_EXISTS = new AtomicBoolean();
 
   /** The limit of the state. The frame has its votes. */
@@ -83,7 +82,7 @@ public final class ServiceCore {
 
   /** A service in its initial state. */
   public ServiceCore(Program program, Function<ServiceCore, ApplicationState> state) {
-    // A program of release 0.3 may have a harmless cache, so it only gets a warning.
+    // In a plain service the field may be a harmless cache, so its member only warns.
     if (program.needsAgreement() && program.lostField().isPresent()) {
       throw new IllegalArgumentException(program.lostField().orElseThrow());
     }
@@ -98,29 +97,14 @@ public final class ServiceCore {
     return machine.feature(CoreMachine.class).map(CoreMachine::core);
   }
 
-  /** The typed service that a wrapper keeps its member from finding. */
-  public enum Hidden {
-    /** None was found. */
-    NONE,
-    /** It runs as in release 0.4: without limits, and without the comparison of replicas. */
-    TOLERATED,
-    /** It must not start. */
-    REFUSED
-  }
-
-  /** Asks a machine that has not started whether it hides a typed service. */
-  public static Hidden hiddenIn(StateMachine machine) {
+  /** Asks a machine that has not started whether it keeps its member from a typed service. */
+  public static boolean isHiddenIn(StateMachine machine) {
     try {
-      if (!ANY_EXISTS.get() || of(machine).isPresent()) {
-        return Hidden.NONE;
-      }
-      Value answer = machine.query(Control.PROBE);
-      if (NEEDS_MEMBER.equals(answer)) {
-        return Hidden.REFUSED;
-      }
-      return RUNS_HIDDEN.equals(answer) ? Hidden.TOLERATED : Hidden.NONE;
+      return ANY_EXISTS.get()
+          && of(machine).isEmpty()
+          && NEEDS_MEMBER.equals(machine.query(Control.PROBE));
     } catch (RuntimeException | AssertionError unknownQuestion) {
-      return Hidden.NONE;
+      return false;
     }
   }
 
@@ -339,7 +323,6 @@ public final class ServiceCore {
   }
 
   /** As {@link StateMachine#query}. */
-  @SuppressWarnings("ReferenceEquality") // Only hiddenIn asks with that object.
   public Value query(Value question) {
     if (!needsState(question)) {
       int pageBytes = frame.hasRules ? Events.LARGE_PAGE_BYTES : Events.PAGE_BYTES;
@@ -347,12 +330,8 @@ public final class ServiceCore {
           ? frame.events.answer(question, pageBytes, subscribers.events)
           : Value.EMPTY;
     }
-    if (!hasJoined && !program.mayBeHidden() && question.equals(Control.PROBE)) {
+    if (!hasJoined && question.equals(Control.PROBE)) {
       return NEEDS_MEMBER;
-    }
-    // Safety: a client's question with the same bytes must fail, as at a replica of release 0.4.
-    if (question == Control.PROBE) {
-      return RUNS_HIDDEN;
     }
     upgrades.runOwnVersionIfAlone();
     // A newer query may need the migration, and a removed one may read fields that are gone.
@@ -363,7 +342,7 @@ public final class ServiceCore {
 
   /** As {@link org.remora.crash.log.CheckedMachine#queryInLog}. */
   public Value queryInLog(Value question) {
-    // Without events, a replica may run an earlier Remora. That refuses this question below.
+    // A group without events refuses this question below. Stored entries must keep that outcome.
     Shape shape = agreed.shape();
     if (Events.isQuestion(question) && shape != null && shape.hasEvents()) {
       // All replicas must give the same answer, so only the window counts.
