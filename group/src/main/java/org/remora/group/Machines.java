@@ -15,8 +15,7 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>Each change may be repeated, also at another member. A refusal fails its future with an {@link
- * IllegalArgumentException}. Upgrade all members before the first change: those of earlier releases
- * stop at it.
+ * IllegalArgumentException}.
  *
  * <p>On the Byzantine log a change ends the log, and each {@code ServiceHost} starts its member
  * again in the successor. This object outlives that. It signs with the administrator's key, which

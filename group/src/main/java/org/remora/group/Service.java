@@ -1,7 +1,5 @@
 package org.remora.group;
 
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -84,9 +82,6 @@ public final class Service<S> {
     int eventBytes;
     boolean undoes;
     boolean migratesInContext;
-
-    /** The snapshot with which a new group begins; null for the initial state. */
-    @Nullable Value restored;
   }
 
   /**
@@ -343,35 +338,16 @@ public final class Service<S> {
   }
 
   /**
-   * This service with a backup as the state of a new group. Every replica of that group needs the
-   * same backup at its first start. Name all comparators before this call.
-   *
-   * @throws IOException if the file is damaged, or no backup of this service
-   * @deprecated use {@link MemberStarter#restoreFrom}
-   */
-  @Deprecated
-  public Service<S> restoredFrom(Path backup) throws IOException {
-    ServiceMachine machine = new ServiceMachine(program());
-    machine.restore(backup);
-    Value snapshot = machine.snapshot();
-    return with(next -> next.restored = snapshot);
-  }
-
-  /**
    * A new state machine in the initial state, for either log. It takes the bytes of {@link
    * #encode(Command)} and {@link #encode(Query)}, and refuses all others. Versions, time and timers
-   * need a {@link Member} that was started with it, or with a wrapper that {@linkplain
+   * need a {@link Member}. A member takes it only as it is, or in a wrapper that {@linkplain
    * StateMachine#feature forwards every method}.
    *
    * @throws IllegalArgumentException if the state, a command, a query or a result has a type that
    *     cannot be encoded. The message names the field
    */
   public StateMachine machine() {
-    StateMachine machine = new ServiceMachine(program());
-    if (options.restored != null) {
-      machine.restore(options.restored);
-    }
-    return machine;
+    return new ServiceMachine(program());
   }
 
   /**

@@ -195,7 +195,7 @@ public final class StateLimit {
   /** Returns the votes, followed by a snapshot or by its first part. */
   public Value prepend(Value snapshot) {
     if (votes.isEmpty()) {
-      return snapshot; // as replicas of earlier releases write and read it
+      return snapshot;
     }
     ValueWriter writer =
         new ValueWriter(Math.addExact(prefixBytes(votes.size()), snapshot.length()))

@@ -30,7 +30,7 @@ import org.remora.socket.JournalCheck;
  * @param path the directory of a replica's store, or the journal of a memory
  * @param kind the kind of member that keeps the store
  * @param state whether it is intact
- * @param log the identity of its log; empty if it names none, like the stores of earlier releases
+ * @param log the identity of its log; empty if it names none
  * @param lastEntry for a replica, the last entry that a start would recover. For a memory of the
  *     crash log, the highest entry written there, decided or not. 0 for none
  * @param closed whether the member was stopped cleanly, and nothing is missing

@@ -467,7 +467,8 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     if (byzantine) {
       group.byzantineTrial(data.resolve("keys"), 1).lyingMemories(lyingMemories);
     }
-    if (byzantine && directory == null) { // A given directory may be of an earlier release.
+    // A given directory may hold a log whose identity, which its signatures cover, has no features.
+    if (byzantine && directory == null) {
       group.set("byzantine.features", String.join(" ", Release.CURRENT.features()));
     }
     if (byzantine && !productionSizes) {

@@ -75,9 +75,10 @@ class ServiceAmongLiarsTest {
     }
     assertThat(contents()).isEqualTo(before);
 
-    assertThatThrownBy(() -> ServiceTest.First.SERVICE.restoredFrom(backup))
+    var other = TestGroup.of(3, ServiceTest.First.SERVICE).seed(1).byzantine().restoreFrom(backup);
+    assertThatThrownBy(() -> other.start().close())
         .hasMessageContaining("is not a backup of this service");
-    try (var group = TestGroup.of(3, GUARDED.restoredFrom(backup)).seed(1).byzantine().start()) {
+    try (var group = TestGroup.of(3, GUARDED).seed(1).byzantine().restoreFrom(backup).start()) {
       assertThat(group.any().submit(new Jobs.Submit("next")).get()).isEqualTo(44);
       group.restartAll();
       assertThat(group.any().read(new Jobs.Waiting()).get()).hasSize(44);

@@ -43,7 +43,7 @@ final class Calls {
   /** Has an id, the same in each repeat, and a query for the crash log. Gets its outcome. */
   static final int READ = 6;
 
-  /** Has the id and the position of a subscriber that keeps up. Release 0.4 gives no answer. */
+  /** Has the id and the position of a subscriber that keeps up. */
   static final int MARK_POSITION = 7;
 
   /** No reply of the Byzantine log begins with these two bytes. */

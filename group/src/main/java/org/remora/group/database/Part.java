@@ -27,7 +27,7 @@ final class Part {
     return part.slice(1, part.length() - 1);
   }
 
-  /** A head without a frame has version 1, which release 0.4 reads. */
+  /** A head without a frame has version 1, because signed checkpoints cover such heads. */
   static Value head(Position position, Value frame) {
     ValueWriter out = new ValueWriter().putByte(HEAD).putByte(frame.length() == 0 ? 1 : VERSION);
     return position.putInto(out).putBytes(frame).toValue();

@@ -75,7 +75,7 @@ final class CommandRunner {
   }
 
   private Value step(Origin origin, long index, Value command, boolean isTimer) {
-    // As in release 0.4, only a database gives a typed refusal before the command runs.
+    // Only a database gives a typed refusal before the command runs. Stored outcomes rely on it.
     boolean mayBeTyped = core.program.isInDatabase();
     try {
       Schema.Request request = decode(origin, command);
@@ -116,7 +116,7 @@ final class CommandRunner {
 
   private @Nullable Value refusal(RuntimeException thrown) {
     Agreed agreed = core.agreed;
-    // Release 0.4 gives a database's typed refusals without an agreed shape.
+    // A database's typed refusals need no agreed shape.
     Shape shape =
         agreed.shape() == null && core.program.isInDatabase()
             ? agreed.schema().shape()

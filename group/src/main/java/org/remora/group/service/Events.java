@@ -26,7 +26,7 @@ public final class Events {
 
   private static final int OVERHEAD_BYTES = 32;
 
-  /** A page ends with the event that reaches this size. Release 0.4 knows only the small one. */
+  /** A page ends with the event that reaches this size. A question in the log gets a small one. */
   static final int PAGE_BYTES = 128 << 10;
 
   static final int LARGE_PAGE_BYTES = 512 << 10;

@@ -145,9 +145,6 @@ public final class ServiceDriver implements AutoCloseable {
       core.subscribers.forgetAll();
       core.listener = this::checkSoon;
       core.onEvent = this::announceSoon;
-      if (voter != null) {
-        voter.listen(this::checkSoon);
-      }
       tick();
     });
   }
@@ -330,19 +327,6 @@ public final class ServiceDriver implements AutoCloseable {
     activeAt = now();
     time.begin();
     core.upgrades.failure = ""; // This program may be the corrected one.
-    // Release 0.4 replicates the class of an exception. No replica can know that of another
-    // program.
-    if (hasSucceeded
-        && log.toleratesLies()
-        && core.frame.founded
-        && !core.frame.hasRules
-        && !core.agreed.isOwn()) {
-      LOG.warn(
-          "{} has a new program before the feature 'service-rules' is on. Replicas stop if a command"
-              + " throws another class of exception than in the group's program. If one can, start that"
-              + " program again until all replicas have this release of Remora",
-          MemberName.of(log));
-    }
   }
 
   /** Continues after a request. One that has failed is repeated at the next tick. */
@@ -543,7 +527,7 @@ public final class ServiceDriver implements AutoCloseable {
   }
 
   private void report() {
-    ProcessSet missing = voter == null ? ProcessSet.none() : voter.missing(members);
+    ProcessSet missing = voter == null ? ProcessSet.none() : voter.missing();
     boolean isDone = core.agreed.isOwn() || !(core.takesControl() || core.program.needsAgreement());
     String now = Supervision.Service.WAITS + version();
     if (!core.upgrades.failure.isEmpty()) {

@@ -20,7 +20,6 @@ final class Voter {
   private final ServiceCore core;
   private final Node node;
   private final Log log;
-  private final EarlierReleases earlier;
 
   /** The members that the operator does not want to wait for. */
   private ProcessSet without = ProcessSet.none();
@@ -54,11 +53,6 @@ final class Voter {
     this.core = core;
     this.node = node;
     this.log = log;
-    earlier = new EarlierReleases(node);
-  }
-
-  void listen(Runnable changed) {
-    earlier.listen(() -> !core.frame.begun, changed);
   }
 
   // ---- Restores.
@@ -207,14 +201,9 @@ final class Voter {
   }
 
   /** The members that this replica's program waits for. */
-  ProcessSet missing(ProcessSet members) {
+  ProcessSet missing() {
     ProposalVotes.Vote own = core.frame.proposals.votes.get(log.process());
-    if (core.frame.begun) {
-      return own == null ? ProcessSet.none() : core.frame.proposals.missing(own);
-    }
-    return core.frame.hasLimits || !core.takesControl()
-        ? ProcessSet.none()
-        : earlier.among(members.without(without));
+    return own == null ? ProcessSet.none() : core.frame.proposals.missing(own);
   }
 
   /**
@@ -226,7 +215,9 @@ final class Voter {
     wasNew |= !core.isUsed || core.awaitsFounding();
     Frame frame = core.frame;
     if (!frame.begun) {
-      return core.takesControl() ? begin(members) : null;
+      return core.takesControl()
+          ? Control.of(Control.BEGIN, log.process()).putByte(mayBeNew() ? 1 : 0).toValue()
+          : null;
     }
     for (int voter : frame.proposals.votes.keySet()) {
       if (!members.contains(voter)) { // It was removed, perhaps during its restore.
@@ -267,16 +258,6 @@ final class Voter {
       fail(own, new IOException("cannot read the backup: " + e.getMessage(), e));
       return null;
     }
-  }
-
-  /** A log with commands may have members of release 0.3, which cannot apply BEGIN. */
-  private @Nullable Value begin(ProcessSet members) {
-    ProcessSet silent = missing(members);
-    if (!core.isUsed || core.frame.hasShape() || silent.isEmpty()) {
-      return Control.of(Control.BEGIN, log.process()).putByte(mayBeNew() ? 1 : 0).toValue();
-    }
-    earlier.ask(silent);
-    return null;
   }
 
   /** A snapshot counts as use, although a new group may have restarted before it could vote. */

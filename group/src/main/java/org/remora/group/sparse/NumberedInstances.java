@@ -138,7 +138,7 @@ final class NumberedInstances {
             new IllegalStateException(SparseCluster.NO_INSTANCES));
       } else if (!mayPropose) {
         LOG.warn(
-            "node {} votes in instance {}, but cannot propose: an earlier release has joined it without noting its proposal",
+            "node {} votes in instance {}, but cannot propose: an earlier run has joined it without noting its proposal",
             process.self(),
             instance);
       } else {

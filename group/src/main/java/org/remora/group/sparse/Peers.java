@@ -26,7 +26,7 @@ final class Peers implements PlanOffers.Local {
 
   /**
    * The generation and incarnation of the sender's machine, then those that it knows of the
-   * receiver. It precedes each {@link #HELLO} and {@link #REPORT}. Release 0.4 ignores it.
+   * receiver. It precedes each {@link #HELLO} and {@link #REPORT}.
    */
   private static final int INCARNATIONS = 7;
 

@@ -50,18 +50,11 @@ public final class SparseCluster {
    */
   public static final int NODES_MAX = 100_000;
 
-  /** Clusters up to this size have the regions of release 0.4, which admit no more processes. */
+  /** Clusters up to this size have smaller regions, which admit no more processes. */
   static final int SMALL_NODES_MAX = 1_000;
 
   /** A card's completion names its process in 16 bits. */
   private static final int RDMA_NODES_MAX = 65_535;
-
-  /**
-   * The most nodes that earlier releases ran over RDMA.
-   *
-   * @deprecated see {@link #NODES_MAX}
-   */
-  @Deprecated public static final int NODES_MAX_OVER_RDMA = 500;
 
   /** The largest size of a proposal, in bytes. */
   public static final int VALUE_BYTES_MAX = 1_024;
