@@ -291,17 +291,12 @@ final class History {
 
     @Override
     public void restore(Value snapshot) {
-      throw new AssertionError("only for replicas of earlier releases");
+      throw new AssertionError("the log uses the methods with parts");
     }
 
     @Override
     public Value snapshot() {
-      throw new AssertionError("only for replicas of earlier releases");
-    }
-
-    @Override
-    public Iterator<Value> snapshotParts() {
-      throw new AssertionError("only for replicas of earlier releases");
+      throw new AssertionError("the log uses the methods with parts");
     }
 
     @Override

@@ -21,7 +21,6 @@ import org.remora.crash.log.context.RingPadding;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Layout;
 import org.remora.crash.log.format.LogMessage;
-import org.remora.crash.log.format.Marker;
 import org.remora.crash.log.leader.DiskComparison;
 import org.remora.crash.log.leader.FeatureProposer;
 import org.remora.crash.log.leader.LeaderTerm;
@@ -507,13 +506,6 @@ final class LogCore
   }
 
   @Override
-  public void behindOf(int other) {
-    if (catchUp.highestClaimed() <= decided()) { // Otherwise the follower knows it.
-      catchUp.behindOf(other);
-    }
-  }
-
-  @Override
   public void leadsElsewhere(int from, long upTo) {
     catchUp.leadsElsewhere(from, upTo);
   }
@@ -576,37 +568,34 @@ final class LogCore
 
   private void received(int from, Value value) {
     LogMessage message = closed ? null : messenger.decode(from, value);
-    if (message instanceof LogMessage.History history) {
-      comparison.received(from, history);
-    } else if (message == null || comparison.ignores(from, message)) {
+    if (message == null || comparison.ignores(from, message)) {
       return;
-    } else if (message instanceof LogMessage.Forward forward) {
-      leadership.received(from, forward);
-    } else if (message instanceof LogMessage.Report report) {
-      disks.received(from, report);
-      leadership.received(from, report);
-    } else if (message instanceof LogMessage.ReadAsk ask) {
-      requests.reads().received(from, ask);
-    } else if (message instanceof LogMessage.ReadFrom ready) {
-      requests.reads().received(from, ready);
-
-    } else if (message instanceof LogMessage.Gather gather) {
-      recovery.received(from, gather);
-    } else if (message instanceof LogMessage.Gathered answer) {
-      if (!lossSurvey.received(from, answer)) {
-        recovery.received(from, answer);
+    }
+    switch (message) {
+      case LogMessage.Forward forward -> leadership.received(from, forward);
+      case LogMessage.Report report -> {
+        disks.received(from, report);
+        leadership.received(from, report);
       }
-    } else if (message instanceof LogMessage.Fetch fetch && Marker.REQUESTS.is(fetch)) {
-      requests.received(from, fetch);
-    } else if (message instanceof LogMessage.Entries entries) {
-      if (Marker.REQUESTS.echoedBy(entries) >= 0) {
-        requests.received(from, entries);
-      } else if (Marker.TRANSFER.echoedBy(entries) >= 0
-          || (!guard.received(from, entries) && !statusProbe.received(from, entries))) {
-        catchUp.received(from, entries);
+      case LogMessage.ReadAsk ask -> requests.reads().received(from, ask);
+      case LogMessage.ReadFrom ready -> requests.reads().received(from, ready);
+      case LogMessage.RequestMarker marker -> requests.received(from, marker);
+      case LogMessage.RequestEcho echo -> requests.received(from, echo);
+      case LogMessage.History history -> comparison.received(from, history);
+      case LogMessage.Gather gather -> recovery.received(from, gather);
+      case LogMessage.Gathered answer -> recovery.received(from, answer);
+      case LogMessage.Survey survey -> recovery.received(from, survey);
+      case LogMessage.Surveyed answer -> lossSurvey.received(from, answer);
+      case LogMessage.Ping(long number) -> send(from, new LogMessage.Pong(number));
+      case LogMessage.Pong pong -> guard.received(from, pong);
+      case LogMessage.ProgressAsk(long round) ->
+          send(from, new LogMessage.Progress(round, decided()));
+      case LogMessage.Progress progress -> statusProbe.received(from, progress);
+      default -> {
+        if (!state.received(from, message)) {
+          catchUp.received(from, message);
+        }
       }
-    } else if (!state.received(from, message)) {
-      catchUp.received(from, message);
     }
   }
 

@@ -91,19 +91,6 @@ public interface StateMachine {
   /** The whole state, in bytes that {@link #restore} understands; not ⊥. */
   Value snapshot();
 
-  /**
-   * The bytes of {@link #snapshot} as the state is now, in parts, for a replica of an earlier
-   * release that is behind; the others get those of {@link #capture}. The parts are taken one after
-   * the other, still on the event loop, but with other work and further commands in between. So
-   * they must come from a copy, or from something that does not change.
-   *
-   * <p>By default there is one part, {@link #snapshot}, made at once. Override this method if that
-   * takes longer than a leader may be silent, and if replicas of earlier releases take part.
-   */
-  default Iterator<Value> snapshotParts() {
-    return List.of(snapshot()).iterator();
-  }
-
   /** Replaces the state by a {@link #snapshot} of this or another replica. */
   void restore(Value snapshot);
 

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -171,7 +170,7 @@ class DisputeTest {
       join(2, 1, disk(null));
     }
     append();
-    var inquiry = new LogMessage.Fetch(1, LogMessage.Fetch.ANY_SNAPSHOT, LogMessage.Fetch.INQUIRY);
+    var inquiry = new LogMessage.Inquiry(1);
     world.process(3).execute(() -> third.send(1, inquiry));
     run();
     assertThat(answers.stream().anyMatch(LogMessage.Offer.class::isInstance)).isEqualTo(isCompared);
@@ -247,55 +246,5 @@ class DisputeTest {
     run();
     assertThat(core.status().ended()).startsWith("the chosen state belongs to");
     assertThat(counter.total).isZero();
-  }
-
-  /** An earlier release discards its store when it hears of a digest below its own. */
-  @ParameterizedTest
-  @ValueSource(longs = {0, 1})
-  void onlyAMajorityStopsAnEarlierRelease(long stepOfSecond) {
-    Messenger old = new Messenger(world.process(3), SETTINGS);
-    List<LogMessage.Failed.Change> heard = new ArrayList<>();
-    old.onReceive((from, value) -> {
-      if (LogMessage.decode(value) instanceof LogMessage.Failed failed) {
-        heard.addAll(failed.changes());
-      }
-    });
-    join(1, 1, Archive.NONE);
-    append();
-    long entry = 3;
-    long digest = 1L << 32 | Integer.toUnsignedLong(Objects.hash(0L, entry, 0));
-    var threw =
-        new LogMessage.Failed(List.of(new LogMessage.Failed.Change(entry << 24, 0, digest)));
-    world.process(3).execute(() -> old.send(1, threw));
-    run();
-    assertThat(heard).isEmpty();
-    join(2, stepOfSecond, Archive.NONE);
-    run();
-    assertThat(heard.stream().anyMatch(change -> change.after() < digest))
-        .isEqualTo(stepOfSecond == 1);
-    assertThat(ended.keySet()).hasSize(stepOfSecond == 1 ? 0 : 1).doesNotContain(2);
-  }
-
-  @Test
-  void anEarlierReleaseDecidesAlthoughItKnowsNoResults() {
-    Messenger old = new Messenger(world.process(3), SETTINGS);
-    old.onReceive((from, value) -> {
-      if (LogMessage.decode(value) instanceof LogMessage.Failed failed) {
-        var none = new LogMessage.Failed.Change(failed.changes().get(0).position(), 0, 0);
-        // It answers so late that the others have compared their results too.
-        world
-            .process(3)
-            .clock()
-            .after(300 * DELAY, () -> old.send(from, new LogMessage.Failed(List.of(none))));
-      }
-    });
-    join(1, 1, Archive.NONE);
-    join(2, 0, Archive.NONE);
-    append();
-    var read = replicas[1].read(Value.EMPTY);
-    run();
-    assertThat(ended).containsOnlyKeys(2);
-    assertThat(ended.get(2)).contains("no store, so its state is lost");
-    assertThat(read).isCompletedWithValue(Value.ofWord(1));
   }
 }

@@ -97,11 +97,6 @@ public final class CoordinationState implements CheckedMachine, StateLimit.Machi
   }
 
   @Override
-  public Iterator<Value> snapshotParts() {
-    return state.snapshotParts();
-  }
-
-  @Override
   public Iterator<Value> capture() {
     return state.capture();
   }

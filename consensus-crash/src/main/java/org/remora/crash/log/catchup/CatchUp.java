@@ -1,7 +1,6 @@
 package org.remora.crash.log.catchup;
 
 import java.util.Iterator;
-import org.jspecify.annotations.Nullable;
 import org.remora.crash.internal.Proposals;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.Memories;
@@ -188,7 +187,7 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
   }
 
   @Override
-  public boolean install(int from, long index, Value snapshot, @Nullable Iterator<Value> parts) {
+  public boolean install(int from, long index, Value snapshot, Iterator<Value> parts) {
     if (!state.divergence().dispute().isEmpty()) { // At a tie, admitsSnapshot decides.
       transfer.noSnapshot("its state is in dispute, and is not replaced");
       return false;
@@ -201,12 +200,12 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
           "the snapshot of entry " + index + " is not readable: " + notOurs.getMessage());
       return false;
     }
-    String foreign = parts == null ? "" : state.otherLog(decoded);
+    String foreign = state.otherLog(decoded);
     if (!foreign.isEmpty()) {
       transfer.noSnapshot("the snapshot of entry " + index + " " + foreign);
       return false;
     }
-    if (!owner.admitsSnapshot(from, parts == null ? Value.EMPTY : decoded.state())) {
+    if (!owner.admitsSnapshot(from, decoded.state())) {
       transfer.noSnapshot("its history differs from that of another replica, and is not replaced");
       return false;
     }
@@ -227,20 +226,17 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
 
   /** Processes a leader's notice, or a message of a state transfer. */
   public void received(int from, LogMessage message) {
-    if (message instanceof LogMessage.Notice notice) {
-      noticed(from, notice);
-    } else if (message instanceof LogMessage.Entries entries) {
-      transfer.received(from, entries);
-    } else if (message instanceof LogMessage.Fetch fetch) {
-      source.received(from, fetch);
-    } else if (message instanceof LogMessage.Chunk chunk) {
-      transfer.received(from, chunk);
-    } else if (message instanceof LogMessage.SnapshotChunk chunk) {
-      transfer.received(from, chunk);
-    } else if (message instanceof LogMessage.Offer offer) {
-      transfer.received(from, offer);
-    } else if (message instanceof LogMessage.Refused refused) {
-      transfer.received(from, refused);
+    switch (message) {
+      case LogMessage.Notice notice -> noticed(from, notice);
+      case LogMessage.Entries entries -> transfer.received(from, entries);
+      case LogMessage.SnapshotChunk chunk -> transfer.received(from, chunk);
+      case LogMessage.Offer offer -> transfer.received(from, offer);
+      case LogMessage.Refused refused -> transfer.received(from, refused);
+      case LogMessage.FetchEcho echo -> transfer.received(from, echo);
+      case LogMessage.Fetch fetch -> source.received(from, fetch);
+      case LogMessage.FetchMarker marker -> source.received(from, marker);
+      case LogMessage.KeepSnapshot _ -> source.keepFor(from);
+      default -> {} // results, which only a replica with a checked machine compares
     }
   }
 

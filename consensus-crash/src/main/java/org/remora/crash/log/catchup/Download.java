@@ -3,13 +3,11 @@ package org.remora.crash.log.catchup;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.context.LogContext;
-import org.remora.crash.log.earlier.LegacyDownload;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.state.SnapshotCodec;
 import org.remora.memory.MalformedValueException;
-import org.remora.memory.Value;
 
-/** The snapshot that is arriving from another replica, in either format. */
+/** The snapshot that is arriving from another replica. */
 final class Download {
   /** The effect of a chunk. */
   enum Step {
@@ -30,9 +28,6 @@ final class Download {
   /** The number of the last transfer that is over for good. Late chunks of it do not count. */
   private long over;
 
-  /** The snapshot that arrives from a replica of an earlier release. */
-  private @Nullable LegacyDownload legacy;
-
   Download(LogContext core, Transfer.Owner owner, Consumer<String> warnings) {
     this.core = core;
     this.owner = owner;
@@ -52,21 +47,15 @@ final class Download {
     long next = core.decided() + 1;
     // Chunks without a beginning may be meant for an earlier run, and that beginning is gone.
     if (of == sender && receiver != null && receiver.arrived() > 0) {
-      return new LogMessage.Fetch(next, receiver.transfer, receiver.arrived());
+      return new LogMessage.FetchChunks(next, receiver.transfer, receiver.arrived());
     }
-    LogMessage.Fetch continued = of == sender && legacy != null ? legacy.request(next) : null;
-    return continued != null
-        ? continued
-        : new LogMessage.Fetch(
-            next,
-            owner.needsState() ? LogMessage.Fetch.ONLY_SNAPSHOT : LogMessage.Fetch.ANY_SNAPSHOT,
-            0);
+    return new LogMessage.FetchSnapshot(next, owner.needsState());
   }
 
-  /** Makes the sender of any release keep its snapshot. An outdated offset brings no chunk. */
+  /** Makes the sender keep its snapshot while this replica asks for nothing. */
   void keepAlive() {
     if (receiver != null && receiver.arrived() > 0) {
-      core.send(sender, new LogMessage.Fetch(core.decided() + 1, receiver.transfer, 0));
+      core.send(sender, new LogMessage.KeepSnapshot());
     }
   }
 
@@ -88,7 +77,6 @@ final class Download {
       receiver = null;
     }
     sender = 0;
-    legacy = null;
   }
 
   /** Adds a chunk, and installs the snapshot if it is complete. */
@@ -133,30 +121,5 @@ final class Download {
     }
 
     return installed ? Step.PROGRESS : Step.REJECTED;
-  }
-
-  /** As above, from a replica of an earlier release. */
-  Step add(int from, LogMessage.Chunk chunk) {
-    if (chunk.total() > core.settings().snapshotBytesMax()) {
-      return reject(from, SnapshotCodec.tooLarge(core.settings(), chunk.total()));
-    }
-    if (!LegacyDownload.isUseful(core, chunk)) {
-      return Step.NONE;
-    }
-    // Snapshots of the same entry may differ in their bytes, so those of two replicas never mix.
-    if (chunk.offset() == 0 && (from != sender || legacy == null || !legacy.isOf(chunk))) {
-      drop();
-      sender = from;
-      legacy = new LegacyDownload(chunk.snapshot());
-    }
-    if (from != sender || legacy == null || !legacy.add(chunk)) {
-      return Step.NONE;
-    }
-    Value whole = legacy.whole(chunk.total());
-    if (whole == null) {
-      return Step.PROGRESS;
-    }
-    drop();
-    return owner.install(from, chunk.snapshot(), whole, null) ? Step.PROGRESS : Step.REJECTED;
   }
 }

@@ -29,9 +29,6 @@ final class SnapshotSender {
   /** The time at which this transfer began. */
   final long begunAt;
 
-  /** When the last request of the receiver was handled. */
-  long askedAt;
-
   /** When the receiver last showed that it waits. */
   long heardAt;
 
@@ -69,18 +66,12 @@ final class SnapshotSender {
     this.parts = parts;
     this.chunkBytes = chunkBytes;
     this.begunAt = begunAt;
-    askedAt = begunAt;
     heardAt = begunAt;
   }
 
   /** Whether the receiver may not have a single chunk yet. */
   boolean isAtBeginning() {
     return arrived == 0;
-  }
-
-  /** Whether the chunk at this position was sent, and is the first that may not have arrived. */
-  boolean hasSent(long offset) {
-    return offset == arrived && sent > 0;
   }
 
   /** The receiver has asked for what comes after so many bytes. */

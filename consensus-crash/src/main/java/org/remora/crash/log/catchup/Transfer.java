@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
-import org.remora.crash.log.format.Marker;
 import org.remora.memory.Archive;
 import org.remora.memory.Clock;
 import org.remora.memory.Forgettable;
@@ -25,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * inquire of one replica after the other; it sends the entries if they are few, or else an offer
  * choose one source among the offers; for a snapshot rather not the leader, which it would pause
  * ask the source for one piece after the other
- * while a piece is missing, send a {@link Marker} now and then; on its echo, ask again
+ * while a piece is missing, send a marker now and then; on its echo, ask again
  * if the source's connection breaks, or it is silent for much longer than before: inquire again
  * </pre>
  *
@@ -68,9 +67,9 @@ final class Transfer {
     /**
      * Replaces everything by a snapshot that holds all up to {@code index}; false if that failed.
      *
-     * @param parts the state machine's state; null if the snapshot itself holds it
+     * @param parts the state machine's state
      */
-    boolean install(int from, long index, Value snapshot, @Nullable Iterator<Value> parts);
+    boolean install(int from, long index, Value snapshot, Iterator<Value> parts);
 
     /** Notifies Ω again whether this replica is fit to lead. */
     void updateCandidacy();
@@ -247,10 +246,6 @@ final class Transfer {
     }
   }
 
-  private LogMessage.Fetch fetch(long kind) {
-    return new LogMessage.Fetch(core.decided() + 1, LogMessage.Fetch.ANY_SNAPSHOT, kind);
-  }
-
   private void inquire() {
     inquireOf(peer);
     after(silenceNanos, this::noHelp);
@@ -258,9 +253,9 @@ final class Transfer {
 
   private void inquireOf(int replica) {
     if (askedFor[replica] == 0) {
-      request(replica, fetch(LogMessage.Fetch.INQUIRY));
+      request(replica, new LogMessage.Inquiry(core.decided() + 1));
     } else {
-      core.send(replica, Marker.TRANSFER.of(requests[replica]));
+      core.send(replica, new LogMessage.FetchMarker(requests[replica]));
     }
   }
 
@@ -387,7 +382,9 @@ final class Transfer {
     }
     request(
         peer,
-        phase == Phase.SNAPSHOT ? download.request(peer) : fetch(LogMessage.Fetch.NO_SNAPSHOT));
+        phase == Phase.SNAPSHOT
+            ? download.request(peer)
+            : new LogMessage.FetchEntries(core.decided() + 1));
     after(silenceNanos, this::silent);
   }
 
@@ -401,9 +398,7 @@ final class Transfer {
       return;
     }
     if (silences <= REPEAT_SILENCES || silences % REPEAT_SILENCES == 0) {
-      core.send(peer, Marker.TRANSFER.of(requests[peer]));
-    } else if (silences % REPEAT_SILENCES == 2) {
-      download.keepAlive();
+      core.send(peer, new LogMessage.FetchMarker(requests[peer]));
     }
     after(silenceNanos, this::silent);
   }
@@ -427,6 +422,13 @@ final class Transfer {
     after(silenceNanos, this::noHelp);
   }
 
+  /** The echo of a marker has arrived. If it is that of the last request, the answer was lost. */
+  void received(int from, LogMessage.FetchEcho echo) {
+    if (echo.number() == requests[from]) {
+      lost(from);
+    }
+  }
+
   private void lost(int at) {
     if (hasSource() && at == peer) {
       ask();
@@ -438,17 +440,13 @@ final class Transfer {
     }
   }
 
-  /** Entries have arrived, or the echo of a marker. */
+  /** Entries have arrived. */
   void received(int from, LogMessage.Entries message) {
     // Other entries are the leader's news. A request after each of those would multiply the
     // answers.
     boolean isAnswer = message.first() == askedFor[from];
     askedFor[from] = isAnswer ? 0 : askedFor[from];
-    long echo = Marker.TRANSFER.echoedBy(message);
-    if (echo == requests[from]) {
-      lost(from);
-    }
-    if (!owner.follows() || echo >= 0) {
+    if (!owner.follows()) {
       return;
     }
     owner.seen(message.proposal());
@@ -493,14 +491,6 @@ final class Transfer {
 
   /** Some bytes of a snapshot have arrived. */
   void received(int from, LogMessage.SnapshotChunk chunk) {
-    if (takesChunk(from, chunk.snapshot(), chunk.offset())) {
-      owner.seen(chunk.proposal());
-      took(from, download.add(from, chunk));
-    }
-  }
-
-  /** A part of a snapshot has arrived from a replica of an earlier release. */
-  void received(int from, LogMessage.Chunk chunk) {
     if (takesChunk(from, chunk.snapshot(), chunk.offset())) {
       owner.seen(chunk.proposal());
       took(from, download.add(from, chunk));

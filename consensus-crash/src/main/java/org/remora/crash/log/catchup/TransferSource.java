@@ -9,9 +9,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
-import org.remora.crash.log.earlier.LegacySource;
 import org.remora.crash.log.format.LogMessage;
-import org.remora.crash.log.format.Marker;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.state.EntryCache;
 import org.remora.crash.log.state.ReplicatedState;
@@ -69,12 +67,11 @@ final class TransferSource {
   /** How many bytes of entries are kept beyond the usual bound for their receivers. */
   private long kept;
 
-  private final LegacySource legacy;
+  /** Why this replica has no snapshot for others; empty if it has not failed to make one. */
+  private String refusal = "";
 
-  /** Why this replica has no snapshot for others, and none for those of earlier releases. */
-  private final Refusal refusal = new Refusal();
-
-  private final Refusal refusalOfWhole = new Refusal();
+  /** When the state machine may be asked again after that: a snapshot may take long. */
+  private long refusedUntil;
 
   /** When the replica that got the last snapshot will have restored it, by a cautious estimate. */
   private long restoredAt = Long.MIN_VALUE / 2;
@@ -82,25 +79,11 @@ final class TransferSource {
   /** Drops the snapshots when no replica has asked for a while. */
   private Clock.@Nullable Timer asked;
 
-  /** A failure to make a snapshot. */
-  private static final class Refusal {
-    /** The reason; empty if there is none. */
-    private String why = "";
-
-    /** When the state machine may be asked again: a snapshot may take long. */
-    private long until;
-
-    boolean holds(long now) {
-      return !why.isEmpty() && now < until;
-    }
-  }
-
   TransferSource(LogContext core, ReplicatedState state, Leadership leadership) {
     this.core = core;
     this.state = state;
     this.leadership = leadership;
     cache = state.cache();
-    legacy = new LegacySource(core, state, leadership, new ForLegacy());
   }
 
   /** Another replica asks for entries or a snapshot. */
@@ -111,8 +94,8 @@ final class TransferSource {
     }
     // A missing member gets no snapshot in a dispute, and can end it only with the entries.
     EntryCache entries = state.divergence().entriesForVoters(cache);
-    boolean needsSnapshot =
-        fetch.next() < entries.first() || fetch.snapshot() == LogMessage.Fetch.ONLY_SNAPSHOT;
+    boolean requiresSnapshot = fetch instanceof LogMessage.FetchSnapshot asks && asks.required();
+    boolean needsSnapshot = fetch.next() < entries.first() || requiresSnapshot;
     boolean needsTiedEntries = core.isTied() && fetch.next() <= core.decided();
     if ((needsSnapshot || needsTiedEntries) && refusesInDispute(from)) {
       return;
@@ -124,13 +107,14 @@ final class TransferSource {
       core.send(from, new LogMessage.Refused("it still fetches the data of skipped entries"));
       return;
     }
-    boolean isOfTransfer = fetch.next() <= core.decided() + 1 || Marker.TRANSFER.is(fetch);
+    LogMessage.FetchChunks more = fetch instanceof LogMessage.FetchChunks chunks ? chunks : null;
+    boolean isOfTransfer = fetch.next() <= core.decided() + 1;
     if (sent != null && isOfTransfer) {
       sent.heardAt = core.process().clock().now();
-      if (fetch.next() > sent.index && fetch.snapshot() == LogMessage.Fetch.ANY_SNAPSHOT) {
+      if (fetch.next() > sent.index && more == null && !requiresSnapshot) {
         senders.remove(from); // it has that state now
         sent = null;
-      } else if (sent.encodes && fetch.snapshot() != sent.number) {
+      } else if (sent.encodes && (more == null || more.transfer() != sent.number)) {
         return; // any answer would overtake the chunk, and make it look lost
       }
     }
@@ -138,16 +122,14 @@ final class TransferSource {
       if (fetch.next() >= cache.first()
           && fetch.next() <= cache.next()
           && cache.fits(fetch.next(), core.settings().chunkBytes())) {
-        if (receivers.remove(from) && receivers.isEmpty() && legacy.isIdle()) {
+        if (receivers.remove(from) && receivers.isEmpty()) {
           restoredAt = Long.MIN_VALUE / 2;
         }
       }
       awaitNext();
     }
-    if (sent != null && fetch.snapshot() == sent.number) {
-      answer(from, sent, fetch.offset());
-    } else if (legacy.isContinuedBy(fetch)) {
-      legacy.sendNextPart(from, fetch);
+    if (sent != null && more != null && more.transfer() == sent.number) {
+      answer(from, sent, more.offset());
     } else if (fetch.next() > core.decided()) {
       core.send(
           from,
@@ -163,7 +145,7 @@ final class TransferSource {
               core.decided(),
               fetch.next(),
               entries.from(fetch.next(), core.settings().chunkBytes())));
-    } else if (fetch.snapshot() < 0) {
+    } else {
       // If nothing of the last snapshot has arrived, it was perhaps lost, and is sent again.
       boolean usable = sent != null && sent.isAtBeginning() && sent.index + 1 >= cache.first();
       if (sent == null || !usable) {
@@ -172,8 +154,27 @@ final class TransferSource {
       if (sent != null) {
         answer(from, sent, 0);
       }
-    } else {
-      legacy.sendFromStart(from);
+    }
+  }
+
+  /** Another replica waits for the answer to its last request. */
+  void received(int from, LogMessage.FetchMarker marker) {
+    keepFor(from);
+    SnapshotSender sent = senders.get(from);
+    // An echo during the encoding would overtake the chunk, and make it look lost.
+    if (sent == null || !sent.encodes) {
+      core.send(from, new LogMessage.FetchEcho(marker.number()));
+    }
+  }
+
+  /** Another replica still needs its snapshot, and the entries after it. */
+  void keepFor(int replica) {
+    SnapshotSender sent = senders.get(replica);
+    if (sent != null) {
+      sent.heardAt = core.process().clock().now();
+    }
+    if (asked != null) {
+      awaitNext();
     }
   }
 
@@ -188,12 +189,13 @@ final class TransferSource {
   }
 
   private boolean wantsOffer(LogMessage.Fetch fetch, EntryCache entries) {
-    if (fetch.snapshot() != LogMessage.Fetch.ANY_SNAPSHOT || fetch.offset() == 0) {
-      return false;
-    }
-    return fetch.next() < entries.first()
-        || (fetch.offset() == LogMessage.Fetch.INQUIRY
-            && !entries.fits(fetch.next(), core.settings().chunkBytes() / INQUIRY_PART));
+    boolean isKept = fetch.next() >= entries.first();
+    return switch (fetch) {
+      case LogMessage.Inquiry(long next) ->
+          !isKept || !entries.fits(next, core.settings().chunkBytes() / INQUIRY_PART);
+      case LogMessage.FetchEntries _ -> !isKept;
+      case LogMessage.FetchSnapshot _, LogMessage.FetchChunks _ -> false;
+    };
   }
 
   /**
@@ -203,17 +205,17 @@ final class TransferSource {
   private @Nullable SnapshotSender beginTransfer(int to, long itsLast) {
     long now = core.process().clock().now();
     senders.remove(to);
-    if (refusal.holds(now)) {
-      core.send(to, new LogMessage.Refused(refusal.why));
+    if (!refusal.isEmpty() && now < refusedUntil) {
+      core.send(to, new LogMessage.Refused(refusal));
       return null;
     } else if (core.hasBacklog()) {
       return null; // The receiver asks again after the echo of its next marker.
     }
     if (lastNumber == 0) {
       // Chunks of the previous run of this process may still arrive.
-      lastNumber = LogMessage.Fetch.ANY_SNAPSHOT - core.process().nonceBelow(Long.MAX_VALUE / 2);
+      lastNumber = core.process().nonceBelow(Long.MAX_VALUE / 2);
     }
-    lastNumber--;
+    lastNumber++;
     try {
       Iterator<Value> parts = state.partsFor(itsLast);
       SnapshotSender begun =
@@ -231,21 +233,10 @@ final class TransferSource {
     }
   }
 
-  /**
-   * A replica asks for its snapshot from {@code offset} on.
-   *
-   * <p>A replica of an earlier release repeats its request after each silence. Repetitions that
-   * arrive together have waited here while the event loop was busy, for example with the copy of a
-   * large state. They are answered once. Otherwise the same chunks would fill the link, and the
-   * replica would give up before the next ones arrive.
-   */
+  /** A replica asks for its snapshot from {@code offset} on. */
   private void answer(int to, SnapshotSender snapshot, long offset) {
-    long since = core.process().clock().now() - snapshot.askedAt;
-    if (!snapshot.hasSent(offset) || since >= core.settings().timing().silenceNanos() / 2) {
-      snapshot.askedFrom(offset);
-      send(to, snapshot);
-    }
-    snapshot.askedAt = core.process().clock().now();
+    snapshot.askedFrom(offset);
+    send(to, snapshot);
   }
 
   /** Encodes a chunk on the archive's thread, because taking a part may take long. */
@@ -299,7 +290,7 @@ final class TransferSource {
     boolean ends = !due.isEmpty() && due.get(due.size() - 1).last();
     keepAtLeast(ends ? 2 * snapshot.bytes() : snapshot.bytes());
     if (ends) {
-      refusal.why = "";
+      refusal = "";
       restoredAt = Math.max(restoredAt, now + RESTORE_FACTOR * (now - snapshot.begunAt));
     }
     awaitNext();
@@ -326,28 +317,24 @@ final class TransferSource {
   /** Ends a transfer, or does not begin it. */
   private void refuse(int to, String why, @Nullable Throwable cause) {
     senders.remove(to);
-    refuse(refusal, why, cause);
-    core.send(to, new LogMessage.Refused(why));
-  }
-
-  private void refuse(Refusal refused, String why, @Nullable Throwable cause) {
     if (cause != null && !core.rules().containsSnapshotFailures()) {
       throw new IllegalStateException(why, cause);
     }
-    if (refused.why.isEmpty()) {
+    if (refusal.isEmpty()) {
       LOG.warn(
           "replica {} cannot provide a snapshot to replicas that lag behind: {}",
           core.process().self(),
           why,
           cause);
     }
-    refused.why = why;
-    refused.until =
+    refusal = why;
+    refusedUntil =
         core.process().clock().now()
             + REFUSED_HOLD_BACKS * core.settings().timing().holdBackNanos();
-    if (legacy.isIdle() && senders.isEmpty()) {
+    if (senders.isEmpty()) {
       keep(0);
     }
+    core.send(to, new LogMessage.Refused(why));
   }
 
   /** Keeps the snapshots and the entries after them until no replica has asked for a while. */
@@ -365,53 +352,13 @@ final class TransferSource {
             Math.max(receivers.isEmpty() ? usual : Math.max(usual, patience), restoredAt - now),
             () -> {
               asked = null;
-              if (legacy.isEncoding()
-                  || senders.values().stream().anyMatch(snapshot -> snapshot.encodes)) {
+              if (senders.values().stream().anyMatch(snapshot -> snapshot.encodes)) {
                 awaitNext(); // the receivers wait for this replica
                 return;
               }
-              legacy.drop();
               senders.clear();
               receivers.clear();
               keep(0);
             });
-  }
-
-  private final class ForLegacy implements LegacySource.Owner {
-    @Override
-    public boolean refusesInDispute(int to) {
-      return TransferSource.this.refusesInDispute(to);
-    }
-
-    @Override
-    public String refusal() {
-      return refusalOfWhole.holds(core.process().clock().now()) ? refusalOfWhole.why : "";
-    }
-
-    @Override
-    public void failed(String why, @Nullable Throwable cause) {
-      refuse(refusalOfWhole, why, cause);
-    }
-
-    @Override
-    public void begun() {
-      keepAtLeast(SnapshotCodec.wholeBytesMax(core.settings()));
-    }
-
-    @Override
-    public void encoded(long bytes) {
-      refusalOfWhole.why = "";
-      // As in send. The entries that were decided during the encoding are kept in addition.
-      keep(cache.bytes() + bytes);
-      awaitNext();
-    }
-
-    @Override
-    public void sent(long begunAt) {
-      // The receiver restores the state now, and asks for the entries after it only then.
-      long now = core.process().clock().now();
-      restoredAt = now + RESTORE_FACTOR * (now - begunAt);
-      awaitNext();
-    }
   }
 }

@@ -12,7 +12,6 @@ import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
-import org.remora.crash.log.leader.StatusProbe;
 import org.remora.memory.Clock;
 import org.remora.memory.Outcome;
 import org.remora.memory.ProcessSet;
@@ -35,9 +34,6 @@ import org.remora.memory.Value;
 public final class ChangeGuard {
   /** How often the members are asked, once in each {@code silenceNanos}. */
   private static final int ROUNDS = 20;
-
-  /** Replicas are asked as by a {@link StatusProbe}, whose numbers are lower. */
-  private static final long QUESTIONS = StatusProbe.FAR + StatusProbe.FAR / 4 * 3;
 
   private final LogContext core;
   private final Requests requests;
@@ -91,13 +87,12 @@ public final class ChangeGuard {
     }
   }
 
-  /** Processes the answer of a replica; false if the message is none. */
-  public boolean received(int from, LogMessage.Entries answer) {
+  /** Processes the answer of a replica. */
+  public void received(int from, LogMessage.Pong answer) {
     Check check = checks.peek();
-    if (check != null && answer.first() == check.question) {
+    if (check != null && answer.number() == check.question) {
       check.answered(from);
     }
-    return answer.first() >= QUESTIONS;
   }
 
   /** Fails all changes that are not answered yet. */
@@ -146,7 +141,7 @@ public final class ChangeGuard {
         append.accept(request, result);
         return;
       }
-      question = QUESTIONS + core.process().nonceBelow(StatusProbe.FAR / 4);
+      question = core.process().nonceBelow(1L << 60);
       passed = false;
       live = ofReplica ? ProcessSet.of(core.process().self()) : ProcessSet.none();
       CompletableFuture<Long> current = new CompletableFuture<>();
@@ -172,7 +167,7 @@ public final class ChangeGuard {
       for (int member : remaining().without(live).stream().toArray()) {
         if (ofReplica) {
           if (member <= core.process().processes()) {
-            core.send(member, new LogMessage.Fetch(question, 0, 0));
+            core.send(member, new LogMessage.Ping(question));
           }
         } else if (member <= core.process().memories()) {
           memories

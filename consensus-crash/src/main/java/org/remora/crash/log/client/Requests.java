@@ -5,7 +5,6 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
-import org.remora.crash.log.format.Marker;
 import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.state.ReplicatedState;
@@ -14,7 +13,7 @@ import org.remora.crash.log.state.Sessions;
 /**
  * The pending requests of this replica's callers: {@link Appends} and {@link Reads}. This class
  * decides whether a new request is accepted, and sends the pending ones again when the leader
- * changes, or a {@link Marker} shows that they were lost.
+ * changes, or a {@link LogMessage.RequestMarker} shows that they were lost.
  */
 public final class Requests implements Appends.Owner, Reads.Owner {
   /** The replica, as far as this part needs it. */
@@ -24,9 +23,6 @@ public final class Requests implements Appends.Owner, Reads.Owner {
 
     /** As {@link Appends.Owner#sessionOpened}. */
     void ownSessionOpened();
-
-    /** Another replica has entries that this one misses. */
-    void behindOf(int other);
 
     /** As {@link Reads.Owner#leadsElsewhere}. */
     void leadsElsewhere(int from, long upTo);
@@ -60,9 +56,7 @@ public final class Requests implements Appends.Owner, Reads.Owner {
   private long lost;
 
   /** The echo that waits until this replica has applied as much as its sender. */
-  private LogMessage.@Nullable Entries echo;
-
-  private long decidedAtEcho;
+  private LogMessage.@Nullable RequestEcho echo;
 
   private boolean drains;
 
@@ -168,38 +162,32 @@ public final class Requests implements Appends.Owner, Reads.Owner {
     if (term() != null) {
       pushAll();
     } else if (nextMarker() != 0) {
-      core.send(sentTo, Marker.REQUESTS.of(marker++));
+      core.send(sentTo, new LogMessage.RequestMarker(marker++));
     }
   }
 
   /** Another replica has sent a marker after its requests. */
-  public void received(int from, LogMessage.Fetch itsMarker) {
+  public void received(int from, LogMessage.RequestMarker itsMarker) {
     LeaderTerm current = term();
     if (current != null && current.isLeading()) {
-      current.echo(from, itsMarker.next());
+      current.echo(from, itsMarker.number());
     }
   }
 
   /** The leader has decided all commands that it has got before a marker. */
-  public void received(int from, LogMessage.Entries echoed) {
+  public void received(int from, LogMessage.RequestEcho echoed) {
     // A higher number is of an earlier run.
-    if (from == sentTo && echo == null && Marker.REQUESTS.echoedBy(echoed) < marker) {
+    if (from == sentTo && echo == null && echoed.number() < marker) {
       echo = echoed;
       resendLost();
-    } else if (from == sentTo
-        && echo != null
-        && core.decided() == decidedAtEcho
-        && !core.hasBacklog()) {
-      owner.behindOf(from); // A leader of an earlier release does not repeat a lost notice.
     }
-    decidedAtEcho = core.decided();
   }
 
   private void resendLost() {
-    LogMessage.Entries echoed = echo;
+    LogMessage.RequestEcho echoed = echo;
     if (echoed != null && core.applied() >= echoed.decided()) {
       echo = null;
-      lost = Math.max(lost, Marker.REQUESTS.echoedBy(echoed));
+      lost = Math.max(lost, echoed.number());
       pushAll();
     }
   }

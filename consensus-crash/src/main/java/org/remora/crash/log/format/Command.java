@@ -73,7 +73,7 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
 
     static Kind of(int code) {
       if (!isKnown(code)) {
-        throw Format.unknownKind("a command", code);
+        throw Format.unknownCommand(code);
       }
       return ALL[code - 1];
     }

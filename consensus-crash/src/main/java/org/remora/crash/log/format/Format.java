@@ -6,10 +6,9 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 
 /**
- * The format versions of everything that the log writes. This release writes version 1, which is
- * the format of release 0.1. That format has no separate field for a version. So the version is
- * stored in the unused high bits of another field, as listed below. These bits hold the version
- * minus 1, and are therefore 0 in version 1.
+ * The format versions of everything that the log stores. All are 1, and that format has no separate
+ * field for a version. So the version is stored in the unused high bits of another field, as listed
+ * below. These bits hold the version minus 1, and are therefore 0 in version 1.
  *
  * <pre>
  *   entry      the first byte of its index
@@ -17,21 +16,15 @@ import org.remora.memory.Value;
  *   snapshot   the first byte of its configuration's index
  *   command    the high 3 bits of its kind. For the log's internal commands, such as a change of
  *              members, this is also the version of the payload
- *   message    the high 3 bits of its kind
  * </pre>
  *
- * <p>If a replica reads a version or a kind that it does not know, it logs the problem. If that
- * version or kind is in a message, the replica ignores the message. If it is in an entry or a
- * promise, the replica stops, because it cannot obey what it cannot read.
+ * <p>If a replica reads a version or a kind that it does not know, it logs the problem. It ignores
+ * a message of an unknown kind. At such an entry or promise it stops, because it cannot obey what
+ * it cannot read.
  *
- * <p>Release 0.1 does not know the version bits, which were defined later. It misreads the version
- * of a newer entry or promise as part of a very high index. A replica of that release concludes
- * that it lags far behind, and gives up its attempt to lead. It therefore writes no entries and
- * does not damage the log.
- *
- * <p>Older replicas cannot continue after a newer entry or promise. So each new version, and each
- * new kind of command or message, is a feature of a {@link org.remora.memory.release.Release}. A
- * replica uses it only when its {@link org.remora.log.internal.FeatureTable} has it.
+ * <p>So each new version, and each new kind of command or message, is a feature of a {@link
+ * org.remora.memory.release.Release}. A replica uses it only when its {@link
+ * org.remora.log.internal.FeatureTable} has it.
  */
 public final class Format {
   private static final int VERSION = 1;
@@ -39,13 +32,13 @@ public final class Format {
 
   private Format() {}
 
-  /** The exception for the first byte of a command or a message that this release does not know. */
-  static MalformedValueException unknownKind(String what, int code) {
+  /** The exception for the first byte of a command that this release does not know. */
+  static MalformedValueException unknownCommand(int code) {
     int version = 1 + (code >> KIND_BITS);
     return new MalformedValueException(
         version == VERSION
-            ? what + " of unknown kind " + code + "; it was probably written by a newer release"
-            : newer(what, version));
+            ? "a command of unknown kind " + code + "; it was probably written by a newer release"
+            : newer("a command", version));
   }
 
   private static String newer(String what, int version) {
@@ -86,7 +79,7 @@ public final class Format {
         // after that. Such a command is always the first one of its entry.
         int code = register.byteAt(Entry.HEADER_BYTES) & 0xff;
         if (!Command.Kind.isKnown(code)) {
-          return unknownKind("a command", code).getMessage();
+          return unknownCommand(code).getMessage();
         }
       }
     }

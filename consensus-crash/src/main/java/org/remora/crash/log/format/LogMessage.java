@@ -32,31 +32,70 @@ public sealed interface LogMessage {
   /** Commands for the leader to append. */
   record Forward(Value batch) implements LogMessage {}
 
-  /**
-   * A replica that is behind asks for the entries that it misses.
-   *
-   * <p>A negative {@code snapshot} means that the sender reads {@link SnapshotChunk}. Earlier
-   * releases do not, and get a {@link Chunk}. They answer {@link #ANY_SNAPSHOT} as if it were 0.
-   *
-   * @param next the first entry that it misses
-   * @param snapshot the snapshot of which it has a part already: the number of its transfer, or its
-   *     index if it arrives in chunks of the other kind. {@link #ANY_SNAPSHOT} or 0 for none
-   * @param offset how many bytes of that snapshot it has. With {@link #ANY_SNAPSHOT} it is 0,
-   *     {@link #INQUIRY} or {@link #NO_SNAPSHOT}; earlier releases take each for 0
-   */
-  record Fetch(long next, long snapshot, long offset) implements LogMessage {
-    /** Stands for no snapshot. The numbers of transfers are below this one. */
-    public static final long ANY_SNAPSHOT = -1;
-
-    /** Asks for a new snapshot even if the entries are kept. Earlier releases then send those. */
-    public static final long ONLY_SNAPSHOT = Long.MIN_VALUE;
-
-    /** Asks for the missing entries if they are few, and otherwise for an {@link Offer}. */
-    public static final long INQUIRY = 1;
-
-    /** Asks for an {@link Offer} in place of a snapshot. */
-    public static final long NO_SNAPSHOT = 2;
+  /** A request of a replica that is behind. */
+  sealed interface Fetch extends LogMessage {
+    /** The first entry that the sender misses. */
+    long next();
   }
+
+  /** Asks for the missing entries if they are few, and otherwise for an {@link Offer}. */
+  record Inquiry(long next) implements Fetch {}
+
+  /** Asks for the missing entries if they are kept, and otherwise for an {@link Offer}. */
+  record FetchEntries(long next) implements Fetch {}
+
+  /**
+   * Asks for a new snapshot.
+   *
+   * @param required whether only a snapshot will do; if not, entries that are kept come instead
+   */
+  record FetchSnapshot(long next, boolean required) implements Fetch {}
+
+  /**
+   * Asks for more of a snapshot. A receiver that no longer has it answers as for a {@link
+   * FetchSnapshot} that is not required.
+   *
+   * @param transfer as in {@link SnapshotChunk}
+   * @param offset how many bytes of that snapshot the sender has
+   */
+  record FetchChunks(long next, long transfer, long offset) implements Fetch {}
+
+  /** The sender cannot take more yet. The receiver keeps the snapshot that it is sending there. */
+  record KeepSnapshot() implements LogMessage {}
+
+  /**
+   * Follows an unanswered {@link Fetch}, in place of a second copy. Connections keep the order of
+   * messages. So if the marker's echo arrives without the answer, something was lost, and the
+   * request is repeated. While there is no echo, the link or the peer is slow, and a copy would
+   * only slow it further. Links that reorder messages cause a needless copy at worst.
+   */
+  record FetchMarker(long number) implements LogMessage {}
+
+  /** The answer to {@link FetchMarker}. */
+  record FetchEcho(long number) implements LogMessage {}
+
+  /**
+   * As {@link FetchMarker}, after forwarded commands and reads. Only a leader echoes it, once those
+   * commands are decided.
+   *
+   * @param number at least 1
+   */
+  record RequestMarker(long number) implements LogMessage {}
+
+  /** The answer to {@link RequestMarker}, with the leader's last decided entry. */
+  record RequestEcho(long number, long decided) implements LogMessage {}
+
+  /** Asks whether the receiver runs; see {@code ChangeGuard}. */
+  record Ping(long number) implements LogMessage {}
+
+  /** The answer to {@link Ping}. */
+  record Pong(long number) implements LogMessage {}
+
+  /** The leader asks for the receiver's last entry; see {@code StatusProbe}. */
+  record ProgressAsk(long round) implements LogMessage {}
+
+  /** The answer to {@link ProgressAsk}. */
+  record Progress(long round, long decided) implements LogMessage {}
 
   /**
    * The sender could help the replica that has asked.
@@ -77,18 +116,6 @@ public sealed interface LogMessage {
       implements LogMessage {}
 
   /**
-   * A part of a snapshot, for a replica of an earlier release. An empty part at the beginning means
-   * that the snapshot is being encoded: the receiver asks again.
-   *
-   * @param proposal as in {@link Entries}
-   * @param snapshot the index of the last entry in it
-   * @param total the size of the snapshot in bytes
-   * @param offset the position of this part in the snapshot
-   */
-  record Chunk(long proposal, long snapshot, long total, long offset, Value bytes)
-      implements LogMessage {}
-
-  /**
    * Some bytes of a snapshot that {@code SnapshotSender} sends and {@code SnapshotReceiver}
    * receives. The bytes of all chunks together are the log's own state and then the parts of the
    * state machine's, each after its length.
@@ -96,7 +123,7 @@ public sealed interface LogMessage {
    * @param proposal as in {@link Entries}
    * @param snapshot the index of the last entry in it
    * @param transfer the number of the transfer: two snapshots of the same entry may differ in their
-   *     bytes. It is below {@link Fetch#ANY_SNAPSHOT}
+   *     bytes. It is not 0
    * @param offset the position of these bytes in the snapshot
    * @param last whether the snapshot ends with them
    */
@@ -145,8 +172,14 @@ public sealed interface LogMessage {
    */
   record Gathered(long number, long decided, long members, boolean whole) implements LogMessage {}
 
+  /** Asks what the receiver has, and starts no attempt; see {@code LossSurvey}. */
+  record Survey(long round) implements LogMessage {}
+
+  /** The answer to {@link Survey}, with the fields of {@link Gathered}. */
+  record Surveyed(long round, long decided, boolean whole) implements LogMessage {}
+
   /**
-   * The sender's history; see {@code HistoryComparison}. Earlier releases ignore it.
+   * The sender's history; see {@code HistoryComparison}.
    *
    * @param log the identity of its log; 0 if its state names none
    * @param last the last entry that it has applied
@@ -160,7 +193,7 @@ public sealed interface LogMessage {
       implements LogMessage {}
 
   /**
-   * The outcomes of consecutive commands; see {@code Outcomes}. Earlier releases ignore it.
+   * The outcomes of consecutive commands; see {@code Outcomes}.
    *
    * @param position of the first command, as in {@link Failed.Change}
    * @param hashes four bytes for each command
@@ -168,8 +201,7 @@ public sealed interface LogMessage {
   record Results(long position, Value hashes) implements LogMessage {}
 
   /**
-   * The sender's hash at one position of the log; see {@code HashVotes}. Earlier releases ignore
-   * it.
+   * The sender's hash at one position of the log; see {@code HashVotes}.
    *
    * @param voters the replicas that are known to have this hash; none if the sender has passed the
    *     position and has no hash. A list without the sender relays the votes of others. A request
@@ -199,7 +231,7 @@ public sealed interface LogMessage {
     }
   }
 
-  /** The sender's state machine pauses; see {@code SnapshotTurns}. Earlier releases ignore it. */
+  /** The sender's state machine pauses; see {@code SnapshotTurns}. */
   record Pausing() implements LogMessage {}
 
   /** The message as a value. */
@@ -215,7 +247,21 @@ public sealed interface LogMessage {
       case Report m -> new ValueWriter(1 + Long.BYTES).putByte(2).putLong(m.applied).toValue();
       case Forward m ->
           new ValueWriter(1 + ValueWriter.sizeOf(m.batch)).putByte(3).putValue(m.batch).toValue();
-      case Fetch m -> header(4, m.next, m.snapshot, m.offset).toValue();
+      case Inquiry m -> header(19, m.next).toValue();
+      case FetchEntries m -> header(20, m.next).toValue();
+      case FetchSnapshot m -> header(21, m.next).putByte(m.required ? 1 : 0).toValue();
+      case FetchChunks m -> header(4, m.next, m.transfer, m.offset).toValue();
+      case KeepSnapshot _ -> header(6).toValue();
+      case FetchMarker m -> header(22, m.number).toValue();
+      case FetchEcho m -> header(23, m.number).toValue();
+      case RequestMarker m -> header(24, m.number).toValue();
+      case RequestEcho m -> header(25, m.number, m.decided).toValue();
+      case Ping m -> header(26, m.number).toValue();
+      case Pong m -> header(27, m.number).toValue();
+      case ProgressAsk m -> header(28, m.round).toValue();
+      case Progress m -> header(29, m.round, m.decided).toValue();
+      case Survey m -> header(30, m.round).toValue();
+      case Surveyed m -> header(31, m.round, m.decided).putByte(m.whole ? 1 : 0).toValue();
       case Entries m -> {
         int bytes = 1 + 3 * Long.BYTES + Integer.BYTES;
         for (Value batch : m.batches) {
@@ -231,15 +277,6 @@ public sealed interface LogMessage {
         m.batches.forEach(writer::putValue);
         yield writer.toValue();
       }
-      case Chunk m ->
-          new ValueWriter(1 + 4 * Long.BYTES + ValueWriter.sizeOf(m.bytes))
-              .putByte(6)
-              .putLong(m.proposal)
-              .putLong(m.snapshot)
-              .putLong(m.total)
-              .putLong(m.offset)
-              .putValue(m.bytes)
-              .toValue();
       case SnapshotChunk m ->
           new ValueWriter(2 + 4 * Long.BYTES + ValueWriter.sizeOf(m.bytes))
               .putByte(13)
@@ -287,15 +324,9 @@ public sealed interface LogMessage {
           case 1 -> new Notice(reader.takeLong(), reader.takeLong(), reader.takeByte() == 1);
           case 2 -> new Report(reader.takeLong());
           case 3 -> new Forward(takeBytes(reader));
-          case 4 -> new Fetch(reader.takeLong(), reader.takeLong(), reader.takeLong());
+          case 4 -> new FetchChunks(reader.takeLong(), reader.takeLong(), reader.takeLong());
           case 5 -> takeEntries(reader);
-          case 6 ->
-              new Chunk(
-                  reader.takeLong(),
-                  reader.takeLong(),
-                  reader.takeLong(),
-                  reader.takeLong(),
-                  takeBytes(reader));
+          case 6 -> new KeepSnapshot();
           case 7 -> new ReadAsk(reader.takeLong());
           case 8 -> new ReadFrom(reader.takeLong(), reader.takeLong());
           case 9 -> takeFailed(reader);
@@ -331,7 +362,20 @@ public sealed interface LogMessage {
                   Membership.takeLongs(reader),
                   takeBytes(reader));
           case 18 -> new Pausing();
-          default -> throw Format.unknownKind("a message", kind);
+          case 19 -> new Inquiry(reader.takeLong());
+          case 20 -> new FetchEntries(reader.takeLong());
+          case 21 -> new FetchSnapshot(reader.takeLong(), reader.takeByte() == 1);
+          case 22 -> new FetchMarker(reader.takeLong());
+          case 23 -> new FetchEcho(reader.takeLong());
+          case 24 -> new RequestMarker(reader.takeLong());
+          case 25 -> new RequestEcho(reader.takeLong(), reader.takeLong());
+          case 26 -> new Ping(reader.takeLong());
+          case 27 -> new Pong(reader.takeLong());
+          case 28 -> new ProgressAsk(reader.takeLong());
+          case 29 -> new Progress(reader.takeLong(), reader.takeLong());
+          case 30 -> new Survey(reader.takeLong());
+          case 31 -> new Surveyed(reader.takeLong(), reader.takeLong(), reader.takeByte() == 1);
+          default -> throw new MalformedValueException("a message of unknown kind " + kind);
         };
     reader.end();
     return message;
@@ -348,7 +392,7 @@ public sealed interface LogMessage {
   private static <T> T takeOne(ValueReader reader, T[] choices) {
     int code = reader.takeByte();
     if (code >= choices.length) {
-      throw Format.unknownKind("a vote", code);
+      throw new MalformedValueException("a vote of unknown kind " + code);
     }
     return choices[code];
   }

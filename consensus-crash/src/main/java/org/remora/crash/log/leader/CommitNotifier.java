@@ -104,7 +104,7 @@ final class CommitNotifier {
         first[p] = last[p] > done ? done + 1 : 0;
         tell(p, proposal, decided);
         if (markers[p] != 0 && marked[p] <= done) {
-          echo(p, proposal);
+          echo(p);
         }
       }
       anybody |= first[p] != 0;
@@ -130,12 +130,12 @@ final class CommitNotifier {
     }
     if (first[to] == 0) {
       core.send(to, new LogMessage.Notice(proposal, core.decided(), false));
-      echo(to, proposal);
+      echo(to);
     }
   }
 
-  private void echo(int to, long proposal) {
-    core.send(to, new LogMessage.Entries(proposal, core.decided(), markers[to], List.of()));
+  private void echo(int to) {
+    core.send(to, new LogMessage.RequestEcho(markers[to], core.decided()));
     markers[to] = 0;
   }
 }

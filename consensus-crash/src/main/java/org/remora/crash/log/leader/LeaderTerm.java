@@ -536,8 +536,8 @@ public final class LeaderTerm {
   /**
    * Whether a session is open, or an earlier command will open it. A replica repeats the command
    * until its session is open. Each repetition would open another session, which nobody uses, and
-   * which may end one that is in use. The leader drops repetitions, because replicas of release 0.1
-   * apply them, and all replicas must have the same sessions.
+   * which may end one that is in use. The leader drops repetitions, because a replica must apply
+   * them: stored entries may hold some, and every replay must yield the same sessions.
    */
   private boolean isOpenedAnyway(long number) {
     if (queue.opens(number) || owner.sessions().openedAs(number) != null) {

@@ -371,7 +371,7 @@ public final class Leadership
     } else if (state.region().shape().generation() > 0) {
       entries = core.decided();
     }
-    return Math.min(entries, StatusProbe.FAR / 2 / NUMBERS_PER_ENTRY) * NUMBERS_PER_ENTRY;
+    return Math.min(entries, (1L << 61) / NUMBERS_PER_ENTRY) * NUMBERS_PER_ENTRY;
   }
 
   @Override

@@ -21,15 +21,9 @@ import org.remora.memory.Outcome;
  * have crashed since it acknowledged the last entry. Only one round of questions runs at a time,
  * which bounds the cost. A caller that arrives during a round waits for the next one.
  *
- * <p>To learn a replica's last entry, the leader sends it an ordinary fetch request, but for an
- * index far beyond the end of the log. The answer contains no entries. It gives the replica's last
- * index, and echoes the requested index. Each round requests a different index, so late answers to
- * an earlier round are recognised.
+ * <p>Each round has a number, so late answers to an earlier round are recognised.
  */
 public final class StatusProbe {
-
-  /** Beyond every index of the log; rounds are numbered from there. */
-  public static final long FAR = 1L << 62;
 
   private final LogContext core;
   private final Leadership leadership;
@@ -98,7 +92,7 @@ public final class StatusProbe {
     }
     if (round == 0) {
       // An answer to the previous run of this process may still arrive.
-      round = FAR + core.process().coin().below(FAR / 2);
+      round = core.process().coin().below(1L << 61);
     }
     long number = ++round;
     goal = core.decided();
@@ -133,7 +127,7 @@ public final class StatusProbe {
     for (int replica : core.configuration().replicas().stream().toArray()) {
       if (applied[replica] < goal && !asked[replica]) {
         asked[replica] = true;
-        core.send(replica, new LogMessage.Fetch(number, 0, 0));
+        core.send(replica, new LogMessage.ProgressAsk(number));
       }
     }
     Clock clock = core.process().clock();
@@ -155,17 +149,13 @@ public final class StatusProbe {
             });
   }
 
-  /** Processes the answer of a replica; false if the message is none. */
-  public boolean received(int from, LogMessage.Entries answer) {
-    if (answer.first() < FAR) {
-      return false;
-    }
-    if (isInTime(answer.first())) {
+  /** Processes the answer of a replica. */
+  public void received(int from, LogMessage.Progress answer) {
+    if (isInTime(answer.round())) {
       asked[from] = false;
       applied[from] = answer.decided();
       look();
     }
-    return true;
   }
 
   /** Whether an answer belongs to the running round. If not, the next round waits longer. */

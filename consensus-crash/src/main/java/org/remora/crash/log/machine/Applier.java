@@ -127,16 +127,6 @@ public final class Applier {
     }
   }
 
-  /** As {@link StateMachine#snapshotParts}. */
-  public Iterator<Value> snapshotParts() {
-    return Objects.requireNonNull(machine.snapshotParts(), "snapshotParts returned null");
-  }
-
-  /** As {@link StateMachine#restore(Value)}. */
-  public void restore(Value snapshot) {
-    machine.restore(snapshot);
-  }
-
   /** Replaces the state by a captured one. With {@code mayPause} that may begin a pause. */
   public void restore(Iterator<Value> parts, boolean mayPause) {
     if (mayPause && pausing != null) {

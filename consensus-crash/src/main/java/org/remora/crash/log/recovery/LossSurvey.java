@@ -37,7 +37,7 @@ public final class LossSurvey {
   private final RingGap gap;
   private List<CompletableFuture<LossReport>> waiting = new ArrayList<>();
 
-  /** The number of the round, from {@link StatusProbe#FAR}; 0 before the first one. */
+  /** The number of the round; 0 before the first one. */
   private long round;
 
   private long until;
@@ -91,7 +91,7 @@ public final class LossSurvey {
   private void begin() {
     if (round == 0) {
       // An answer to the previous run of this process may still arrive.
-      round = StatusProbe.FAR + core.process().coin().below(StatusProbe.FAR / 2);
+      round = core.process().coin().below(1L << 61);
     }
     long number = ++round;
     askAt = core.process().clock().now();
@@ -120,8 +120,7 @@ public final class LossSurvey {
     if (clock.now() >= askAt) {
       askAt = clock.now() + core.settings().timing().silenceNanos();
       for (int replica : silentReplicas().stream().toArray()) {
-        core.send(
-            replica, new LogMessage.Gather(number, core.decided(), core.configuration().index()));
+        core.send(replica, new LogMessage.Survey(number));
       }
     }
     var _ =
@@ -140,16 +139,12 @@ public final class LossSurvey {
             });
   }
 
-  /** Processes the answer of a replica; false if the message is none. */
-  public boolean received(int from, LogMessage.Gathered answer) {
-    if (answer.number() < StatusProbe.FAR) {
-      return false;
-    }
-    if (answer.number() == round) {
+  /** Processes the answer of a replica. */
+  public void received(int from, LogMessage.Surveyed answer) {
+    if (answer.round() == round) {
       entries[from] = answer.decided();
       whole[from] = answer.whole();
     }
-    return true;
   }
 
   /** Ends the round with the answers so far. */

@@ -14,7 +14,6 @@ import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
 import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
-import org.remora.crash.log.leader.StatusProbe;
 import org.remora.crash.log.state.StatePersister;
 import org.remora.memory.Clock;
 import org.remora.memory.Forgettable;
@@ -357,13 +356,14 @@ public final class QuorumLossRecovery {
     return core.configuration().replicas().without(ProcessSet.of(core.process().self()));
   }
 
+  /** Answers the {@link LossSurvey} of another replica. */
+  public void received(int from, LogMessage.Survey survey) {
+    core.send(from, new LogMessage.Surveyed(survey.round(), core.decided(), whole));
+  }
+
   /** Another replica asks this one to join. */
   public void received(int from, LogMessage.Gather gather) {
     long members = core.configuration().index();
-    if (gather.number() >= StatusProbe.FAR) { // no attempt, but a question of a LossSurvey
-      core.send(from, new LogMessage.Gathered(gather.number(), core.decided(), members, whole));
-      return;
-    }
     if (gather.members() > members) {
       catchUp.behindOf(from);
       return;

@@ -35,7 +35,6 @@ public final class DivergenceDetector implements HashVotes.Owner {
   private final HashVotes ballots;
   final FailureDigest failures;
   final Lineage lineage;
-  private final EarlierReleases earlier;
   private final @Nullable Checks checks;
 
   /** Whether the entry that is being applied holds {@link Command#COMPARE}. */
@@ -69,7 +68,6 @@ public final class DivergenceDetector implements HashVotes.Owner {
     ballots = new HashVotes(core, this);
     failures = new FailureDigest(core, ballots);
     lineage = new Lineage(core, state.keeper(), checked != null);
-    earlier = new EarlierReleases(core, failures);
     checks =
         checked != null
             ? new Checks(
@@ -298,17 +296,12 @@ public final class DivergenceDetector implements HashVotes.Owner {
 
   @Override
   public int sourceAt(HashVotes.Topic topic) {
-    return votesByReport(topic) ? 0 : lineage.sourceAt(topic.index());
+    return lineage.sourceAt(topic.index());
   }
 
   @Override
   public void sharesState(int replica) {
     lineage.agrees(replica, Lineage.RESULTS_PER_STATE);
-  }
-
-  @Override
-  public boolean votesByReport(HashVotes.Topic topic) {
-    return EarlierReleases.votesByReport(topic, state.features());
   }
 
   @Override
@@ -328,16 +321,6 @@ public final class DivergenceDetector implements HashVotes.Owner {
     if (checks != null) {
       checks.states.hurry();
     }
-  }
-
-  @Override
-  public void probe(int replica, long position) {
-    earlier.probe(replica, position);
-  }
-
-  @Override
-  public void dismiss(int replica, long position) {
-    earlier.dismiss(replica, position);
   }
 
   @Override

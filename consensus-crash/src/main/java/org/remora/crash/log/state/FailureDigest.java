@@ -132,9 +132,6 @@ final class FailureDigest {
   /** Another replica reports its total. */
   void received(int from, LogMessage.Failed message) {
     for (Change theirs : message.changes()) {
-      if (theirs.after() == EarlierReleases.PROBE) {
-        continue; // A request for a vote comes with it.
-      }
       if (index(theirs.position()) <= core.applied()) {
         compare(from, theirs);
       } else if (ahead.size() < CHANGES_MAX) {
@@ -160,11 +157,6 @@ final class FailureDigest {
   @Nullable Long totalAt(long position) {
     Map.Entry<Long, Long> last = changes.floorEntry(position);
     return last == null ? null : last.getValue();
-  }
-
-  /** Whether the command at a position has failed here. */
-  boolean changedAt(long position) {
-    return changes.containsKey(position);
   }
 
   // ---- Encoding in snapshots; nothing if nothing has failed.

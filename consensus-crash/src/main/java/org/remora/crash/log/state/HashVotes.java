@@ -57,20 +57,11 @@ final class HashVotes {
     /** A replica has had the same state as this one. */
     void sharesState(int replica);
 
-    /** As {@link EarlierReleases#votesByReport}. */
-    boolean votesByReport(Topic topic);
-
     /** Names the command at a position. */
     String describe(long position);
 
     /** This replica cannot vote. */
     void abstained();
-
-    /** Requests a vote on failures in the way of earlier releases. */
-    void probe(int replica, long position);
-
-    /** Reports a lost vote on failures in the way of earlier releases. */
-    void dismiss(int replica, long position);
 
     /** {@link HashVotes#dispute} has changed. */
     void disputeChanged();
@@ -153,7 +144,7 @@ final class HashVotes {
 
     final Set<Integer> dismissed = new TreeSet<>();
 
-    /** The opponents that have lost another vote. An earlier release may never decide this one. */
+    /** The opponents that have lost another vote. They stop, so this one may never be decided. */
     final Set<Integer> refuted = new TreeSet<>();
 
     String command = "";
@@ -204,13 +195,6 @@ final class HashVotes {
 
     boolean isWon() {
       return wins(voters(true));
-    }
-
-    void reported(int from, long hash) {
-      votes.put(from, hash);
-      if (owner.votesByReport(topic)) {
-        witnessed.put(from, hash);
-      }
     }
 
     boolean isDisputed() {
@@ -298,7 +282,7 @@ final class HashVotes {
   /** Another replica has reported a hash that is not this one's. */
   void differs(int from, Topic topic, long hash) {
     Ballot ballot = ballot(topic);
-    ballot.reported(from, hash);
+    ballot.votes.put(from, hash);
     ballot.challenged.remove(from); // It may have restarted, and forgotten the ballot.
     ballot.dismissed.remove(from);
     update(ballot);
@@ -313,7 +297,7 @@ final class HashVotes {
       if (ballot.topic.subject == Vote.Subject.FAILURES
           && ballot.topic.position <= position
           && ballot.isDisputed()) {
-        ballot.reported(from, Objects.requireNonNull(ballot.votes.get(self)));
+        ballot.votes.put(from, Objects.requireNonNull(ballot.votes.get(self)));
         update(ballot);
       }
     }
@@ -418,16 +402,8 @@ final class HashVotes {
       if (!ballot.dismissed.add(loser)) {
         continue;
       }
-      if (ballot.topic.subject == Vote.Subject.FAILURES && !ballot.informed.contains(loser)) {
-        owner.dismiss(loser, ballot.topic.position);
-      }
       if (stopping.add(loser)) {
-        LOG.warn(
-            "replica {} has outvoted replica {}: {}. If that replica runs an earlier release and"
-                + " goes on, stop it, upgrade it, and run 'remora resolve STORE --follow' there",
-            self,
-            loser,
-            ballot.difference());
+        LOG.warn("replica {} has outvoted replica {}: {}", self, loser, ballot.difference());
         core.after(
             2 * PERIODS_TO_ANSWER * core.settings().timing().silenceNanos(),
             () -> stopping.remove(loser));
@@ -449,9 +425,6 @@ final class HashVotes {
       ballot.voters(false).stream()
           .filter(p -> !members().contains(p))
           .forEach(spare -> core.send(spare, vote));
-    }
-    if (ballot.topic.subject == Vote.Subject.FAILURES) {
-      ballot.missing().forEach(replica -> owner.probe(replica, ballot.topic.position));
     }
   }
 

@@ -18,8 +18,9 @@ import org.remora.memory.ValueWriter;
  *
  * <p>The hash is a sum with one term for each entry, made of the entry's index and CRC-32C. It
  * begins anew with the entry that names the log ({@link Command#logNamedBy}). That is the first
- * entry, except in logs of earlier releases. Snapshots of those releases have no hash. A replica
- * that loads one lacks the earlier terms, until the log is named or another replica supplies them.
+ * entry, except in logs that releases 0.1 and 0.2 began. Their stored snapshots have no hash, and
+ * no migration can add one, because the entries are gone. A replica that loads one lacks the
+ * earlier terms, until the log is named or another replica supplies them.
  */
 public final class History {
   private static final int KEPT_MAX = 4096;
@@ -178,7 +179,7 @@ public final class History {
 
   /**
    * As {@link #encode}, for a replica that has the entries up to {@code index}. That index and its
-   * hash follow if the hash is known. Earlier releases ignore them.
+   * hash follow if the hash is known.
    */
   Value encodeFor(long index) {
     Point point = log == 0 || index == 0 ? null : find(index);
@@ -202,12 +203,12 @@ public final class History {
     return last == 0 || (theirs != null && theirs.equals(find(last)));
   }
 
-  /** The identity in the bytes of {@link #encode}; 0 in those of an earlier release. */
+  /** The identity in the bytes of {@link #encode}; 0 if they name no log. */
   public static long logIn(Value encoded) {
     return encoded.length() < Long.BYTES ? 0 : new ValueReader(encoded).takeLong();
   }
 
-  /** Begins anew with a snapshot. Its bytes are empty if an earlier release has made it. */
+  /** Begins anew with a snapshot. Its bytes are empty if it was stored without a history. */
   void restore(long index, Value encoded) {
     log = logIn(encoded) == 0 ? log : logIn(encoded);
     complete = encoded.length() >= 2 * Long.BYTES;

@@ -198,7 +198,7 @@ public final class HistoryComparison {
   /**
    * Whether another replica's snapshot may replace this history now.
    *
-   * @param theirs the history in that snapshot; empty if it has none
+   * @param theirs the history in that snapshot
    */
   public boolean admitsSnapshot(int from, Value theirs) {
     if (!isOn() || !core.rules().comparesBeforeInstalling()) {
@@ -240,10 +240,18 @@ public final class HistoryComparison {
 
   /** Whether a message must have no effect, because its sender has another log or history. */
   public boolean ignores(int from, LogMessage message) {
+    if (message instanceof LogMessage.History) {
+      return false;
+    }
     if (peers.get(from - 1).isDifferent() && core.rules().waitsAtTie()) {
       // Its entries do not fit this state, and its outcomes would look like a bug of the program.
-      // It may still fetch: a snapshot can be its only way to learn of the difference.
-      return !(message instanceof LogMessage.Fetch);
+      // It may still fetch: a snapshot can be its only way to learn of the difference. Its
+      // markers and pings change nothing here.
+      return switch (message) {
+        case LogMessage.Fetch _, LogMessage.FetchMarker _, LogMessage.KeepSnapshot _ -> false;
+        case LogMessage.RequestMarker _, LogMessage.Ping _, LogMessage.ProgressAsk _ -> false;
+        default -> true;
+      };
     }
     return isOfOtherLog(from);
   }
@@ -260,9 +268,10 @@ public final class HistoryComparison {
   /**
    * The identity that the leader is to give the log now; 0 if it has one, or must wait.
    *
-   * <p>A log of an earlier release is named only after all other replicas have reported that it has
-   * no name. A snapshot from that release may have hidden the naming entry from this replica, and a
-   * second name would split the group.
+   * <p>A log that has entries but no name, as releases 0.1 and 0.2 stored it, is named only after
+   * all other replicas have reported that it has none. Naming takes a decided entry, so no
+   * migration can do it. A stored snapshot without a history may have hidden the naming entry from
+   * this replica, and a second name would split the group.
    *
    * @param incarnations of the memories that answer
    */
@@ -377,7 +386,7 @@ public final class HistoryComparison {
         && members.index() <= report.last()
         && report.incarnations() != History.digest(members.incarnations())) {
       // Each has applied the other's last change of members. This needs no hash, so it also finds a
-      // foreign store of an earlier release.
+      // foreign store that has none.
       differs(peer, Math.max(members.index(), report.members()), false);
       peer.distance = report.incarnations() - History.digest(members.incarnations());
       return;

@@ -22,7 +22,7 @@ import org.remora.memory.ValueWriter;
  * the batch. Any other record is only the batch.
  */
 final class Outcomes {
-  /** Earlier releases take this byte for a command in format 2, and refuse it as such. */
+  /** No batch begins with this byte, which would be a command in format 2. */
   private static final int RECORD = 0x20;
 
   static final int KEPT = 1 << 16;

@@ -507,11 +507,6 @@ public final class ReplicatedState implements StatePersister.Owner {
     return frame(history.encode());
   }
 
-  /** The frame for {@link #snapshot}, which takes the place of the history. */
-  public Value frameOfWhole() {
-    return frame(Value.EMPTY);
-  }
-
   private Value frame(Value last) {
     // All parts of a snapshot must be of the same entry, and none may be half applied.
     if (!backlog.finish()) {
@@ -549,14 +544,6 @@ public final class ReplicatedState implements StatePersister.Owner {
   }
 
   /**
-   * The state machine's snapshot for a replica of an earlier release, in parts. Throws what the
-   * user's code throws.
-   */
-  public Iterator<Value> snapshot() {
-    return machine.applier.snapshotParts();
-  }
-
-  /**
    * Reads a snapshot, and changes nothing.
    *
    * @throws MalformedValueException if this release cannot read it
@@ -568,23 +555,21 @@ public final class ReplicatedState implements StatePersister.Owner {
   /**
    * Replaces everything by another replica's snapshot of all entries up to {@code index}.
    *
-   * @param parts the state machine's state; null if the snapshot itself holds it
+   * @param parts the state machine's state
    * @return false if that failed, and this replica has stopped
    */
   public boolean install(
-      int from, long index, SnapshotCodec.Decoded snapshot, @Nullable Iterator<Value> parts) {
+      int from, long index, SnapshotCodec.Decoded snapshot, Iterator<Value> parts) {
     // First, so that the note does not wait for the restore.
     divergence.lineage.fetched(from, index);
     backlog.clear();
     if (core.isKeptByMajority()) {
       machine.applier.expectSkip();
     }
-    if (!(parts == null
-        ? machine.restore(index, snapshot.state())
-        : machine.restore(index, parts))) {
+    if (!machine.restore(index, parts)) {
       return false;
     }
-    Value ofHistory = parts == null ? Value.EMPTY : snapshot.state();
+    Value ofHistory = snapshot.state();
     long replaced = decided;
     boolean isIncluded = history.leadsTo(ofHistory);
     replace(index, snapshot, ofHistory);

@@ -18,19 +18,17 @@ import org.remora.memory.release.Release;
 
 /**
  * Encodes and decodes the part of a snapshot that belongs to the log itself, such as the client
- * sessions. Also computes the size limit for a snapshot that is held in a single {@link Value}, and
- * builds the error text for a snapshot that is too large.
+ * sessions. Also builds the error text for a snapshot that is too large.
  */
 public final class SnapshotCodec {
   private SnapshotCodec() {}
 
   /**
-   * Encodes a snapshot of the log's own replicated state. Its last value has room for the state
-   * machine's state. If that follows in parts, the value holds the {@link History} instead, and
-   * earlier releases ignore it. The byte after the configuration says which parts come before that:
-   * 1 for sessions, 2 for failures, 4 for the log's shape, 8 for the addresses, 16 for the
-   * features. Failures are omitted if there are none, and the last three if they never changed,
-   * because a release that does not know them refuses the whole snapshot.
+   * Encodes a snapshot of the log's own replicated state. Its last value holds the {@link History}.
+   * The state machine's state follows in parts. The byte after the configuration says which parts
+   * come before that: 1 for sessions, 2 for failures, 4 for the log's shape, 8 for the addresses,
+   * 16 for the features. Failures are omitted if there are none, and the last three if they never
+   * changed.
    */
   static Value frame(
       LogRules rules,
@@ -105,7 +103,7 @@ public final class SnapshotCodec {
    * @param shape the log's shape; null if it never changed
    * @param addresses those of the members
    * @param features those that are on
-   * @param state the state machine's bytes; the {@link History} if those follow in parts
+   * @param state the bytes of the {@link History}
    */
   public record Decoded(
       Configuration configuration,
@@ -118,18 +116,10 @@ public final class SnapshotCodec {
 
   /** The end of a message about a snapshot that is too large, with the cure. */
   public static String tooLarge(LogSettings settings, long bytes) {
-    return bytes > settings.snapshotBytesMax()
-        ? " has at least "
-            + bytes
-            + " bytes, and snapshotBytesMax allows "
-            + settings.snapshotBytesMax()
-            + ": raise that limit at every replica (snapshot-bytes-max in the group file)"
-        : " has more than 2 GiB, which a replica of an earlier release cannot read: "
-            + "upgrade the replicas that run an earlier release";
-  }
-
-  /** The largest snapshot that fits into one value, and is accepted. */
-  public static long wholeBytesMax(LogSettings settings) {
-    return Math.min(settings.snapshotBytesMax(), Integer.MAX_VALUE);
+    return " has at least "
+        + bytes
+        + " bytes, and snapshotBytesMax allows "
+        + settings.snapshotBytesMax()
+        + ": raise that limit at every replica (snapshot-bytes-max in the group file)";
   }
 }

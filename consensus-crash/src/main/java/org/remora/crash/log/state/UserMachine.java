@@ -138,7 +138,10 @@ public final class UserMachine {
     answer.complete(result);
   }
 
-  /** As below, with the parts of a captured state. It may begin a pause. */
+  /**
+   * Replaces the state by a captured one, which may begin a pause; false if that failed, and this
+   * replica has stopped.
+   */
   boolean restore(long index, Iterator<Value> parts) {
     MeasuredParts measured = new MeasuredParts(parts);
     restoredIndex = index;
@@ -146,11 +149,6 @@ public final class UserMachine {
     boolean restored = restore(index, () -> applier.restore(given, true));
     restoredBytes = measured.bytes();
     return restored;
-  }
-
-  /** Replaces the state; false if that failed, and this replica has stopped. */
-  boolean restore(long index, Value state) {
-    return restore(index, () -> applier.restore(state));
   }
 
   private boolean restore(long index, Runnable replaces) {

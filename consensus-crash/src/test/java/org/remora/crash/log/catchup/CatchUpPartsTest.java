@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Iterator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.remora.crash.log.LearningReplica;
@@ -127,9 +126,7 @@ class CatchUpPartsTest {
       run(1, () -> transfer.begin(2, 0));
       transfer.received(2, new LogMessage.SnapshotChunk(4, 9, -7, 512, false, Value.of("late")));
       run(1, () -> transfer.received(2, new LogMessage.Offer(9, 5)));
-      assertThat(sent)
-          .last()
-          .isEqualTo(new Sent(2, new LogMessage.Fetch(1, LogMessage.Fetch.ANY_SNAPSHOT, 0)));
+      assertThat(sent).last().isEqualTo(new Sent(2, new LogMessage.FetchSnapshot(1, false)));
     }
 
     @Test
@@ -168,7 +165,7 @@ class CatchUpPartsTest {
     }
 
     @Override
-    public boolean install(int from, long index, Value snapshot, @Nullable Iterator<Value> parts) {
+    public boolean install(int from, long index, Value snapshot, Iterator<Value> parts) {
       installs++;
       return false;
     }
@@ -184,8 +181,7 @@ class CatchUpPartsTest {
           new ReplicatedState(this, this, this, settings(), configuration(), Archive.NONE);
       assertThat(own.install(2, 9, own.decode(own.frame()), own.capture())).isTrue();
       TransferSource source = new TransferSource(this, own, null);
-      LogMessage.Fetch inquiry =
-          new LogMessage.Fetch(1, LogMessage.Fetch.ANY_SNAPSHOT, LogMessage.Fetch.INQUIRY);
+      LogMessage.Fetch inquiry = new LogMessage.Inquiry(1);
       sent.clear();
 
       source.received(2, inquiry);

@@ -8,9 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -287,15 +285,8 @@ class LogSnapshotTest {
       return machine.snapshot();
     }
 
-    /** For replicas of this release. */
     @Override
     public Iterator<Value> capture() {
-      return snapshotParts();
-    }
-
-    /** For replicas of earlier releases. */
-    @Override
-    public Iterator<Value> snapshotParts() {
       Value whole = machine.snapshot();
       return IntStream.range(0, whole.length())
           .mapToObj(i -> {
@@ -393,40 +384,6 @@ class LogSnapshotTest {
     assertThat(restored).isZero();
   }
 
-  /** Replicas of earlier releases take snapshots in one value, and say so when they ask. */
-  private static List<Value> earlier(Value message) {
-    return LogMessage.decode(message) instanceof LogMessage.Fetch fetch && fetch.snapshot() < 0
-        ? List.of(new LogMessage.Fetch(fetch.next(), 0, fetch.offset()).encode())
-        : List.of(message);
-  }
-
-  /** A rolling upgrade: the receiver is of an earlier release, or the sender. */
-  @Test
-  void aReplicaOfAnEarlierReleaseGetsASnapshotThatItCanRead() {
-    LogSettings settings = begin(3);
-    Set<Integer> kinds = new TreeSet<>();
-    Function<Value, List<Value>> record =
-        message -> {
-          kinds.add((int) message.byteAt(0));
-          return List.of(message);
-        };
-    Large machine = new Large(journal.new Recorder(1));
-    Replica first =
-        join(new Tampered(world.process(1), record), 1, machine, settings, Archive.NONE);
-    append(first, 1, 60);
-    Replica late =
-        join(
-            new Tampered(world.process(3), LogSnapshotTest::earlier),
-            1,
-            journal.new Recorder(3),
-            settings,
-            Archive.NONE);
-    append(late, 61, 62);
-    assertThat(restored).isEqualTo(1);
-    assertThat(kinds).contains(6).doesNotContain(13);
-    assertThat(journal.violations()).isEmpty();
-  }
-
   @Test
   void aSnapshotArrivesAlthoughMessagesAreLostAndRepeated() {
     LogSettings settings = begin(3);
@@ -434,8 +391,12 @@ class LogSnapshotTest {
     int[] lost = {0};
     Function<Value, List<Value>> faults =
         message -> {
-          int kind = message.byteAt(0);
-          int chance = kind == 13 || kind == 4 ? random.nextInt(20) : 2;
+          int chance =
+              switch (LogMessage.decode(message)) {
+                case LogMessage.SnapshotChunk _, LogMessage.Fetch _, LogMessage.FetchMarker _ ->
+                    random.nextInt(20);
+                default -> 2;
+              };
           if (chance == 0) {
             lost[0]++;
             return List.of();
@@ -451,37 +412,6 @@ class LogSnapshotTest {
     append(late, 201, 202);
     assertThat(restored).isPositive();
     assertThat(lost[0]).isGreaterThan(5);
-    assertThat(journal.violations()).isEmpty();
-  }
-
-  /** The requests of a replica wait together while the event loop of the other one is busy. */
-  @Test
-  void repeatedRequestsThatArriveTogetherAreAnsweredOnce() {
-    LogSettings settings = begin(3);
-    List<String> sent = new ArrayList<>();
-    Function<Value, List<Value>> record =
-        message -> {
-          if (LogMessage.decode(message) instanceof LogMessage.SnapshotChunk chunk) {
-            sent.add(chunk.transfer() + " from " + chunk.offset());
-          }
-          return List.of(message);
-        };
-    Function<Value, List<Value>> repeat =
-        message -> Collections.nCopies(message.byteAt(0) == 4 ? 20 : 1, message);
-    Large machine = new Large(journal.new Recorder(1));
-    Replica first =
-        join(new Tampered(world.process(1), record), 1, machine, settings, Archive.NONE);
-    append(first, 1, 60);
-    Replica late =
-        join(
-            new Tampered(world.process(3), repeat),
-            1,
-            journal.new Recorder(3),
-            settings,
-            Archive.NONE);
-    append(late, 61, 62);
-    assertThat(restored).isEqualTo(1);
-    assertThat(sent).hasSizeGreaterThan(SnapshotSender.CHUNKS).doesNotHaveDuplicates();
     assertThat(journal.violations()).isEmpty();
   }
 

@@ -542,19 +542,14 @@ public final class ReplicatedState implements StateLimit.Machine {
         .toValue();
   }
 
-  /** The parts of {@link #capture} as one value. */
+  /** The parts of {@link #capture} as one value, each after its length. */
   @Override
   public Value snapshot() {
     List<Value> parts = new ArrayList<>();
-    snapshotParts().forEachRemaining(parts::add);
+    capture()
+        .forEachRemaining(
+            part -> parts.add(new ValueWriter(ValueWriter.sizeOf(part)).putValue(part).toValue()));
     return Parts.join(parts);
-  }
-
-  /** The parts of {@link #capture}, each after its length. */
-  @Override
-  public Iterator<Value> snapshotParts() {
-    return Parts.map(
-        capture(), part -> new ValueWriter(ValueWriter.sizeOf(part)).putValue(part).toValue());
   }
 
   @Override
