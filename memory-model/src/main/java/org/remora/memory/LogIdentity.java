@@ -41,9 +41,6 @@ public final class LogIdentity {
   private long value;
   private boolean isOfLinks;
 
-  /** Whether a memory has answered that runs an earlier release, and so names nothing. */
-  private boolean metEarlierMemory;
-
   /** When a member first named a log while this process had none; −1 if none has. */
   private long undecidedSince = -1;
 
@@ -184,11 +181,6 @@ public final class LogIdentity {
     announced.put(memory, log);
   }
 
-  /** An authenticated memory runs an earlier release. */
-  public void metEarlierMemory() {
-    metEarlierMemory = true;
-  }
-
   private void met(Map<Integer, Long> members, int member, long theirs, long now) {
     Long before = members.put(member, theirs);
     if (!isLog(value) && isLog(theirs)) {
@@ -214,11 +206,11 @@ public final class LogIdentity {
     if (2 * holding.size() > memories || 2 * first > firstMemories.size()) {
       return true;
     }
-    // Most memories of the file may have been removed from the log, or run an earlier release. Then
-    // a replica and a memory are enough, if no memory has contradicted them for a while.
+    // Most memories of the file may have been removed from the log. Then a replica and a memory are
+    // enough, if no memory has contradicted them for a while.
     return isOverdue(now)
         && naming.size() == ofMemories.size()
-        && (metEarlierMemory || !naming.isEmpty())
+        && !naming.isEmpty()
         && ofProcesses.containsValue(log);
   }
 
@@ -235,9 +227,7 @@ public final class LogIdentity {
     if (undecidedSince >= 0) {
       return !isOverdue(nowNanos);
     }
-    return !isLog(value)
-        && !metEarlierMemory
-        && !firstMemories.stream().allMatch(ofMemories::containsKey);
+    return !isLog(value) && !firstMemories.stream().allMatch(ofMemories::containsKey);
   }
 
   /**

@@ -66,7 +66,7 @@ public interface Memory {
 
   /**
    * Whether the memory's host has reported that it keeps the contents across its restarts. False
-   * while there is no connection, and for hosts of releases that do not report it.
+   * while there is no connection.
    */
   default boolean isDurable() {
     return false;
@@ -74,7 +74,7 @@ public interface Memory {
 
   /**
    * Whether the memory's host has reported that each change is on its disk before it counts as
-   * done. False while there is no connection, and for hosts of releases that do not report it.
+   * done. False while there is no connection.
    */
   default boolean forcesEachWrite() {
     return false;
@@ -103,9 +103,9 @@ public interface Memory {
    * Reports that this incarnation lacks writes to {@code region} that it had acknowledged. The host
    * keeps its contents, but begins a new incarnation, so that no process relies on the old one any
    * more ({@link #successor}). The call has no answer. It has no effect if the connection breaks,
-   * if the host keeps nothing on disk or runs an earlier release, or if this process may neither
-   * acquire the region's write permission nor define regions. For a region with a fence, the
-   * reports of more processes than may lie have that effect together.
+   * if the host keeps nothing on disk, or if this process may neither acquire the region's write
+   * permission nor define regions. For a region with a fence, the reports of more processes than
+   * may lie have that effect together.
    */
   default void retire(Region region) {}
 

@@ -54,22 +54,18 @@ import java.util.Comparator;
  * largest of their epochs, so a correct host has recorded at least that one. After fewer refusals,
  * its wait has no time limit.
  *
- * @param epoch a number that is normally larger than the epoch of every previous run; 0 if the
- *     process runs an old Remora release that has no epochs
+ * @param epoch a number that is normally larger than the epoch of every previous run
  * @param session a random number that is unique to the run
  */
 public record Run(long epoch, long session) implements Comparable<Run> {
-  /** Stands for every run that does not name its epoch. */
-  public static final Run UNNUMBERED = new Run(0, 0);
+  /** Stands for no run. It is smaller than the run of every process. */
+  public static final Run NONE = new Run(0, 0);
 
   /** How long a process waits for a majority of the memories to admit its run. */
   public static final long SETTLING_NANOS = 2_000_000_000;
 
-  /** The length of {@link #greeting}. */
-  public static final int GREETING_BYTES = 2 * Long.BYTES;
-
-  /** The first bytes of a {@link #greeting}. */
-  private static final long MAGIC = 0x524d524152554e31L; // RMRARUN1
+  /** The length of {@link #encode}. */
+  public static final int BYTES = 2 * Long.BYTES;
 
   /**
    * The largest epoch. Honest runs stay far below it, so a larger epoch than theirs always exists.
@@ -102,27 +98,6 @@ public record Run(long epoch, long session) implements Comparable<Run> {
   /** This run, with an epoch above {@code known}. */
   public Run above(long known) {
     return new Run(Math.min(EPOCH_MAX - 1, Math.max(epoch, known)) + 1, session);
-  }
-
-  /**
-   * The bytes that name the epoch in a greeting. They begin its nonce, so releases without epochs
-   * take them for random, and the proofs of the handshake cover them.
-   */
-  public Value greeting() {
-    return new ValueWriter(GREETING_BYTES).putLong(MAGIC).putLong(epoch).toValue();
-  }
-
-  /**
-   * The run whose {@link #greeting} begins a nonce; {@link #UNNUMBERED} if none does.
-   *
-   * @param nonce at least {@link #GREETING_BYTES} long
-   * @param session the session that the greeting names elsewhere
-   */
-  public static Run ofGreeting(Value nonce, long session) {
-    ValueReader reader = new ValueReader(nonce);
-    long magic = reader.takeLong();
-    long epoch = reader.takeLong();
-    return magic == MAGIC && epoch > 0 && epoch <= EPOCH_MAX ? new Run(epoch, session) : UNNUMBERED;
   }
 
   /** The run as 16 bytes. */

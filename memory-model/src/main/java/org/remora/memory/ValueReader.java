@@ -43,9 +43,14 @@ public final class ValueReader {
     if (length < 0) {
       throw new MalformedValueException("a field of the value has an invalid length: " + length);
     }
-    require(length);
-    at += length;
-    return source.slice(at - length, length);
+    return takeBytes(length);
+  }
+
+  /** Takes {@code count} bytes, without a copy. The count must not be negative. */
+  public Value takeBytes(int count) {
+    require(count);
+    at += count;
+    return source.slice(at - count, count);
   }
 
   /** Whether everything was taken. */

@@ -116,7 +116,7 @@ public record ClientIdentity(String name, Role role, String prefix, String id) {
 
   /**
    * The form in a certificate's subject alternative names: {@code remora:client:ROLE:NAME}, and for
-   * a prefix a colon and its URL encoding. Releases before 0.5 refuse such a certificate.
+   * a prefix a colon and its URL encoding.
    */
   public String uri() {
     return String.join(":", URI, role.toString(), name)

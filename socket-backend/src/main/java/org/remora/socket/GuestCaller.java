@@ -231,7 +231,9 @@ final class GuestCaller implements Network.Ticking {
         wasAnswered = true;
       }
       if (type == Wire.REFUSED && end > from) {
-        close("it refuses the connection: " + Handshake.reason(in.get(from)), null);
+        close(
+            "it refuses the connection: " + Handshake.reason(Value.copyOf(in, from, end - from)),
+            null);
       } else if (type == Wire.CHALLENGE) {
         if (!handshake.challenge(in, from, end) || handshake.isMistrusted()) {
           close("it has " + Handshake.mismatch(process.security()), null);

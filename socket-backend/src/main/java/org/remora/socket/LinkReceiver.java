@@ -213,7 +213,7 @@ final class LinkReceiver extends Connection {
       handshake.refuse(sender.inbox.run());
       return refused("a newer instance of the sending process has already connected");
     }
-    sender.inbox.admit(hello.run(), hello.session(), hello.first());
+    sender.inbox.admit(hello.run(), hello.first());
     LinkReceiver older = sender.live;
     sender.live = this;
     if (older != null) {
@@ -224,7 +224,7 @@ final class LinkReceiver extends Connection {
     if (remoteAddress() instanceof InetSocketAddress source) {
       process.transport.learn(number, source.getAddress());
     }
-    process.sender(number).meets(hello.session());
+    process.sender(number).meets(hello.run().session());
     return true;
   }
 

@@ -260,7 +260,7 @@ final class LinkSender implements Network.Ticking {
         return false;
       }
       if (type == Wire.REFUSED && size > 0) {
-        refused(in.get(from));
+        refused(Value.copyOf(in, from, size));
         close("refused", null);
         return true;
       }
@@ -292,8 +292,8 @@ final class LinkSender implements Network.Ticking {
       return false;
     }
 
-    private void refused(int code) {
-      Handshake.Refusal refusal = Handshake.refusal(code);
+    private void refused(Value body) {
+      Handshake.Refusal refusal = Handshake.refusal(body.byteAt(0));
       if (refusal == Handshake.Refusal.REPLACED && handshake.isChallenged()) {
         if (process.refusals().refusedBy(to)) {
           process.replaced();
@@ -307,7 +307,7 @@ final class LinkSender implements Network.Ticking {
             "process {}: the connection to process {} was refused: {}",
             process.self(),
             to,
-            Handshake.reason(code));
+            Handshake.reason(body));
       }
     }
   }

@@ -13,6 +13,7 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
+import org.remora.memory.remote.Protocol;
 import org.remora.memory.remote.RemoteConnection;
 import org.remora.memory.remote.RemoteMemory;
 import org.remora.socket.wire.ClientHandshake;
@@ -126,7 +127,7 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
 
   @Override
   void greet() {
-    handshake.greet(Handshake.MEMORY, process.run(), Wire.WANTS_PROGRESS);
+    handshake.greet(Handshake.MEMORY, process.run(), 0);
   }
 
   @Override
@@ -149,9 +150,6 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
 
   /** Whether the host accepts a frame with this operation. */
   private boolean holds(Operation operation) {
-    if (operation.isOfFence() && !handshake.knowsFences()) {
-      return false;
-    }
     Value value = operation.value;
     return value == null
         || value.length() <= hostFrameBytesMax - Wire.OPERATION_BYTES_MAX
@@ -198,7 +196,7 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
               .putInt(operation.register)
               .putLong(operation.expected)
               .putLong(operation.desired);
-      case Wire.CHANGE_PERMISSION -> {
+      case Wire.CHANGE_PERMISSION, Wire.RETIRE -> {
         Value value = Objects.requireNonNull(operation.value);
         value.putInto(begin(type, number, 4 + value.length()).putInt(region));
       }
@@ -223,7 +221,7 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
   }
 
   /** The type of the frame that carries an operation. */
-  private int type(Operation operation) {
+  private static int type(Operation operation) {
     return switch (operation.kind) {
       case READ -> Wire.READ;
       case READ_RANGE ->
@@ -235,12 +233,13 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
       case CHANGE_PERMISSION -> Wire.CHANGE_PERMISSION;
       case DEFINE -> Wire.DEFINE;
       case WISH -> Wire.WISH;
+      case RETIRE -> Wire.RETIRE;
     };
   }
 
   /** Whether the host may omit old values from a range. A word is never ⊥, so it is always sent. */
-  private boolean mayOmit(Operation operation) {
-    return operation.least != 0 && handshake.omitsOldValues() && !regionOf(operation).words();
+  private static boolean mayOmit(Operation operation) {
+    return operation.least != 0 && !regionOf(operation).words();
   }
 
   @Override
@@ -290,15 +289,21 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
     }
     int status = in.get(from);
     int asked = operation.isEmpty() ? Wire.NOTHING : type(operation);
-    if (type != (asked | Wire.ANSWER) || (status != Wire.ACK && status != Wire.NAK)) {
+    if (type != (asked | Wire.ANSWER)) {
       return false;
     }
-    return answered(operation, asked, status == Wire.ACK, in, from + 1, to);
+    if (asked == Wire.DEFINE && (status == Wire.NAK || status == Wire.CONFLICT)) {
+      String reason = Value.copyOf(in, from + 1, to - from - 1).asText();
+      memory.definitionRefused(operation, status == Wire.CONFLICT, reason);
+      return true;
+    }
+    return (status == Wire.ACK || status == Wire.NAK)
+        && answered(operation, asked, status == Wire.ACK, in, from + 1, to);
   }
 
   private boolean greeted(int type, ByteBuffer in, int from, int to) {
     if (type == Wire.REFUSED && to > from) {
-      refused(in.get(from), in, from + 1, to);
+      refused(Value.copyOf(in, from, to - from));
       return true;
     }
     if (type == Wire.CHALLENGE) {
@@ -357,12 +362,16 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
         "memory " + memory.number() + " at " + transport.address(memory.number()));
   }
 
-  private void refused(int code, ByteBuffer in, int from, int to) {
-    Handshake.Refusal refusal = Handshake.refusal(code);
+  private void refused(Value body) {
+    Protocol other = Handshake.otherProtocol(body);
+    if (other != null) {
+      memory.refusedFor(other);
+    }
+    Handshake.Refusal refusal = Handshake.refusal(body.byteAt(0));
     if (refusal == Handshake.Refusal.REPLACED
         && handshake.isChallenged() // otherwise anybody could end this process
-        && to - from == Long.BYTES) {
-      process.remotes().refused(memory.number(), in.getLong(from));
+        && body.length() == 1 + Long.BYTES) {
+      process.remotes().refused(memory.number(), body.slice(1, Long.BYTES).word());
     }
     if (refusal == Handshake.Refusal.NOT_PROVEN) {
       mistrusted();
@@ -372,19 +381,13 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
       process.logCheck.refused(
           "memory " + memory.number() + " at " + transport.address(memory.number()), handshake);
     }
-    close("the host refuses the connection: " + Handshake.reason(code), null);
+    close("the host refuses the connection: " + Handshake.reason(body), null);
   }
 
   private boolean answered(
       Operation operation, int type, boolean ack, ByteBuffer in, int from, int to) {
     int bytes = to - from;
     if (!ack) {
-      if (type == Wire.DEFINE) {
-        String reason = Value.copyOf(in, from, bytes).asText();
-        int region = Objects.requireNonNull(operation.region).id();
-        memory.definitionRefused(operation, reason.startsWith(Wire.conflict(region)), reason);
-        return true;
-      }
       return bytes == 0 && end(operation, Outcome.NAK);
     }
     return switch (type) {

@@ -1,39 +1,28 @@
 package org.remora.socket;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.DataInputStream;
-import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.memory.LegalChange;
-import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
-import org.remora.memory.remote.Authentication;
-import org.remora.socket.wire.Handshake;
 import org.remora.socket.wire.Wire;
 import org.remora.tests.support.Integration;
 
 /**
- * Tests regions with a fence, which accept only operations of their current epoch: across restarts
- * of the host, and with a host of an earlier release.
+ * Tests regions with a fence, which accept only operations of their current epoch, across restarts
+ * of the host.
  */
 @Integration
 final class FenceTest {
@@ -142,79 +131,5 @@ final class FenceTest {
       RawClient.ready(host, 1, KEYS, new Run(2, 1)).close();
       assertThat(format(journal)).isEqualTo(3);
     }
-  }
-
-  private static SocketProcess process(int self, Endpoint memory) throws IOException {
-    Endpoint anywhere = Endpoint.tcp("127.0.0.1", 0);
-    return SocketProcess.of(
-            self, new SocketProcess.Group(List.of(anywhere, anywhere), List.of(memory)), KEYS)
-        .start();
-  }
-
-  @Test
-  void aHostOfAnEarlierReleaseIsNamedAsSuch() throws Exception {
-    try (ServerSocket listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      Thread host = new Thread(() -> serveAsBefore(listening), "earlier-host");
-      host.setDaemon(true);
-      host.start();
-      Endpoint there = Endpoint.tcp("127.0.0.1", listening.getLocalPort());
-      try (SocketProcess process = process(1, there)) {
-        assertThatThrownBy(() -> process.defineAt(1, FENCED).get(SECONDS_MAX, TimeUnit.SECONDS))
-            .hasMessageContaining(
-                "memory 1 refuses region fenced: the memory's host runs an older release that does not support regions with a fence");
-        CompletableFuture<Outcome> read = new CompletableFuture<>();
-        CompletableFuture<Outcome> wish = new CompletableFuture<>();
-        process.execute(() -> {
-          process.memory(1).at(0).read(FENCED, 0, (outcome, value) -> read.complete(outcome));
-          process.memory(1).wish(FENCED, 1, (outcome, epoch) -> wish.complete(outcome));
-        });
-        assertThat(read.get(SECONDS_MAX, TimeUnit.SECONDS)).isEqualTo(Outcome.NAK);
-        assertThat(wish.get(SECONDS_MAX, TimeUnit.SECONDS)).isEqualTo(Outcome.NAK);
-      }
-    }
-  }
-
-  /** Greets as hosts did before there were fences, and answers what does nothing. */
-  private static void serveAsBefore(ServerSocket listening) {
-    while (!listening.isClosed()) {
-      try (Socket socket = listening.accept()) {
-        DataInputStream in = new DataInputStream(socket.getInputStream());
-        Value hello = frame(in, Wire.HELLO);
-        Value nonce = Authentication.nonce();
-        byte[] key = Objects.requireNonNull(KEYS.key(Identity.memory(1), Identity.process(1)));
-        Value proof = Handshake.serverProof(key, hello, nonce, 1);
-        send(socket, Wire.CHALLENGE, 0, new Handshake.Challenge(nonce, 1, proof).encode());
-        frame(in, Wire.PROOF);
-        send(
-            socket,
-            Wire.READY,
-            0,
-            Value.of(ByteBuffer.allocate(Integer.BYTES).putInt(1 << 20).array()));
-        for (int number = 1; ; number++) {
-          frame(in, Wire.NOTHING);
-          send(socket, Wire.NOTHING | Wire.ANSWER, number, Value.of(new byte[] {Wire.ACK}));
-        }
-      } catch (IOException gone) {
-        // The process connects again, or the test is over.
-      }
-    }
-  }
-
-  private static Value frame(DataInputStream in, int expected) throws IOException {
-    byte[] body = new byte[in.readInt() - Wire.COUNTED_BYTES];
-    int type = in.readUnsignedByte();
-    in.readInt();
-    in.readFully(body);
-    if (type != expected) {
-      throw new EOFException("an earlier release closes the connection at a frame of type " + type);
-    }
-    return Value.of(body);
-  }
-
-  private static void send(Socket socket, int type, int number, Value body) throws IOException {
-    ByteBuffer frame = ByteBuffer.allocate(Wire.HEADER_BYTES + body.length());
-    Wire.header(frame, type, number, body.length());
-    body.putInto(frame);
-    socket.getOutputStream().write(frame.array());
   }
 }

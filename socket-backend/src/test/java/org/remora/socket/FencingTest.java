@@ -96,26 +96,6 @@ final class FencingTest {
     }
   }
 
-  /** Processes of the first release say nothing of their run: theirs is the oldest. */
-  @Test
-  void aRunWithoutANumberIsTheOldest() throws Exception {
-    MemoryHost host = host(1);
-    try (RawClient first = RawClient.ready(host, 1, KEYS);
-        RawClient again = RawClient.ready(host, 1, KEYS)) {
-      assertThat(first.isClosedByHost()).isTrue();
-      assertThat(again.read(0, 0)).isEqualTo(Value.BOTTOM);
-      SocketProcess numbered = process(host.endpoint());
-      assertThat(outcome(write(numbered, 1, "numbered"))).isEqualTo(Outcome.ACK);
-      assertThat(again.isClosedByHost()).isTrue();
-      try (RawClient late = new RawClient(host)) {
-        RawClient.Frame refused = late.greet(Identity.process(1), Identity.memory(1), KEYS);
-        // As that release expects it.
-        assertThat(refused.type()).isEqualTo(Wire.REFUSED);
-        assertThat(refused.body().length()).isEqualTo(1);
-      }
-    }
-  }
-
   /** The clock was set back, and the first host to answer has lost its contents and the run. */
   @Test
   void aStartAfterTheClockWasSetBackReplacesTheRunBefore() throws Exception {

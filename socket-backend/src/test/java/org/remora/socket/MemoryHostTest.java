@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
@@ -35,8 +36,9 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
+import org.remora.memory.Run;
 import org.remora.memory.Value;
-import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.Protocol;
 import org.remora.socket.host.HostMemory;
 import org.remora.socket.journal.FullException;
 import org.remora.socket.wire.Handshake;
@@ -165,21 +167,13 @@ final class MemoryHostTest {
     Identity self = Identity.process(1);
     Identity peer = Identity.memory(1);
     try (MemoryHost host = settings().start()) {
-      Value hello =
-          new Handshake.Hello(
-                  Wire.VERSION, Handshake.MEMORY, false, self, peer, Authentication.nonce(), 0, 0)
-              .encode();
+      Value hello = RawClient.hello(Protocol.CURRENT, self, peer, new Run(1, 1));
       Value proof;
       try (RawClient client = new RawClient(host)) {
         client.frame(Wire.HELLO, 0, hello);
         Handshake.Challenge challenge =
             Handshake.Challenge.decode(Objects.requireNonNull(client.next()).body());
-        proof =
-            Handshake.clientProof(
-                Objects.requireNonNull(KEYS.key(self, peer)),
-                hello,
-                challenge.nonce(),
-                challenge.incarnation());
+        proof = challenge.answer(KEYS.key(self, peer), hello, OptionalLong.empty()).encode();
         client.frame(Wire.PROOF, 0, proof);
         assertThat(Objects.requireNonNull(client.next()).type()).isEqualTo(Wire.READY);
       }
@@ -194,7 +188,8 @@ final class MemoryHostTest {
         reflected.frame(Wire.HELLO, 0, hello);
         Handshake.Challenge challenge =
             Handshake.Challenge.decode(Objects.requireNonNull(reflected.next()).body());
-        reflected.frame(Wire.PROOF, 0, challenge.proof());
+        reflected.frame(
+            Wire.PROOF, 0, new Handshake.Proof(OptionalLong.empty(), challenge.proof()).encode());
         assertThat(Objects.requireNonNull(reflected.next()).type()).isEqualTo(Wire.REFUSED);
       }
     }

@@ -9,10 +9,12 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.Protocol;
 import org.remora.socket.wire.Handshake;
 import org.remora.socket.wire.Wire;
 
@@ -28,8 +30,8 @@ final class RawClient implements AutoCloseable {
   private final OutputStream out;
   private int sequence = 1;
 
-  /** The run that it says it is of; none, as a client of the first release, by default. */
-  private Run run = Run.UNNUMBERED;
+  /** The run that it says it is of; the smallest by default. */
+  private Run run = Run.NONE;
 
   RawClient(MemoryHost host) throws IOException {
     socket.connect(
@@ -46,7 +48,7 @@ final class RawClient implements AutoCloseable {
 
   /** A client whose handshake has ended well. */
   static RawClient ready(MemoryHost host, int process, PreSharedKeys keys) throws IOException {
-    return ready(host, process, keys, Run.UNNUMBERED);
+    return ready(host, process, keys, Run.NONE);
   }
 
   /** The same, of a certain run of the process. */
@@ -64,31 +66,25 @@ final class RawClient implements AutoCloseable {
 
   /** Shakes hands; the last frame that came. */
   Frame greet(Identity self, Identity peer, PreSharedKeys keys) throws IOException {
-    Value hello =
-        new Handshake.Hello(
-                Wire.VERSION,
-                Handshake.MEMORY,
-                false,
-                self,
-                peer,
-                run.epoch() == 0 ? Authentication.nonce() : Handshake.nonce(run),
-                run.session(),
-                0)
-            .encode();
+    return greet(hello(Protocol.CURRENT, self, peer, run), keys.key(self, peer));
+  }
+
+  /** The body of a HELLO to a memory. */
+  static Value hello(Protocol protocol, Identity self, Identity peer, Run run) {
+    return new Handshake.Hello(
+            protocol, Handshake.MEMORY, false, self, peer, run, 0, Authentication.nonce())
+        .encode();
+  }
+
+  /** Shakes hands with this HELLO; the last frame that came. */
+  Frame greet(Value hello, byte @Nullable [] key) throws IOException {
     frame(Wire.HELLO, 0, hello);
     Frame answer = next();
     if (answer == null || answer.type != Wire.CHALLENGE) {
       return answer == null ? new Frame(0, 0, Value.EMPTY) : answer;
     }
     Handshake.Challenge challenge = Handshake.Challenge.decode(answer.body);
-    frame(
-        Wire.PROOF,
-        0,
-        Handshake.clientProof(
-            Objects.requireNonNull(keys.key(self, peer)),
-            hello,
-            challenge.nonce(),
-            challenge.incarnation()));
+    frame(Wire.PROOF, 0, challenge.answer(key, hello, OptionalLong.empty()).encode());
     Frame last = next();
     return last == null ? new Frame(0, 0, Value.EMPTY) : last;
   }
@@ -131,7 +127,7 @@ final class RawClient implements AutoCloseable {
     }
   }
 
-  /** The next frame; null at the end of the stream. */
+  /** The next frame other than PROGRESS; null at the end of the stream. */
   @Nullable Frame next() throws IOException {
     try {
       int length = in.readInt();
@@ -139,7 +135,7 @@ final class RawClient implements AutoCloseable {
       int number = in.readInt();
       byte[] body = new byte[length - Wire.COUNTED_BYTES];
       in.readFully(body);
-      return new Frame(type, number, Value.of(body));
+      return type == Wire.PROGRESS ? next() : new Frame(type, number, Value.of(body));
     } catch (EOFException | java.net.SocketException end) {
       return null;
     }

@@ -114,6 +114,7 @@ final class WireTest {
     safely(Wire::decodePermission, bytes);
     safely(Handshake.Hello::decode, bytes);
     safely(Handshake.Challenge::decode, bytes);
+    safely(Handshake.Proof::decode, bytes);
   }
 
   private static void safely(Function<Value, ?> decoder, Value bytes) {

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLSocket;
@@ -25,6 +26,7 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.remote.RemoteConnection.Persistence;
 import org.remora.socket.Endpoint;
 import org.remora.socket.Identity;
 import org.remora.socket.PreSharedKeys;
@@ -79,15 +81,15 @@ class LyingSocketHostTest {
     socket.setTcpNoDelay(true);
     ByteBuffer first = next(socket);
     Value hello = Value.copyOf(first, Wire.COUNTED_BYTES, first.limit() - Wire.COUNTED_BYTES);
-    Value nonce = Value.of("RMRAFNC1".repeat(4));
-    Value proof =
-        socket instanceof SSLSocket
-            ? Value.EMPTY
-            : Handshake.serverProof(KEY, hello, nonce, incarnation);
-    socket
-        .getOutputStream()
-        .write(
-            frame(Wire.CHALLENGE, 0, new Handshake.Challenge(nonce, incarnation, proof).encode()));
+    var challenge =
+        new Handshake.Challenge(
+                Value.of(new byte[32]),
+                incarnation,
+                Persistence.NONE,
+                OptionalLong.empty(),
+                Value.EMPTY)
+            .proven(socket instanceof SSLSocket ? null : KEY, hello);
+    socket.getOutputStream().write(frame(Wire.CHALLENGE, 0, challenge.encode()));
     next(socket);
     socket
         .getOutputStream()

@@ -36,8 +36,8 @@ import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
+import org.remora.memory.Run;
 import org.remora.memory.Value;
-import org.remora.memory.remote.Authentication;
 import org.remora.tests.support.SoftRoce;
 import org.remora.tests.verbs.Members;
 import org.remora.verbs.channel.PeerAuthentication;
@@ -111,20 +111,20 @@ class AttackTest {
 
   @Test
   void whoClaimsToBeNobodyIsRefusedAtOnce() {
-    Value nonce = Authentication.nonce();
+    Run run = new Run(1, 1);
     for (Handshake.Hello hello :
         List.of(
-            new Handshake.Hello(0, 1, nonce),
-            new Handshake.Hello(-1, 1, nonce),
-            new Handshake.Hello(AttackScene.PROCESSES + 1, 1, nonce),
-            new Handshake.Hello(LIAR, 2, nonce))) {
+            Handshake.Hello.of(0, 1, run),
+            Handshake.Hello.of(-1, 1, run),
+            Handshake.Hello.of(AttackScene.PROCESSES + 1, 1, run),
+            Handshake.Hello.of(LIAR, 2, run))) {
       assertThatThrownBy(() -> RawPeer.connect(scene.at(), hello, hello.encode()).close())
           .isInstanceOf(IOException.class)
           .hasMessageContaining("REJECTED");
     }
     for (byte[] greeting : List.of(new byte[0], new byte[8], new byte[56])) {
-      assertThatThrownBy(() ->
-              RawPeer.connect(scene.at(), new Handshake.Hello(LIAR, 1, nonce), greeting).close())
+      assertThatThrownBy(
+              () -> RawPeer.connect(scene.at(), Handshake.Hello.of(LIAR, 1, run), greeting).close())
           .isInstanceOf(IOException.class)
           .hasMessageContaining("REJECTED");
     }
@@ -384,7 +384,7 @@ class AttackTest {
     List<RawPeer> flood = new ArrayList<>();
     try {
       for (int i = 0; i < 3 * MemoryHost.PENDING_MAX; i++) {
-        Handshake.Hello hello = new Handshake.Hello(1 + i % 4, 1, Authentication.nonce());
+        Handshake.Hello hello = Handshake.Hello.of(1 + i % 4, 1, new Run(1, 1));
         RawPeer peer = new RawPeer(scene.at(), hello, hello.encode());
         flood.add(peer);
         if (i % 2 == 0) {

@@ -207,7 +207,7 @@ class FencingTest {
     await("the end of the older run").until(() -> own.failure().isPresent());
     assertThat(own.failure().orElseThrow()).hasMessage("process 1 was replaced by a newer run");
 
-    // A process of an earlier release names no log.
+    // A process without an identity names no log.
     assertThat(read(process(host))).isEqualTo(Value.of("own"));
   }
 
@@ -225,8 +225,6 @@ class FencingTest {
     for (int memory = 1; memory <= 3; memory++) {
       assertThat(write(process, memory, "after")).isEqualTo(Outcome.ACK);
       assertThat(answer(hosts[memory - 1], memory, before)).isEqualTo(Handshake.REPLACED);
-      // Processes of earlier releases say nothing of their run: theirs is the oldest.
-      assertThat(answer(hosts[memory - 1], memory, Run.UNNUMBERED)).isEqualTo(Handshake.REPLACED);
     }
     assertThat(process.failure()).isEmpty();
   }

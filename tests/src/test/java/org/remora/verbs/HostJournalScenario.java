@@ -21,16 +21,15 @@ public final class HostJournalScenario {
     HostJournal journal =
         new HostJournal(
             MemoryHost.of(1, 1, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1))
-                .admitsEarlierReleases(),
+                .answersFromRam(),
             store,
             new HostedRegions(false, ProcessSet.of(1), 0, 0, true));
     journal.record(to -> to.setLog(7));
     journal.settle();
     trial.afterCuts(disk -> assertThat(open(disk).log()).isEqualTo(7));
-    journal.opens(1, false);
+    journal.opens();
     trial.afterCuts(disk -> assertThat(open(disk).incarnation()).isNotEqualTo(store.incarnation()));
-    journal.left(1);
-    journal.settle();
+    journal.close(true);
     trial.afterCuts(disk -> assertThat(open(disk).incarnation()).isEqualTo(store.incarnation()));
   }
 

@@ -15,6 +15,7 @@ import org.remora.memory.Frame;
 import org.remora.memory.Outcome;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.RemoteConnection.Persistence;
 import org.remora.tests.HostFuzzing;
 import org.remora.tests.support.Seeds;
 import org.remora.verbs.access.WorkId;
@@ -89,7 +90,7 @@ public class LyingCardHost {
     private final SendList list = new SendList(1);
     private int registerBytes = REGISTER_BYTES;
 
-    /** How many notices may be unanswered; 0 for a host of release 0.4. */
+    /** How many notices may be unanswered; 0 for a host that answers from RAM. */
     private final int window;
 
     private int notices;
@@ -172,17 +173,17 @@ public class LyingCardHost {
           int sequence = in.getInt();
           data.restart(id, Access.REMOTE_ALL, pair, sequence, 1, Tuning.DEFAULT.path().timeout());
           out.put(HostMessages.OPENED).putInt(data.number()).putInt(1).putInt(sequence);
-          byte storage = window == 0 ? (byte) random.nextInt(3) : HostMessages.STORES_EACH;
-          out.putInt(1).put((byte) 1).put(storage).putLong(1).putLong(0);
+          Persistence storage =
+              window == 0 ? Persistence.of(random.nextInt(2)) : Persistence.FORCED;
+          out.putInt(1).put(storage.code).putLong(1).putLong(0).putInt(window);
           if (window > 0) {
-            out.put((byte) 1).putInt(window);
             notices = 0;
             data.receive(notice);
             data.receive(notice);
           }
         }
         case HostMessages.DEFINE -> out.put(HostMessages.DEFINED).putInt(0).put(HostMessages.DONE);
-        case HostMessages.STORE -> out.put(HostMessages.STORED);
+
         default -> {
           out.put(kind == HostMessages.WISH ? HostMessages.CHANGED : HostMessages.TELL)
               .putInt(in.getInt())

@@ -51,9 +51,6 @@ final class RawPeer implements AutoCloseable {
   private int tickets;
   private int sending;
 
-  /** How it claims to name registers: as release 0.3 (0), as release 0.4 (1), or by notices. */
-  byte names;
-
   HostMessages.Storage storage = HostMessages.Storage.NONE;
 
   final ProtectionDomain domain;
@@ -91,7 +88,7 @@ final class RawPeer implements AutoCloseable {
   /** Is connected like that as one run of the process. */
   static RawPeer connect(InetSocketAddress host, int process, int memory, Run run)
       throws IOException {
-    Handshake.Hello hello = new Handshake.Hello(process, memory, Handshake.nonce(run));
+    Handshake.Hello hello = Handshake.Hello.of(process, memory, run);
     return connect(host, hello, hello.encode());
   }
 
@@ -156,11 +153,10 @@ final class RawPeer implements AutoCloseable {
   void open() throws IOException {
     sequence = (sequence + 1_000) & 0xFFFFFF;
     send(
-        ByteBuffer.allocate(names == 0 ? 9 : 10)
+        ByteBuffer.allocate(9)
             .put(HostMessages.OPEN)
             .putInt(data.number())
             .putInt(sequence)
-            .put(names == 0 ? new byte[0] : new byte[] {names})
             .array());
     while (true) {
       ByteBuffer in = ByteBuffer.wrap(receive());
@@ -168,7 +164,7 @@ final class RawPeer implements AutoCloseable {
       if (kind == HostMessages.OPENED) {
         int number = in.getInt();
         int hostSequence = in.getInt();
-        storage = HostMessages.takeStorage(in.position(in.position() + 2 * Integer.BYTES + 1));
+        storage = HostMessages.takeStorage(in.position(in.position() + 2 * Integer.BYTES));
         data.restart(
             id, Access.NONE, number, hostSequence, sequence, Tuning.DEFAULT.path().timeout());
         ends.clear();

@@ -1,7 +1,6 @@
 package org.remora.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.remora.memory.Outcome.ACK;
 import static org.remora.memory.Outcome.NAK;
 
@@ -15,7 +14,6 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -161,7 +159,7 @@ public class StoredMemoryTest {
       int index = register;
       writes.add(at(1, (memory, done) -> memory.write(OPEN, index, BLUE, done::accept)));
     }
-    await(() -> requests().writes() > before + HostMessages.STORED_MAX);
+    await(() -> requests().writes() > before + NoticeServer.WINDOW_MAX);
     assertThat(writes).noneMatch(CompletableFuture::isDone);
     diskReturns.complete(true);
     assertThat(writes).extracting(CompletableFuture::join).containsOnly(ACK);
@@ -217,7 +215,7 @@ public class StoredMemoryTest {
   void aForgedStampEndsWithThePermission() throws Exception {
     start(settings -> settings);
     write(1, OWNED, 0, RED);
-    try (RawPeer liar = raw(HostMessages.NAMES_BY_NOTICES)) {
+    try (RawPeer liar = raw()) {
       liar.change(OWNED.id(), Permission.soleWriter(3, 3));
       Geometry owned = liar.told(OWNED.id());
       ByteBuffer stamp = ByteBuffer.allocate(Stamps.BYTES).order(ByteOrder.nativeOrder());
@@ -234,9 +232,9 @@ public class StoredMemoryTest {
   @Test
   void aPowerCutUndoesNoValueThatWasRead() throws Exception {
     start(settings -> settings.polledLocallyBy(1));
-    // More registers than one request can name.
-    int count = HostMessages.STORED_MAX + 10;
-    try (RawPeer silent = raw(true)) {
+    // More registers than the host takes notices at once.
+    int count = NoticeServer.WINDOW_MAX + 10;
+    try (RawPeer silent = raw()) {
       for (int register = 0; register <= count; register++) {
         put(silent, register, Frame.encode(BLUE));
       }
@@ -270,7 +268,7 @@ public class StoredMemoryTest {
 
   /** Changes the first word, as a process does that crashes before it names the register. */
   private void swapUnreported(long expected, long word) throws IOException {
-    try (RawPeer silent = raw(true)) {
+    try (RawPeer silent = raw()) {
       Geometry words = silent.told(WORDS.id());
       assertThat(silent.compareAndSwap(words.at(0), words.key(), expected, word)).isZero();
     }
@@ -307,11 +305,13 @@ public class StoredMemoryTest {
   void aRegisterThatIsTornWhenItIsStoredDoesNotGoBack() throws Exception {
     start(settings -> settings);
     write(1, OPEN, 0, Value.of("first"));
-    try (RawPeer writer = raw(true)) {
+    try (RawPeer writer = raw()) {
       put(writer, 0, Frame.encode(BLUE));
       put(writer, 0, Frame.encode(RED).slice(0, 1_024));
-      writer.send(store(OPEN.id(), 0));
-      assertThat(writer.receive()).containsExactly(HostMessages.STORED);
+      int before = copies.get();
+      assertThat(writer.notice(writer.told(OPEN.id()).base())).isZero();
+      await(() -> copies.get() > before);
+      writer.ask(OPEN.id()); // The host forces its store before it answers.
     }
     cutPower();
     cutPower(); // The first start has written the journal anew.
@@ -321,7 +321,7 @@ public class StoredMemoryTest {
   @Test
   void aReplacedRunStaysReplaced() throws Exception {
     start(settings -> settings);
-    raw(true).close();
+    raw().close();
     cutPower();
     try (RawPeer earlier = RawPeer.connect(host.address(), 3, 1, new Run(5, 1))) {
       earlier.send(RawPeer.message(Handshake.PROVE, Value.EMPTY));
@@ -380,25 +380,6 @@ public class StoredMemoryTest {
     assertThat(host.incarnation()).isNotEqualTo(incarnation);
     assertThat(read(OWNED, 1).isBottom()).isTrue();
     assertThat(directory.resolve("memory.outdated")).exists();
-  }
-
-  @Test
-  void theWritesOfAnEarlierReleaseAreNeverLostUnnoticed() throws Exception {
-    start(MemoryHost.Settings::admitsEarlierReleases);
-    long incarnation = host.incarnation();
-    Disk whileConnected;
-    try (RawPeer earlier = raw(false)) {
-      put(earlier, 3, Frame.encode(RED));
-      whileConnected = forced;
-    }
-    raw(true).close(); // its upgrade
-    cutPower();
-    assertThat(host.incarnation()).isEqualTo(incarnation);
-    assertThat(read(OPEN, 3)).isEqualTo(RED);
-
-    restartFrom(whileConnected);
-    assertThat(host.incarnation()).isNotEqualTo(incarnation);
-    assertThatIOException().as("not admitted by default").isThrownBy(() -> raw(false));
   }
 
   @Test
@@ -486,25 +467,8 @@ public class StoredMemoryTest {
   @Test
   void aMalformedRequestEndsOnlyItsConnection() throws Exception {
     start(settings -> settings);
-    ByteBuffer tooMany =
-        ByteBuffer.allocate(1 + 8 * (HostMessages.STORED_MAX + 1)).put(HostMessages.STORE);
-    while (tooMany.hasRemaining()) {
-      tooMany.putInt(OPEN.id()).putInt(0);
-    }
-    for (byte[] request :
-        List.of(
-            store(9, 0),
-            store(1, -1),
-            store(1, 600),
-            Arrays.copyOf(store(1, 0), 7),
-            tooMany.array())) {
-      try (RawPeer sender = raw(true)) {
-        sender.send(request);
-        sender.awaitDropped();
-      }
-    }
     for (int number : new int[] {-1, 1_000}) {
-      try (RawPeer sender = raw(HostMessages.NAMES_BY_NOTICES)) {
+      try (RawPeer sender = raw()) {
         sender.notice(number);
         sender.awaitDropped();
       }
@@ -615,14 +579,10 @@ public class StoredMemoryTest {
     new RunningTestMachine(machine, false, 0).await("the host", condition);
   }
 
-  private RawPeer raw(boolean reports) throws IOException {
-    return raw((byte) (reports ? 1 : 0));
-  }
-
-  private RawPeer raw(byte names) throws IOException {
+  private RawPeer raw() throws IOException {
     RawPeer peer = RawPeer.connect(host.address(), 3, 1);
     try {
-      peer.names = names;
+
       peer.prove(PeerAuthentication.none());
       peer.open();
       return peer;
@@ -637,10 +597,6 @@ public class StoredMemoryTest {
     assertThat(peer.write(open.at(register), open.key(), bytes.toBytes())).isZero();
     // Only a read proves on every card that the write is in RAM.
     assertThat(peer.read(open.at(register), open.key(), bytes.length())).isZero();
-  }
-
-  private static byte[] store(int region, int register) {
-    return ByteBuffer.allocate(9).put(HostMessages.STORE).putInt(region).putInt(register).array();
   }
 
   private <T> CompletableFuture<T> at(int process, BiConsumer<Memory, Consumer<T>> operation) {

@@ -37,13 +37,10 @@ record Geometry(
   static final int READ = 1;
   static final int WRITE = 2;
 
-  /**
-   * One of the cards has no atomic operations, so words are written plainly. The bit is set where
-   * they are missing, because earlier releases send none.
-   */
+  /** One of the cards has no atomic operations, so words are written plainly. */
   static final int PLAIN = 4;
 
-  /** The host takes notices from this process. Only then can the next two flags be set. */
+  /** The host takes notices. Only then can the next two flags be set. */
   static final int NOTICES = 8;
 
   /** The region has {@link Stamps}. */

@@ -3,10 +3,13 @@ package org.remora.verbs;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.Protocol;
 
 /**
  * Authenticates a process and a memory's host to each other, before the process gets access to
@@ -31,30 +34,26 @@ import org.remora.memory.remote.Authentication;
  * of each field in bytes in parentheses:
  *
  * <pre>
- *   HELLO      | magic (4) | process number (4) | memory number (4) | nonce (32) |
- *   REFUSED    | magic (4) | number of the host's memory (4) | how many processes it serves (4) |
+ *   HELLO      | magic (4) | protocol | process (4) | memory (4) | run (16) | nonce (12) |
+ *   REFUSED    | magic (4) | protocol | the host's memory (4) | how many processes it serves (4) |
  *   CHALLENGE  | magic (4) | incarnation: identifies this start of the memory (8) | nonce (32) |
  *   PROVE      | tag = 7 (1) | length (4) | proof |
  *   PROVEN     | tag = 8 (1) | length (4) | proof |
  *   REPLACED   | tag = 11 (1) | epoch of the newer run (8) | a PROVEN message |
  * </pre>
  *
- * <p>The nonce of a HELLO also identifies the run of the process. Its first 16 bytes are a magic
- * number and the run's epoch ({@link Run#greeting}). The next 8 are the run's random id ({@link
- * Run#session}), and the last 8 are random. Older releases do not distinguish runs, but their nonce
- * has the same length. A host of such a release treats all 32 bytes as random. A process of such a
- * release sends 32 random bytes, and its run counts as {@link Run#UNNUMBERED}.
+ * <p>HELLO and REFUSED begin alike in every {@link Protocol}, so that both ends can name the
+ * release of the other. A connection request has room for 56 bytes, which limits the nonce.
  *
- * <p>A host appends "LOG1" to CHALLENGE, outside the transcript. Earlier releases take that for
- * padding. A process that has a {@link org.remora.memory.LogIdentity} then puts {@link
- * HostMessages#LOG} before PROVE, in the same message. The host does the same before its answer.
- * The process's proof covers its identity, and the host's proof covers both. If the host's identity
- * does not admit that of the process, PROVEN is a refusal, and no run was replaced.
+ * <p>A process that has a {@link org.remora.memory.LogIdentity} puts {@link HostMessages#LOG}
+ * before PROVE, in the same message. The host does the same before its answer. The process's proof
+ * covers its identity, and the host's proof covers both. If the host's identity does not admit that
+ * of the process, PROVEN is a refusal, and no run was replaced.
  *
  * <p>A proof is computed over the {@link #transcript}. The transcript holds the protocol's name,
- * which end sends the proof, the numbers of the process and the memory, and both nonces. It also
- * holds the numbers of both queue pairs, as the sender's card reports them. The proof in REPLACED
- * additionally covers the epoch in that message. The transcript prevents these attacks:
+ * which end sends the proof, the HELLO and the CHALLENGE. It also holds the numbers of both queue
+ * pairs, as the sender's card reports them. The proof in REPLACED additionally covers the epoch in
+ * that message. The transcript prevents these attacks:
  *
  * <ul>
  *   <li>the nonces are fresh, so a recorded proof is worthless on another connection;
@@ -72,49 +71,83 @@ final class Handshake {
   static final int PROOF_BYTES_MAX = Authentication.PROOF_BYTES_MAX;
 
   static final int NONCE_BYTES = Authentication.NONCE_BYTES;
-  private static final int HELLO_MAGIC = 0x524d5232;
-  private static final int CHALLENGE_MAGIC = 0x524d4332;
-  private static final int REFUSED_MAGIC = 0x524d4632;
-  private static final int LOG_MAGIC = 0x4c4f4731; // LOG1
-  private static final int HELLO_BYTES = 3 * Integer.BYTES + NONCE_BYTES;
+  private static final int HELLO_NONCE_BYTES = 12;
+
+  private static final int HELLO_MAGIC = 0x524d5250; // RMRP
+  private static final int CHALLENGE_MAGIC = 0x524d4332; // RMC2
+  private static final int REFUSED_MAGIC = 0x524d4650; // RMFP
+
+  // HELLO and REFUSED of Protocol.FIRST have no number, and begin with these.
+  private static final int FIRST_HELLO_MAGIC = 0x524d5232; // RMR2
+  private static final int FIRST_REFUSED_MAGIC = 0x524d4632; // RMF2
+
   private static final int CHALLENGE_BYTES = Integer.BYTES + Long.BYTES + NONCE_BYTES;
   private static final Value NAME =
       Value.of("remora memories 1".getBytes(StandardCharsets.US_ASCII));
 
   /** The greeting: the process that connects, and the memory that it connects to. */
-  record Hello(int process, int memory, Value nonce) {
-    /** The run of the process. */
-    Run run() {
-      return Run.ofGreeting(nonce, nonce.asBuffer().getLong(Run.GREETING_BYTES));
+  record Hello(Protocol protocol, int process, int memory, Run run, Value nonce) {
+    /** A greeting of this release, with a new nonce. */
+    static Hello of(int process, int memory, Run run) {
+      Value nonce = Authentication.nonce().slice(0, HELLO_NONCE_BYTES);
+      return new Hello(Protocol.CURRENT, process, memory, run, nonce);
     }
 
     byte[] encode() {
-      return ByteBuffer.allocate(HELLO_BYTES)
-          .putInt(HELLO_MAGIC)
+      return protocol
+          .encodeTo(new ValueWriter().putInt(HELLO_MAGIC))
           .putInt(process)
           .putInt(memory)
-          .put(nonce.asBuffer())
-          .array();
+          .putBytes(run.encode())
+          .putBytes(nonce)
+          .toValue()
+          .toBytes();
     }
   }
 
   private Handshake() {}
 
-  /** The nonce of a process's greeting. It names the run, and its last 8 bytes are random. */
-  static Value nonce(Run run) {
-    return Authentication.nonce(run.greeting(), new ValueWriter().putLong(run.session()).toValue());
+  /**
+   * The protocol in the private data of a connection request or of its rejection; null if it is
+   * that of this release, or if the data names none.
+   */
+  static @Nullable Protocol otherProtocol(Value data) {
+    ValueReader in = new ValueReader(data);
+    try {
+      Protocol named =
+          switch (in.takeInt()) {
+            case HELLO_MAGIC, REFUSED_MAGIC -> Protocol.decodeFrom(in);
+            case FIRST_HELLO_MAGIC, FIRST_REFUSED_MAGIC -> Protocol.FIRST;
+            default -> null;
+          };
+      return named == null || named.isSpoken() ? null : named;
+    } catch (MalformedValueException malformed) {
+      return null;
+    }
   }
 
   /**
    * Reads the greeting from a connection request's private data, which may be padded with zeros;
-   * null if there is none.
+   * null if there is none of this protocol.
    */
   static @Nullable Hello hello(Value data) {
-    ByteBuffer in = data.asBuffer();
-    if (in.remaining() < HELLO_BYTES || in.getInt() != HELLO_MAGIC) {
+    ValueReader in = new ValueReader(data);
+    try {
+      if (in.takeInt() != HELLO_MAGIC) {
+        return null;
+      }
+      Protocol protocol = Protocol.decodeFrom(in);
+      return protocol.isSpoken()
+          ? new Hello(
+              protocol,
+              in.takeInt(),
+              in.takeInt(),
+              Run.decode(in.takeBytes(Run.BYTES)),
+              in.takeBytes(HELLO_NONCE_BYTES))
+          : null;
+    } catch (MalformedValueException malformed) {
       return null;
     }
-    return new Hello(in.getInt(), in.getInt(), data.slice(HELLO_BYTES - NONCE_BYTES, NONCE_BYTES));
   }
 
   /**
@@ -144,20 +177,6 @@ final class Handshake {
     return new Challenge(in.getLong(), data.slice(CHALLENGE_BYTES - NONCE_BYTES, NONCE_BYTES));
   }
 
-  /** The private data of an acceptance: the challenge, and the offer to check logs. */
-  static byte[] acceptance(Challenge challenge) {
-    return ByteBuffer.allocate(CHALLENGE_BYTES + Integer.BYTES)
-        .put(challenge.encode())
-        .putInt(LOG_MAGIC)
-        .array();
-  }
-
-  /** Whether the host of an acceptance checks logs. */
-  static boolean checksLog(Value acceptance) {
-    return acceptance.length() >= CHALLENGE_BYTES + Integer.BYTES
-        && acceptance.slice(CHALLENGE_BYTES, Integer.BYTES).asBuffer().getInt() == LOG_MAGIC;
-  }
-
   /** Writes the identity of a log; nothing for null. */
   static ByteBuffer putLog(ByteBuffer out, @Nullable Long log) {
     return log == null ? out : out.put(HostMessages.LOG).putLong(log);
@@ -180,25 +199,36 @@ final class Handshake {
 
   /** The private data of a rejection: the memory that the host serves, and for how many. */
   static byte[] refused(int memory, int processes) {
-    return ByteBuffer.allocate(3 * Integer.BYTES)
-        .putInt(REFUSED_MAGIC)
+    return Protocol.CURRENT
+        .encodeTo(new ValueWriter().putInt(REFUSED_MAGIC))
         .putInt(memory)
         .putInt(processes)
-        .array();
+        .toValue()
+        .toBytes();
   }
 
   /**
    * Why a host has rejected a greeting, from the private data of the rejection. It is not
-   * authenticated, so it only serves to tell people. Null if the data gives no reason, as that of
-   * earlier releases.
+   * authenticated, so it only serves to tell people. Null if the data gives no reason.
    */
   static @Nullable String refusal(Value data, Hello hello) {
-    ByteBuffer in = data.asBuffer();
-    if (in.remaining() < 3 * Integer.BYTES || in.getInt() != REFUSED_MAGIC) {
+    Protocol other = otherProtocol(data);
+    if (other != null) {
+      return other.mismatch();
+    }
+    ValueReader in = new ValueReader(data);
+    int memory;
+    int processes;
+    try {
+      if (in.takeInt() != REFUSED_MAGIC) {
+        return null;
+      }
+      var _ = Protocol.decodeFrom(in);
+      memory = in.takeInt();
+      processes = in.takeInt();
+    } catch (MalformedValueException malformed) {
       return null;
     }
-    int memory = in.getInt();
-    int processes = in.getInt();
     if (memory != hello.memory()) {
       return "wrong address: memory " + memory + " listens there, not memory " + hello.memory();
     }

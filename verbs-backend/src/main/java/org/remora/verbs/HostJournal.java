@@ -1,10 +1,7 @@
 package org.remora.verbs;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.util.BitSet;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -18,6 +15,7 @@ import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.files.FinalWrites;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.LogThrottle;
+import org.remora.memory.remote.RemoteConnection.Persistence;
 import org.remora.verbs.access.Stamps;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,16 +41,14 @@ import org.slf4j.LoggerFactory;
  * A process learns of every other change by a message, even of a refusal by the card.
  *
  * <p>The processor sees a write when it gets the notice, because both use one queue pair. A value
- * that a process has read is in RAM already. Only release 0.4 names registers over another queue
- * pair, by {@link HostMessages#STORE}. It needs a card that keeps the order across queue pairs.
+ * that a process has read is in RAM already.
  *
  * <p>A Byzantine writer can forge a stamp, or write another value that matches it. A restart then
  * brings back an older value, which that writer could have written itself. This ends with its right
  * to write, because the stamps are erased then.
  *
- * <p>Processes name no registers if the host answers from RAM, or if they run an earlier release.
- * The store is marked as incomplete before such a process gets a key. When the last of them has
- * lost its queue pairs, all registers are copied, and the mark is removed.
+ * <p>Processes name no registers if the host answers from RAM. The store is then marked as
+ * incomplete before the first process gets a key, and completed when the host stops.
  */
 final class HostJournal {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
@@ -66,11 +62,7 @@ final class HostJournal {
   private final int number;
   private final @Nullable MemoryStore store;
   private final boolean fromRam;
-  private final boolean admitsEarlier;
   private final HostedRegions regions;
-
-  /** Used on the event loop only. */
-  private final LogThrottle ofProcesses = new LogThrottle();
 
   /** Why {@link #close} could not save the contents; else null. Read by any thread. */
   volatile @Nullable IOException unsaved;
@@ -86,9 +78,6 @@ final class HostJournal {
   /** The stamps of the copies since the last force. */
   private final Map<Register, Long> unforced = new HashMap<>();
 
-  /** The connected processes that name no registers. */
-  private final BitSet unreported = new BitSet();
-
   /**
    * Whether the store may be marked as incomplete, and whether that mark is known to be on the
    * disk.
@@ -102,7 +91,7 @@ final class HostJournal {
       throws IOException {
     number = settings.number;
     fromRam = settings.fromRam;
-    admitsEarlier = settings.admitsEarlier;
+
     this.store = store;
     this.regions = regions;
     if (store != null) {
@@ -113,15 +102,11 @@ final class HostJournal {
   }
 
   /** The storage, as {@link HostMessages#OPENED} reports it. */
-  byte storage() {
-    return store == null
-        ? HostMessages.STORES_NOTHING
-        : fromRam ? HostMessages.STORES_AT_STOP : HostMessages.STORES_EACH;
-  }
-
-  /** Whether a change is safe from a power failure once a process has had it stored. */
-  boolean forcesEachWrite() {
-    return store != null && !fromRam && store.forcesEachWrite();
+  Persistence persistence() {
+    if (store == null) {
+      return Persistence.NONE;
+    }
+    return !fromRam && store.forcesEachWrite() ? Persistence.FORCED : Persistence.DURABLE;
   }
 
   /** A change of the store. */
@@ -166,60 +151,19 @@ final class HostJournal {
   /**
    * Called before a process can access registers.
    *
-   * @param reports whether it names the registers that it accesses
    * @throws IOException if the process must be refused
    */
-  void opens(int process, boolean reports) throws IOException {
-    if (store == null || (reports && !fromRam)) {
-      return;
+  void opens() throws IOException {
+    if (store != null && fromRam) {
+      locked(() -> marked = true);
+      settle();
     }
-    if (!fromRam && ofProcesses.isDue(process)) {
-      LOG.warn(
-          "memory {}: process {} runs an earlier release, which does not wait for disks. {}",
-          number,
-          process,
-          admitsEarlier
-              ? "Until it is upgraded, a crash of this host empties the memory"
-              : "It is refused");
-    }
-    if (!fromRam && !admitsEarlier) {
-      throw new IOException("the process runs an earlier release");
-    }
-    locked(() -> unreported.set(process));
-    settle();
-  }
-
-  /** Called when the queue pairs of a process have ended. */
-  void left(int process) {
-    if (!fromRam) {
-      locked(() -> unreported.clear(process));
-    }
-  }
-
-  /**
-   * Copies the registers of a {@link HostMessages#STORE}.
-   *
-   * @throws IllegalArgumentException if the message is malformed
-   */
-  void copy(ByteBuffer in) throws IOException {
-    // Each register once, so that a short message cannot cause more work than its region holds.
-    Set<Register> registers = new LinkedHashSet<>();
-    for (int named = 1; in.hasRemaining(); named++) {
-      HostedRegions.Hosted hosted = regions.get(in.getInt());
-      if (hosted == null || named > HostMessages.STORED_MAX) {
-        throw new IllegalArgumentException("the request to store registers is invalid");
-      }
-      registers.add(
-          new Register(hosted, Objects.checkIndex(in.getInt(), hosted.region.registers())));
-    }
-    copy(registers);
   }
 
   /** Copies registers to the store. They are durable after {@link #settle}. */
   void copy(Set<Register> registers) throws IOException {
     record(to -> {
-      // While the store is marked, all registers are copied before the mark is removed.
-      for (Register each : marked ? Set.<Register>of() : registers) {
+      for (Register each : registers) {
         Value value = each.region.value(each.index);
         // Safety: a stamp must not outlive its copy, because that value may be written again.
         each.region.stamp(each.index, Stamps.NONE);
@@ -249,33 +193,14 @@ final class HostJournal {
   }
 
   private void settle(MemoryStore to) throws IOException {
-    if (unreported.isEmpty()) {
-      if (marked) {
-        copyAll(to);
-        markForced = false;
-        to.setComplete(true);
-        marked = false;
-      }
+    if (!marked) {
       to.force();
       unforced.forEach((each, stamp) -> each.region.stamp(each.index, stamp));
       unforced.clear();
     } else if (!markForced) {
-      marked = true;
       to.setComplete(false);
       to.force();
       markForced = true;
-    }
-  }
-
-  private void copyAll(MemoryStore to) throws IOException {
-    for (int id : regions.numbers()) {
-      HostedRegions.Hosted hosted = Objects.requireNonNull(regions.get(id));
-      eraseStamps(hosted);
-      if (!hosted.region.holdsHeartbeats()) {
-        for (int register = 0; register < hosted.region.registers(); register++) {
-          to.setValue(id, register, hosted.value(register));
-        }
-      }
     }
   }
 

@@ -27,11 +27,9 @@ import org.remora.verbs.access.OperationBuffers;
  * <pre>
  *   process to host                       host to process
  *   PROVE   see Handshake                 PROVEN
- *   OPEN    queue pair, sequence,         OPENED  queue pair, sequence, echoed sequence,
- *           how it names registers                the host card's limit on reads in flight,
- *                                                 whether the host supports KEYS and WISH,
+ *   OPEN    queue pair, sequence          OPENED  queue pair, sequence, echoed sequence,
+ *                                                 the host card's limit on reads in flight,
  *                                                 its storage and start, the token of LocalRegions,
- *                                                 whether it forces each write,
  *                                                 how many notices may be unanswered
  *   ASK     ticket, region                TELL    ticket, geometry
  *   KEYS    ticket, region, epoch         TELL
@@ -39,7 +37,6 @@ import org.remora.verbs.access.OperationBuffers;
  *   CHANGE  ticket, region, permission    CHANGED ticket, whether granted, geometry
  *   DEFINE  region, descriptor            DEFINED region, result
  *   LOG     identity                      LOG     identity
- *   STORE   regions and registers         STORED
  *   RETIRE  region, incarnation           the end of all connections, or nothing
  * </pre>
  *
@@ -62,8 +59,7 @@ import org.remora.verbs.access.OperationBuffers;
  * <p>LOG names the sender's log, first as a part of the {@link Handshake}. A process sends it again
  * when it has learned its log, so that the memory joins that log without a new connection.
  *
- * <p>STORE takes the place of notices if one of the two ends runs release 0.4. RETIRE is {@link
- * org.remora.memory.Memory#retire}. Earlier releases send OPEN and OPENED without the last fields.
+ * <p>RETIRE is {@link org.remora.memory.Memory#retire}.
  *
  * <p>The host checks every message. A malformed message ends the connection of its sender.
  */
@@ -80,23 +76,7 @@ final class HostMessages {
   static final byte WISH = 12;
   static final byte KEYS = 13;
   static final byte LOG = 14;
-  static final byte STORE = 15;
-  static final byte STORED = 16;
   static final byte RETIRE = 17;
-
-  /**
-   * The most registers in one STORE. It bounds the time for which one process occupies the host.
-   */
-  static final int STORED_MAX = 256;
-
-  // How a process names registers: not at all, by STORE, or by notices if the host takes them.
-  static final byte NAMES_NOTHING = 0;
-  static final byte NAMES_BY_NOTICES = 2;
-
-  // The storage of a host: none, at an orderly stop, or before each result.
-  static final byte STORES_NOTHING = 0;
-  static final byte STORES_AT_STOP = 1;
-  static final byte STORES_EACH = 2;
 
   // Results of a definition.
 
@@ -129,46 +109,34 @@ final class HostMessages {
 
   private HostMessages() {}
 
-  /** Reads the number of reads in OPENED, which an earlier release does not send. */
-  static int takeReads(ByteBuffer in) {
-    return in.hasRemaining() ? Math.max(1, in.getInt()) : Integer.MAX_VALUE;
-  }
-
-  /** Reads whether the host supports fences from OPENED, which an earlier release does not send. */
-  static boolean takeHasFences(ByteBuffer in) {
-    return in.hasRemaining() && in.get() != 0;
-  }
-
   /**
    * The last fields of OPENED.
    *
-   * @param start identifies this start of the host; 0 from an earlier release
+   * @param start identifies this start of the host
    * @param shown null unless the host is in this JVM, and lets the process poll without the card
    * @param notices how many notices may be unanswered; 0 if the host takes none
    */
-  record Storage(byte kind, long start, @Nullable LocalRegions shown, boolean forces, int notices) {
-    static final Storage NONE = new Storage(STORES_NOTHING, 0, null, false, 0);
+  record Storage(Persistence persistence, long start, @Nullable LocalRegions shown, int notices) {
+    static final Storage NONE = new Storage(Persistence.NONE, 0, null, 0);
 
+    /** Whether the host stores each result before the process reports it. */
     boolean isEach() {
-      return kind == STORES_EACH;
-    }
-
-    Persistence persistence() {
-      return kind == STORES_NOTHING
-          ? Persistence.NONE
-          : forces ? Persistence.FORCED : Persistence.DURABLE;
+      return notices > 0;
     }
   }
 
+  /**
+   * Reads the last fields of OPENED.
+   *
+   * @throws BufferUnderflowException if the message is too short
+   * @throws IllegalArgumentException if they are invalid
+   */
   static Storage takeStorage(ByteBuffer in) {
-    return in.hasRemaining()
-        ? new Storage(
-            in.get(),
-            in.getLong(),
-            LocalRegions.find(in.getLong()),
-            in.hasRemaining() && in.get() != 0,
-            in.hasRemaining() ? Math.max(0, in.getInt()) : 0)
-        : Storage.NONE;
+    return new Storage(
+        decoded(() -> Persistence.of(in.get())),
+        in.getLong(),
+        LocalRegions.find(in.getLong()),
+        Math.max(0, in.getInt()));
   }
 
   /**
@@ -203,6 +171,7 @@ final class HostMessages {
       out.putInt(geometry.base());
     }
     Geometry.Fence fence = geometry.fence();
+    out.put((byte) (fence == null ? 0 : 1));
     if (fence != null) {
       out.putLong(fence.epoch())
           .putInt(fence.first())
@@ -212,8 +181,7 @@ final class HostMessages {
   }
 
   /**
-   * Reads a geometry. An earlier release sends no number of the registration; the key then takes
-   * its place.
+   * Reads a geometry.
    *
    * @throws BufferUnderflowException if the message is too short
    * @throws IllegalArgumentException if the geometry is invalid
@@ -226,10 +194,10 @@ final class HostMessages {
     long address = in.getLong();
     int key = in.getInt();
     int rights = in.get();
-    int registration = in.hasRemaining() ? in.getInt() : key;
+    int registration = in.getInt();
     int base = (rights & Geometry.NOTICES) != 0 ? in.getInt() : 0;
     Geometry.Fence fence =
-        in.hasRemaining()
+        in.get() != 0
             ? new Geometry.Fence(in.getLong(), in.getInt(), in.getInt(), in.getInt())
             : null;
     Geometry taken =

@@ -64,7 +64,7 @@ final class HostPeer implements AutoCloseable {
   /** Ends this connection; for any thread. */
   private final Consumer<Exception> drop;
 
-  /** How many notices of the process may be unanswered; 0 if it sends none. */
+  /** How many notices of the process may be unanswered; 0 if the host takes none. */
   private int window;
 
   /** A message in a receive buffer of the mailbox. */
@@ -160,7 +160,7 @@ final class HostPeer implements AutoCloseable {
     patience = untilProven;
     connections.prepare(id, control, Access.NONE);
     mailbox.postAll();
-    connections.accept(id, control, Handshake.acceptance(challenge));
+    connections.accept(id, control, challenge.encode());
   }
 
   /** Whether the peer is authenticated. */
@@ -234,13 +234,8 @@ final class HostPeer implements AutoCloseable {
     }
   }
 
-  /**
-   * Connects a new queue pair for reads and writes: not every card can connect one twice.
-   *
-   * @param noticing whether the process can send notices
-   */
-  void open(int pairNumber, int sequence, int own, Tuning tuning, boolean noticing)
-      throws IOException {
+  /** Connects a new queue pair for reads and writes: not every card can connect one twice. */
+  void open(int pairNumber, int sequence, int own, Tuning tuning) throws IOException {
     if (opened) {
       // From here on, nothing that was sent to the previous queue pair takes effect.
       closeData();
@@ -248,7 +243,7 @@ final class HostPeer implements AutoCloseable {
     }
     QueuePair pair = data();
     pair.restart(id, Access.REMOTE_ALL, pairNumber, sequence, own, tuning.prepare(pair));
-    if (noticing && notices != null) {
+    if (notices != null) {
       Objects.requireNonNull(sender).open();
       window = notices.window;
     }
@@ -256,9 +251,9 @@ final class HostPeer implements AutoCloseable {
     tellWhatChanged();
     out.clear();
     out.put(HostMessages.OPENED).putInt(pair.number()).putInt(own).putInt(sequence);
-    out.putInt(card.readsMax()).put((byte) 1).put(journal.storage()).putLong(journal.start);
+    out.putInt(card.readsMax()).put(journal.persistence().code).putLong(journal.start);
     out.putLong(shown == null ? 0 : shown.token());
-    send(out.put((byte) (journal.forcesEachWrite() ? 1 : 0)).putInt(window).flip());
+    send(out.putInt(window).flip());
   }
 
   boolean placesInOrder() throws IOException {
@@ -285,11 +280,6 @@ final class HostPeer implements AutoCloseable {
   private void send(ByteBuffer message) throws IOException {
     journal.settle();
     mailbox.send(message);
-  }
-
-  /** Answers {@link HostMessages#STORE}. */
-  void stored() throws IOException {
-    send(out.clear().put(HostMessages.STORED).flip());
   }
 
   boolean isOpened() {
@@ -468,7 +458,6 @@ final class HostPeer implements AutoCloseable {
       } catch (IOException e) {
         throw new IllegalStateException("cannot close the queue pair of process " + process, e);
       }
-      journal.left(process);
     }
     connections.destroy(id, control);
     registrar.close();

@@ -9,7 +9,6 @@ import java.net.InetSocketAddress;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -30,7 +29,9 @@ import org.remora.memory.platform.PortBudget;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LogThrottle;
+import org.remora.memory.remote.Protocol;
 import org.remora.memory.remote.RegionCodec;
+import org.remora.memory.remote.RemoteConnection.Persistence;
 import org.remora.verbs.access.Registrations;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
@@ -128,9 +129,6 @@ final class HostServer {
 
   private final OpenPace pace = new OpenPace();
 
-  /** The processes whose registers were copied in this round. They share one forced write. */
-  private final ArrayDeque<HostPeer> storing = new ArrayDeque<>();
-
   final RegionChanges changes;
   private int generations;
   private boolean hasToldOrder;
@@ -162,7 +160,7 @@ final class HostServer {
     InetSocketAddress at = settings.at;
     peers = new HostPeer[processes + 1];
     runs = new Run[processes + 1];
-    Arrays.setAll(runs, process -> store == null ? Run.UNNUMBERED : store.run(process));
+    Arrays.setAll(runs, process -> store == null ? Run.NONE : store.run(process));
     long id = 0;
     CompletionQueue made = null;
     NoticeServer noticeServer = null;
@@ -303,7 +301,7 @@ final class HostServer {
   private void drop(HostPeer peer) {
     peersById.remove(peer.id);
     peersByGeneration.remove(peer.generation);
-    storing.remove(peer);
+
     pending.remove(peer);
     peer.calm();
     if (peers[peer.process] == peer) {
@@ -318,6 +316,14 @@ final class HostServer {
   }
 
   private void admit(ConnectionEvent request) {
+    Protocol other = Handshake.otherProtocol(request.privateData());
+    if (other != null) {
+      if (throttle.isDue("protocol")) {
+        LOG.warn("memory {} refuses a process: {}", number, other.mismatch());
+      }
+      refuse(request.id());
+      return;
+    }
     Handshake.Hello hello = Handshake.hello(request.privateData());
     if (hello == null
         || hello.memory() != number
@@ -535,14 +541,13 @@ final class HostServer {
   private void open(HostPeer peer, ByteBuffer in) throws IOException {
     int pairNumber = in.getInt();
     int sequence = in.getInt();
-    byte names = in.hasRemaining() ? in.get() : HostMessages.NAMES_NOTHING;
-    journal.opens(peer.process, names != HostMessages.NAMES_NOTHING);
+    journal.opens();
     long began = loop.now();
-    boolean noticing = names >= HostMessages.NAMES_BY_NOTICES;
+
     if (peer.isOpened()) {
       replacedPairs.incrementAndGet();
     }
-    peer.open(pairNumber, sequence, random.nextInt(1 << 24), tuning, noticing);
+    peer.open(pairNumber, sequence, random.nextInt(1 << 24), tuning);
     if (!hasToldOrder) {
       hasToldOrder = true;
       LOG.info(
@@ -560,13 +565,6 @@ final class HostServer {
     }
     switch (in.get()) {
       case HostMessages.OPEN -> open(peer, in);
-      case HostMessages.STORE -> {
-        if (storing.contains(peer)) {
-          throw new IllegalArgumentException("the process did not wait for its last answer");
-        }
-        journal.copy(in);
-        storing.add(peer);
-      }
       case HostMessages.RETIRE -> retire(peer.process, in.getInt(), in.getLong());
       case HostMessages.LOG -> {
         var _ = admitsLog(peer.process, in.getLong()); // if not, the process disconnects
@@ -622,7 +620,7 @@ final class HostServer {
   private void retire(int process, int region, long retired) throws IOException {
     if (retired == incarnation
         && (regions.mayRetire(process, region) || regions.fences.confirmsRollback(process, region))
-        && journal.storage() != HostMessages.STORES_NOTHING) {
+        && journal.persistence() != Persistence.NONE) {
       LOG.warn(
           "memory {} went back: process {} misses writes that it had acknowledged. Its store is an"
               + " older copy, or its disk lost writes. It continues as a new incarnation",
@@ -697,9 +695,7 @@ final class HostServer {
 
     @Override
     public void flush() {
-      for (HostPeer peer = storing.poll(); peer != null; peer = storing.poll()) {
-        attempt(peer, peer::stored);
-      }
+      // The host posts each message at once.
     }
 
     @Override

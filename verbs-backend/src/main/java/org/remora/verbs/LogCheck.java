@@ -49,13 +49,6 @@ final class LogCheck {
     return log;
   }
 
-  /** An authenticated memory has named nothing. */
-  void metEarlierMemory() {
-    if (identity != null) {
-      identity.metEarlierMemory();
-    }
-  }
-
   /** An authenticated memory has named its identity. */
   void metMemory(int memory, long theirs) {
     Objects.requireNonNull(identity).metMemory(memory, theirs, process.clock().now());

@@ -107,7 +107,6 @@ public final class MemoryHost implements Host {
     Tuning tuning = Tuning.DEFAULT;
     @Nullable MemoryStore store;
     boolean fromRam;
-    boolean admitsEarlier;
     int localProcess;
 
     private Settings(int number, int processes, InetSocketAddress at) {
@@ -217,16 +216,6 @@ public final class MemoryHost implements Host {
      */
     public Settings answersFromRam() {
       fromRam = true;
-      return this;
-    }
-
-    /**
-     * Admits processes of releases that do not wait for the {@link #store}; by default a host with
-     * a store refuses them. While one is connected, the host {@linkplain #answersFromRam answers
-     * from RAM}, and warns of it.
-     */
-    public Settings admitsEarlierReleases() {
-      admitsEarlier = true;
       return this;
     }
 

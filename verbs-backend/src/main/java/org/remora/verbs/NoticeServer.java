@@ -42,6 +42,9 @@ final class NoticeServer implements AutoCloseable {
 
   private static final int WINDOW_MIN = 8;
 
+  /** Bounds the time for which one process occupies the host. */
+  static final int WINDOW_MAX = 256;
+
   /** How many notices of one process may be unanswered. */
   final int window;
 
@@ -83,7 +86,7 @@ final class NoticeServer implements AutoCloseable {
     this.regions = regions;
     this.journal = journal;
     int room = ENTRIES_MAX / processes - ANSWERS_MAX;
-    window = Math.max(WINDOW_MIN, Math.min(HostMessages.STORED_MAX, room));
+    window = Math.clamp(room, WINDOW_MIN, WINDOW_MAX);
     budget = new SpinBudget(settings.tuning.spinNanos(), SpinBudget.FEW_PROCESSORS);
     wakeup = Wakeup.open();
     try {

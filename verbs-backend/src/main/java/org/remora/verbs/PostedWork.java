@@ -119,7 +119,7 @@ final class PostedWork {
           write(operation, geometry, connection, generation);
         }
       }
-      case CHANGE_PERMISSION, DEFINE, WISH ->
+      case CHANGE_PERMISSION, DEFINE, WISH, RETIRE ->
           throw new IllegalStateException(
               "cannot post "
                   + operation.kind

@@ -21,8 +21,7 @@ import org.remora.verbs.access.RangeRead;
  * wait: a register that was never written stays so, and a torn one may read as its old value
  * anyway.
  *
- * <p>Notices are numbered from 1. For a host of release 0.4, a {@link HostMessages#STORE} counts as
- * one notice.
+ * <p>Notices are numbered from 1.
  */
 final class Results {
   /** Puts a register into the next notice. */
@@ -44,7 +43,7 @@ final class Results {
   private List<VerbsOperation> named = new ArrayList<>();
 
   /** How many notices may be unanswered. */
-  private int window = 1;
+  private int window;
 
   private long stampKey;
 
@@ -131,15 +130,16 @@ final class Results {
     return sent > stored;
   }
 
-  /** Fills the next notice with at least one register, and at most {@code registersMax}. */
-  void name(int registersMax, Namer namer) throws IOException {
+  /** Fills the next notice with one register. */
+  void name(Namer namer) throws IOException {
     sent++;
-    for (int left = registersMax; !unnamed.isEmpty(); ) {
+    for (boolean isFilled = false; !unnamed.isEmpty(); ) {
       VerbsOperation operation = unnamed.element();
       if (operation.shows(next, stampKey)) {
-        if (left-- == 0) {
+        if (isFilled) {
           return;
         }
+        isFilled = true;
         namer.name(Objects.requireNonNull(operation.region).id(), operation.register + next);
       }
       if (++next == operation.count) {

@@ -13,6 +13,7 @@ import org.remora.memory.LogIdentity;
 import org.remora.memory.Outcome;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
+import org.remora.memory.remote.Protocol;
 import org.remora.memory.remote.RemoteConnection;
 import org.remora.memory.remote.RemoteMemory;
 import org.remora.verbs.access.OperationBuffers;
@@ -103,9 +104,6 @@ final class VerbsConnection implements RemoteConnection {
 
   private boolean closed;
 
-  /** Whether the host knows fences. One of an earlier release would end the connection. */
-  private boolean hasFences;
-
   /** Marks the work requests on the queue pair for reads and writes since it was connected. */
   private int generation;
 
@@ -154,7 +152,7 @@ final class VerbsConnection implements RemoteConnection {
 
   @Override
   public long hostStart() {
-    return storage.start() == 0 ? way.incarnation() : storage.start();
+    return storage.start();
   }
 
   @Override
@@ -166,9 +164,8 @@ final class VerbsConnection implements RemoteConnection {
   public void post(Operation operation) {
     VerbsOperation posted = (VerbsOperation) operation;
     posted.begin();
-    operation.refused |= operation.isOfFence() && !hasFences;
-    if (operation.kind == Operation.Kind.WRITE && operation.register == Operation.RETIRE) {
-      operation.refused = true;
+    if (operation.kind == Operation.Kind.RETIRE) {
+      operation.refused = true; // The host does not answer it, so it ends here.
       if (isDurable()) {
         int region = Objects.requireNonNull(operation.region).id();
         send(out.clear().put(HostMessages.RETIRE).putInt(region).putLong(way.incarnation()).flip());
@@ -212,6 +209,7 @@ final class VerbsConnection implements RemoteConnection {
     int region = Objects.requireNonNull(operation.region).id();
     switch (operation.kind) {
       case DEFINE -> requests.define(operation);
+      case RETIRE -> throw new IllegalStateException("a request to retire has ended already");
       case CHANGE_PERMISSION, WISH -> requests.ask(operation);
       case READ, READ_RANGE, WRITE, COMPARE_AND_SWAP -> {
         Geometry geometry = regions.get(region);
@@ -281,13 +279,8 @@ final class VerbsConnection implements RemoteConnection {
   /** Posts the requests collected since the last time. */
   void flush() {
     try {
-      if (!closed && storage.notices() == 0 && results.isDue()) {
-        out.clear().put(HostMessages.STORE);
-        results.name(HostMessages.STORED_MAX, (region, at) -> out.putInt(region).putInt(at));
-        send(out.flip());
-      }
       while (open && results.isDue() && work.hasRoom()) {
-        results.name(1, this::notice);
+        results.name(this::notice);
       }
       if (!closed && work.isDue()) {
         work.flush(way.data());
@@ -314,7 +307,7 @@ final class VerbsConnection implements RemoteConnection {
       send(out.clear().put(HostMessages.ASK).putInt(0).putInt(-1).flip());
     }
     // The same holds for a broken queue pair, over which no answer would ever arrive.
-    if (open && storage.notices() > 0 && results.isWaiting() && work.hasRoom()) {
+    if (open && storage.isEach() && results.isWaiting() && work.hasRoom()) {
       try {
         work.probe(way, generation);
       } catch (IOException e) {
@@ -455,8 +448,7 @@ final class VerbsConnection implements RemoteConnection {
   /** Asks the host to connect a new queue pair for reads and writes. */
   private void open() {
     sequence = process.randomSequence();
-    out.clear().put(HostMessages.OPEN).putInt(way.data().number()).putInt(sequence);
-    send(out.put(HostMessages.NAMES_BY_NOTICES).flip());
+    send(out.clear().put(HostMessages.OPEN).putInt(way.data().number()).putInt(sequence).flip());
   }
 
   /** Called when reads and writes are possible, for the first time or again. */
@@ -560,9 +552,7 @@ final class VerbsConnection implements RemoteConnection {
     return () -> {
       Long named = way.named();
       Long theirs = way.hostLog();
-      if (theirs == null) {
-        transport.logCheck.metEarlierMemory();
-      } else {
+      if (theirs != null) {
         transport.logCheck.metMemory(client.number(), theirs);
       }
       if (!way.isEstablished()) {
@@ -608,19 +598,15 @@ final class VerbsConnection implements RemoteConnection {
       if (in.getInt() != sequence || open) {
         return () -> {}; // the answer to an earlier request
       }
-      int reads = HostMessages.takeReads(in);
-      hasFences = HostMessages.takeHasFences(in);
+      int reads = Math.max(1, in.getInt());
       storage = established ? storage : HostMessages.takeStorage(in);
       way.connectData(pairNumber, hostSequence, sequence, reads);
-      if (storage.notices() > 0) {
+      if (storage.isEach()) {
         way.expectAnswers(generation);
         results.opened(storage);
       }
       open = true;
       return this::opened;
-    }
-    if (kind == HostMessages.STORED && storage.notices() == 0) {
-      return () -> stored(1);
     }
     if (kind == HostMessages.LOG && way.named() != null) {
       long theirs = in.getLong();
@@ -633,6 +619,12 @@ final class VerbsConnection implements RemoteConnection {
 
   /** Handles an event of the connection. */
   void event(ConnectionEvent event) {
+    if (event.type() == ConnectionEvent.Type.REJECTED) {
+      Protocol other = Handshake.otherProtocol(event.privateData());
+      if (other != null) {
+        client.refusedFor(other);
+      }
+    }
     try {
       process.advance(way, event);
     } catch (IOException e) {

@@ -90,7 +90,7 @@ final class VerbsOperation extends Operation {
       case READ, READ_RANGE -> Geometry.READ;
       case WRITE -> Geometry.WRITE;
       case COMPARE_AND_SWAP -> Geometry.READ | Geometry.WRITE;
-      case CHANGE_PERMISSION, DEFINE, WISH -> 0;
+      case CHANGE_PERMISSION, DEFINE, WISH, RETIRE -> 0;
     };
   }
 

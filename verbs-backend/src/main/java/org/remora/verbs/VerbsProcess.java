@@ -219,7 +219,7 @@ final class VerbsProcess implements ProcessContext {
         connections,
         address,
         host(memory).get(),
-        new Handshake.Hello(self, memory, Handshake.nonce(run())),
+        Handshake.Hello.of(self, memory, run()),
         hostsAfter + memory,
         authentication,
         owner,

@@ -60,7 +60,7 @@ final class WayConnection {
   private @Nullable ReceiveRequest answer;
   private int inlineMax;
 
-  /** The identity in this end's proof; null if one of the two ends checks no logs. */
+  /** The identity in this end's proof; null if it checks no logs. */
   private @Nullable Long named;
 
   /** The identity in the host's proof; null likewise. */
@@ -144,7 +144,7 @@ final class WayConnection {
       if (challenge == null) {
         throw new IOException("the peer is not a memory host");
       }
-      named = Handshake.checksLog(event.privateData()) ? log : null;
+      named = log;
       ByteBuffer out = Handshake.putLog(ByteBuffer.allocate(HostMessages.BYTES_MAX), named);
       Handshake.put(out, Handshake.PROVE, authentication.prove(transcript(true)));
       mailbox().send(out.flip());

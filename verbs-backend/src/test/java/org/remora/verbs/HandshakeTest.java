@@ -9,6 +9,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import net.jqwik.api.ForAll;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.Protocol;
 import org.remora.tests.support.Search;
 import org.remora.verbs.channel.PeerAuthentication;
 
@@ -27,9 +29,15 @@ class HandshakeTest {
   private static final Value OTHER =
       Value.of("another nonce, of thirty-two byte".substring(0, Handshake.NONCE_BYTES));
 
+  private static final Run RUN = new Run(1L << 40, -3);
+
+  private static Handshake.Hello hello(int process, int memory, Value nonce) {
+    return new Handshake.Hello(Protocol.CURRENT, process, memory, RUN, nonce.slice(0, 12));
+  }
+
   @Test
   void whatIsSaidIsHeard() {
-    Handshake.Hello hello = new Handshake.Hello(3, 2, Authentication.nonce());
+    Handshake.Hello hello = Handshake.Hello.of(3, 2, RUN);
     // A connection's private data is padded to 56 bytes, an acceptance's to 196.
     assertThat(hello.encode().length).isLessThanOrEqualTo(56);
     assertThat(Handshake.hello(Value.of(Arrays.copyOf(hello.encode(), 56)))).isEqualTo(hello);
@@ -47,15 +55,21 @@ class HandshakeTest {
    */
   @Test
   void aProofIsOfOneEndOfOneConnection() {
-    Handshake.Hello hello = new Handshake.Hello(3, 2, NONCE);
+    Handshake.Hello hello = hello(3, 2, NONCE);
     Handshake.Challenge challenge = new Handshake.Challenge(9, NONCE);
     Value said = Handshake.transcript(true, hello, challenge, 17, 18);
     List<Value> others =
         List.of(
             Handshake.transcript(false, hello, challenge, 17, 18),
-            Handshake.transcript(true, new Handshake.Hello(4, 2, NONCE), challenge, 17, 18),
-            Handshake.transcript(true, new Handshake.Hello(3, 1, NONCE), challenge, 17, 18),
-            Handshake.transcript(true, new Handshake.Hello(3, 2, OTHER), challenge, 17, 18),
+            Handshake.transcript(true, hello(4, 2, NONCE), challenge, 17, 18),
+            Handshake.transcript(true, hello(3, 1, NONCE), challenge, 17, 18),
+            Handshake.transcript(true, hello(3, 2, OTHER), challenge, 17, 18),
+            Handshake.transcript(
+                true,
+                new Handshake.Hello(hello.protocol(), 3, 2, RUN.above(0), hello.nonce()),
+                challenge,
+                17,
+                18),
             Handshake.transcript(true, hello, new Handshake.Challenge(9, OTHER), 17, 18),
             Handshake.transcript(true, hello, new Handshake.Challenge(8, NONCE), 17, 18),
             Handshake.transcript(true, hello, challenge, 16, 18),
@@ -75,13 +89,7 @@ class HandshakeTest {
   }
 
   @Test
-  void aLogIsNamedOnlyToAHostThatOffersIt() {
-    Handshake.Challenge challenge = new Handshake.Challenge(9, OTHER);
-    Value offer = Value.of(Arrays.copyOf(Handshake.acceptance(challenge), 196));
-    assertThat(Handshake.challenge(offer)).isEqualTo(challenge);
-    assertThat(Handshake.checksLog(offer)).isTrue();
-    assertThat(Handshake.checksLog(Value.of(challenge.encode()))).isFalse();
-    assertThat(Handshake.checksLog(Value.of(Arrays.copyOf(challenge.encode(), 196)))).isFalse();
+  void aLogPrecedesTheProofThatCoversIt() {
     for (Long log : Arrays.asList(null, 0L, -7L)) {
       ByteBuffer message = Handshake.putLog(ByteBuffer.allocate(HostMessages.BYTES_MAX), log);
       Handshake.put(message, Handshake.PROVE, OTHER);
@@ -111,15 +119,40 @@ class HandshakeTest {
     assertThat(Authentication.nonce()).isNotEqualTo(Authentication.nonce());
   }
 
-  /** Its length is that of earlier releases, whose greetings name no run: theirs is the oldest. */
   @Test
-  void aGreetingNamesTheRun() {
-    Run run = new Run(1L << 40, -3);
-    Handshake.Hello hello = new Handshake.Hello(3, 2, Handshake.nonce(run));
-    assertThat(hello.nonce().length()).isEqualTo(Handshake.NONCE_BYTES);
-    assertThat(Handshake.hello(Value.of(hello.encode())).run()).isEqualTo(run);
-    assertThat(Handshake.nonce(run)).isNotEqualTo(hello.nonce());
-    assertThat(new Handshake.Hello(3, 2, OTHER).run()).isEqualTo(Run.UNNUMBERED).isLessThan(run);
+  void aGreetingOfAnyReleaseWithThisProtocolIsHeard() {
+    Protocol later = new Protocol(Protocol.CURRENT.number(), "10.20.30-SNAPSHOT");
+    Handshake.Hello hello = new Handshake.Hello(later, 3, 2, RUN, OTHER.slice(0, 12));
+    assertThat(hello.encode()).hasSize(56);
+    assertThat(Handshake.hello(Value.of(hello.encode()))).isEqualTo(hello);
+    assertThat(Handshake.otherProtocol(Value.of(hello.encode()))).isNull();
+    assertThat(Handshake.Hello.of(3, 2, RUN)).isNotEqualTo(Handshake.Hello.of(3, 2, RUN));
+  }
+
+  @Test
+  void anotherProtocolIsNamed() {
+    Protocol later = new Protocol(99, "9.9.9");
+    Value greeting = Value.of(new Handshake.Hello(later, 3, 2, RUN, Value.EMPTY).encode());
+    assertThat(Handshake.hello(greeting)).isNull();
+    assertThat(Handshake.otherProtocol(greeting)).isEqualTo(later);
+    assertThat(Handshake.refusal(Value.of(Handshake.refused(1, 3)), hello(3, 2, NONCE)))
+        .startsWith("wrong address");
+  }
+
+  /** The bytes were recorded from release 0.5.0. */
+  @Test
+  void protocol1IsNamed() {
+    Value greeting =
+        Value.of(
+            HexFormat.of()
+                .parseHex(
+                    "524d52320000000300000002524d524152554e31000001a3185c"
+                        + "500000000000000000078c329bb1caa4e9cf"));
+    assertThat(Handshake.hello(greeting)).isNull();
+    assertThat(Handshake.otherProtocol(greeting)).isEqualTo(Protocol.FIRST);
+    Value rejection = Value.of(HexFormat.of().parseHex("524d46320000000200000003"));
+    assertThat(Handshake.refusal(rejection, hello(3, 2, NONCE)))
+        .isEqualTo(Protocol.FIRST.mismatch());
   }
 
   /** Whatever a stranger sends is taken or refused in one of two ways. */
@@ -128,6 +161,7 @@ class HandshakeTest {
   void garbageIsRefused(@ForAll @Size(max = 80) byte[] garbage) {
     Handshake.hello(Value.of(garbage));
     Handshake.challenge(Value.of(garbage));
+    Handshake.refusal(Value.of(garbage), hello(3, 2, NONCE));
     try {
       assertThat(Handshake.take(ByteBuffer.wrap(garbage), Handshake.PROVE).length())
           .isLessThanOrEqualTo(Handshake.PROOF_BYTES_MAX);

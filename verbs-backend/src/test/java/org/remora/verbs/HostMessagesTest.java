@@ -30,19 +30,11 @@ class HostMessagesTest {
     Geometry.Fence fence = new Geometry.Fence(9, 2, 2, -6);
     for (int base : new int[] {0, 11}) {
       int rights = Geometry.READ | (base == 0 ? 0 : Geometry.NOTICES);
-      Geometry geometry = new Geometry(7, 4, 72, false, 1L << 40, -5, 3, rights, base, fence);
+      Geometry geometry =
+          new Geometry(7, 4, 72, false, 1L << 40, -5, 3, rights, base, base == 0 ? null : fence);
       HostMessages.putGeometry(buffer.clear(), geometry);
       assertThat(HostMessages.takeGeometry(buffer.flip())).isEqualTo(geometry);
     }
-  }
-
-  @Test
-  void anEarlierHostDoesNotNumberRegistrations() {
-    ByteBuffer buffer = ByteBuffer.allocate(HostMessages.BYTES_MAX);
-    HostMessages.putGeometry(
-        buffer, new Geometry(7, 4, 72, false, 1L << 40, -5, 3, Geometry.READ, 0, null));
-    buffer.flip().limit(buffer.limit() - Integer.BYTES);
-    assertThat(HostMessages.takeGeometry(buffer).registration()).isEqualTo(-5);
   }
 
   @Test

@@ -142,10 +142,6 @@ public final class Rdma {
     if (rdma.answersFromRam()) {
       settings.answersFromRam();
     }
-    // Not always: a liar could claim an earlier release, and so keep the memories from their disks.
-    if (!rdma.demandsDisks()) {
-      settings.admitsEarlierReleases();
-    }
     Durability durability = given.durability().orElse(null);
     if (durability != null) {
       settings.store(durability.open(number, isRefilled, file.id()));

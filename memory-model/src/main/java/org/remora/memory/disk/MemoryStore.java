@@ -31,7 +31,7 @@ public interface MemoryStore extends AutoCloseable {
   /** Records the identity of the memory's log. */
   void setLog(long log) throws IOException;
 
-  /** The newest admitted run of a process; {@link Run#UNNUMBERED} for none. */
+  /** The newest admitted run of a process; {@link Run#NONE} for none. */
   Run run(int process);
 
   /** Records the newest admitted run of a process. */

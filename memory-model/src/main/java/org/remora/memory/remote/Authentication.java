@@ -58,17 +58,11 @@ public final class Authentication {
     return new Run(Math.max(1, Math.min(chosen, Run.EPOCH_MAX)), unique());
   }
 
-  /** A new nonce that begins with these parts, if any. Its other bytes are unpredictable. */
-  public static Value nonce(Value... prefix) {
-    ValueWriter nonce = new ValueWriter(NONCE_BYTES);
-    int left = NONCE_BYTES;
-    for (Value part : prefix) {
-      nonce.putBytes(part);
-      left -= part.length();
-    }
-    byte[] random = new byte[left];
+  /** A new, unpredictable nonce. */
+  public static Value nonce() {
+    byte[] random = new byte[NONCE_BYTES];
     Platform.current().random().nextBytes(random);
-    return nonce.putBytes(Value.of(random)).toValue();
+    return Value.of(random);
   }
 
   /** The HMAC-SHA256 of the concatenated parts. */

@@ -30,10 +30,7 @@ public final class LinkInbox {
   /** The sessions of the sender's latest replaced runs. */
   private final Set<Long> replaced = new LinkedHashSet<>();
 
-  private Run run = Run.UNNUMBERED;
-
-  /** The session to which the numbers belong. An unnumbered run has a session too. */
-  private long session;
+  private Run run = Run.NONE;
 
   private long received;
   private long acknowledged;
@@ -73,16 +70,16 @@ public final class LinkInbox {
    * @param first the oldest message that the sender still has. It does not send again what an
    *     earlier run of this process has acknowledged
    */
-  public void admit(Run newRun, long newSession, long first) {
-    if (newRun.compareTo(run) > 0 && session != 0 && session != newSession) {
-      replaced.add(session);
+  public void admit(Run newRun, long first) {
+    if (run.session() != 0 && run.session() != newRun.session()) {
+      replaced.add(run.session());
       if (replaced.size() > REPLACED_MAX) {
         replaced.remove(replaced.iterator().next());
       }
     }
-    received = Math.max(receivedOf(newSession), Math.max(first, 1) - 1);
+    received = Math.max(receivedOf(newRun.session()), Math.max(first, 1) - 1);
     run = newRun;
-    session = newSession;
+
     acknowledge();
   }
 
@@ -93,7 +90,7 @@ public final class LinkInbox {
 
   /** The number of the last message received in a session; 0 unless it is the present one. */
   public long receivedOf(long someSession) {
-    return someSession == session ? received : 0;
+    return someSession == run.session() ? received : 0;
   }
 
   /** Judges a message by its number, and counts it if it is the next one. */

@@ -1,7 +1,6 @@
 package org.remora.memory.remote;
 
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
@@ -12,11 +11,6 @@ import org.remora.memory.Value;
  * its transport needs.
  */
 public class Operation {
-  /**
-   * The register of the write that stands for {@link Memory#retire}; its value is the incarnation.
-   * Hosts of earlier releases refuse it like any register that does not exist.
-   */
-  public static final int RETIRE = -1;
 
   /** The kinds of operation. */
   public enum Kind {
@@ -33,7 +27,9 @@ public class Operation {
     /** Defines the region that {@link #value} describes. */
     DEFINE,
     /** Asks a region with a fence to move to {@link #epoch}. */
-    WISH
+    WISH,
+    /** Asks the host to end the incarnation in {@link #value}; see {@link Memory#retire}. */
+    RETIRE
   }
 
   /** The kind of this operation. */
@@ -92,12 +88,6 @@ public class Operation {
    */
   public final boolean isEmpty() {
     return refused || dropped;
-  }
-
-  /** Whether it is on a region with a fence, which hosts of earlier releases do not know. */
-  public final boolean isOfFence() {
-    Region known = region;
-    return known != null && known.legalChange() instanceof LegalChange.Fenced;
   }
 
   final void clear() {

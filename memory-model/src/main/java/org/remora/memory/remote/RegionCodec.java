@@ -20,8 +20,7 @@ import org.remora.memory.ValueWriter;
  * {@link MalformedValueException}, and reserves no more memory than a valid encoding needs.
  *
  * <p>There are two layouts with the same content: {@link #BITS} for sockets and journals, and
- * {@link #LISTS} for RDMA. Both are kept for compatibility with hosts of earlier releases. Sizes in
- * bytes are in parentheses.
+ * {@link #LISTS} for RDMA. Sizes in bytes are in parentheses.
  *
  * <pre>
  *   region       id (4) | number of registers (4) | bytes per register (4) | word flag (1), then
@@ -39,8 +38,7 @@ import org.remora.memory.ValueWriter;
  *
  * <p>LISTS has a short form for the set of all processes 1 to n, if n is in 1024..{@value
  * #PROCESSES_MAX}: the single number -n. A list of 1024 or more processes does not fit in a
- * message, so earlier releases could not send these sets at all. The short form therefore does not
- * break compatibility.
+ * message.
  *
  * <p>BITS has a short form for the set of all processes 1 to 1,000,000, which the regions of a
  * large sparse cluster admit: the single byte 255.

@@ -1,5 +1,7 @@
 package org.remora.memory.remote;
 
+import org.remora.memory.MalformedValueException;
+
 /**
  * The transport-specific part of a {@link RemoteMemory}: one connection to the memory's host. This
  * object exists from the start of the attempt to connect. It sends operations to the host. It
@@ -14,12 +16,33 @@ public interface RemoteConnection {
 
   /** What a host keeps of its contents. */
   enum Persistence {
-    /** Nothing, or it does not say. */
-    NONE,
+    /** Nothing. */
+    NONE(0),
     /** They survive a restart, but a power failure may lose changes. */
-    DURABLE,
+    DURABLE(1),
     /** Each change is on the disk before it counts as done. */
-    FORCED
+    FORCED(2);
+
+    /** The byte that stands for it in a message. */
+    public final byte code;
+
+    Persistence(int code) {
+      this.code = (byte) code;
+    }
+
+    /**
+     * The persistence of a {@link #code}.
+     *
+     * @throws MalformedValueException if none has it
+     */
+    public static Persistence of(int code) {
+      for (Persistence each : values()) {
+        if (each.code == code) {
+          return each;
+        }
+      }
+      throw new MalformedValueException("the host names an unknown kind of storage: " + code);
+    }
   }
 
   /** What the host has reported. */

@@ -148,10 +148,8 @@ public final class RemoteMemory implements Memory {
   public void retire(Region region) {
     hostStart = 0; // If this request is lost, the next connection is checked again.
     Completion none = outcome -> {};
-    Operation operation =
-        isDurable() ? add(Operation.Kind.WRITE, region, none, Value.ofWord(incarnation)) : null;
-    if (operation != null) {
-      operation.register = Operation.RETIRE;
+    if (isDurable()
+        && add(Operation.Kind.RETIRE, region, none, Value.ofWord(incarnation)) != null) {
       send();
     }
   }
@@ -454,16 +452,11 @@ public final class RemoteMemory implements Memory {
       String reason) {
     Object completion = Objects.requireNonNull(operation.completion);
     Outcome told = operation.dropped ? Outcome.UNKNOWN : operation.refused ? Outcome.NAK : outcome;
-    String why =
-        operation.refused && operation.isOfFence()
-            ? "the memory's host runs an older release that does not support regions"
-                + " with a fence"
-            : reason;
     Operation.Kind kind = operation.kind;
     queue.end(operation);
     // From here on, operations that the completion submits may reuse the slot.
     if (!transport.isStopped()) { // by the completion of an answer that came with this one
-      complete(kind, completion, told, value, values, before, why);
+      complete(kind, completion, told, value, values, before, reason);
     }
   }
 
@@ -491,7 +484,7 @@ public final class RemoteMemory implements Memory {
       case READ -> ((ReadCompletion) completion).completed(outcome, value);
       case READ_RANGE -> ((RangeCompletion) completion).completed(outcome, values);
       case COMPARE_AND_SWAP, WISH -> ((WordCompletion) completion).completed(outcome, before);
-      case WRITE, CHANGE_PERMISSION -> ((Completion) completion).completed(outcome);
+      case WRITE, CHANGE_PERMISSION, RETIRE -> ((Completion) completion).completed(outcome);
       case DEFINE -> defined((Definition) completion, outcome, before == CONFLICT, reason);
     }
   }
@@ -628,6 +621,16 @@ public final class RemoteMemory implements Memory {
         }
       }
       unreachable(why);
+    }
+  }
+
+  /** Called when the host has refused a connection, because it speaks another protocol. */
+  public void refusedFor(Protocol theirs) {
+    explained();
+    if (transport.isWarningDue("protocol of memory " + number)) {
+      transport.warn(
+          "process %s cannot use memory %s at %s: %s"
+              .formatted(transport.self(), number, transport.address(number), theirs.mismatch()));
     }
   }
 

@@ -5,16 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
-import org.remora.memory.Value;
 
 class AuthenticationTest {
   @Test
-  void aNonceHasItsPrefixAndThenRandomBytes() {
-    Value nonce = Authentication.nonce(Value.of("ab"), Value.of("c"));
-
-    assertThat(nonce.length()).isEqualTo(32);
-    assertThat(nonce.slice(0, 3)).isEqualTo(Value.of("abc"));
-    assertThat(nonce).isNotEqualTo(Authentication.nonce(Value.of("abc")));
+  void aNonceIsRandom() {
+    assertThat(Authentication.nonce()).isNotEqualTo(Authentication.nonce());
     assertThat(Authentication.nonce().length()).isEqualTo(32);
   }
 

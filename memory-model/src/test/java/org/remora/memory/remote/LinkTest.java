@@ -42,7 +42,7 @@ class LinkTest {
     List<Long> delivered = new ArrayList<>();
     long added = 0;
     while (delivered.size() < 2_000) {
-      inbox.admit(RUN, RUN.session(), outbox.first());
+      inbox.admit(RUN, outbox.first());
       assertThat(outbox.resume(inbox.received())).isTrue();
       for (int i = random.nextInt(20); i > 0 && added < 2_000; i--) {
         assertThat(outbox.add(7, Value.ofWord(++added))).isTrue();
@@ -108,7 +108,7 @@ class LinkTest {
     outbox.acknowledged(7);
 
     assertThat(outbox.resume(inbox.receivedOf(RUN.session()))).isTrue();
-    inbox.admit(RUN, RUN.session(), outbox.first());
+    inbox.admit(RUN, outbox.first());
 
     assertThat(pollAll()).containsExactly(8L, 9L);
     assertThat(inbox.arrived(7, 0)).isEqualTo(Arrival.DUPLICATE);
@@ -119,29 +119,20 @@ class LinkTest {
 
   @Test
   void aRestartedSenderNumbersAnewAndItsEarlierRunIsRefused() {
-    inbox.admit(RUN, RUN.session(), 40);
+    inbox.admit(RUN, 40);
     Run newer = new Run(6, 3);
     assertThat(inbox.refuses(RUN)).isFalse();
     assertThat(inbox.refuses(newer)).isFalse();
     assertThat(inbox.receivedOf(newer.session())).isZero();
 
-    inbox.admit(newer, newer.session(), 1);
+    inbox.admit(newer, 1);
 
     assertThat(inbox.arrived(1, 0)).isEqualTo(Arrival.NEXT);
     assertThat(inbox.run()).isEqualTo(newer);
     assertThat(inbox.refuses(RUN)).isTrue();
-    assertThat(inbox.refuses(Run.UNNUMBERED)).isTrue();
+    assertThat(inbox.refuses(Run.NONE)).isTrue();
     assertThat(inbox.isReplaced(RUN.session())).isTrue();
     assertThat(inbox.isReplaced(newer.session())).isFalse();
-  }
-
-  /** Release 0.1 does not order its runs, so only the session shows a restart. */
-  @Test
-  void anUnnumberedRunNumbersAnewAndReplacesNoOther() {
-    inbox.admit(Run.UNNUMBERED, 11, 40);
-    inbox.admit(Run.UNNUMBERED, 12, 1);
-    assertThat(inbox.received()).isZero();
-    assertThat(inbox.isReplaced(11)).isFalse();
   }
 
   @Test

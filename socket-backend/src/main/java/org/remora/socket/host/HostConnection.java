@@ -9,11 +9,11 @@ import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Outcome;
 import org.remora.memory.Region;
+import org.remora.memory.RegionConflictException;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
-import org.remora.memory.remote.Operation;
 import org.remora.socket.Identity;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.journal.FullException;
@@ -149,12 +149,7 @@ final class HostConnection extends Frames implements Worker.Steps {
 
   /** Reports that a long operation is still arriving. Otherwise its sender would start it again. */
   private void reportProgress() {
-    if (unsentBytes() == 0
-        && !stalled
-        && !closed
-        && isProven()
-        && hasUntaken()
-        && handshake.hello().first() == Wire.WANTS_PROGRESS) {
+    if (unsentBytes() == 0 && !stalled && !closed && isProven() && hasUntaken()) {
       long now = Platform.current().nanoTime();
       if (now - reportedAt >= Wire.PROGRESS_NANOS) {
         reportedAt = now;
@@ -270,6 +265,7 @@ final class HostConnection extends Frames implements Worker.Steps {
       case Wire.COMPARE_AND_SWAP -> bytes == 24 && compareAndSwap(process, in, from);
       case Wire.CHANGE_PERMISSION -> bytes >= 4 && changePermission(process, in, from, bytes - 4);
       case Wire.DEFINE -> define(process, Value.copyOf(in, from, bytes));
+      case Wire.RETIRE -> bytes == 12 && retire(process, in, from);
       case Wire.NOTHING -> bytes == 0 && answer(type, Outcome.ACK);
       default -> false;
     };
@@ -394,15 +390,17 @@ final class HostConnection extends Frames implements Worker.Steps {
   private boolean write(
       int type, int process, long epoch, ByteBuffer in, int at, int valueAt, int bytes)
       throws FullException {
-    if (in.getInt(at + 4) == Operation.RETIRE
-        && bytes == Long.BYTES
-        && host.retire(process, in.getInt(at), in.getLong(valueAt))) {
-      stalled = true; // the connection is closed, and nothing more of it is executed
-      return true;
-    }
     return answer(
         type,
         host.memory.write(process, epoch, in.getInt(at), in.getInt(at + 4), in, valueAt, bytes));
+  }
+
+  private boolean retire(int process, ByteBuffer in, int at) {
+    if (!host.retire(process, in.getInt(at), in.getLong(at + 4))) {
+      return answer(Wire.RETIRE, Outcome.NAK);
+    }
+    stalled = true; // the connection is closed, and nothing more of it is executed
+    return true;
   }
 
   private boolean wish(int process, ByteBuffer in, int at) throws FullException {
@@ -442,6 +440,7 @@ final class HostConnection extends Frames implements Worker.Steps {
       return false;
     }
     String refusal = null;
+    int status = Wire.NAK;
     if (host.definers != null
         && !host.definers.contains(process)
         && !host.memory.table.has(region.id(), 0)) { // an existing definition is only compared
@@ -451,6 +450,7 @@ final class HostConnection extends Frames implements Worker.Steps {
         host.memory.define(region);
       } catch (IllegalArgumentException refused) {
         refusal = String.valueOf(refused.getMessage());
+        status = refused instanceof RegionConflictException ? Wire.CONFLICT : Wire.NAK;
       }
     }
     if (refusal == null) {
@@ -464,7 +464,9 @@ final class HostConnection extends Frames implements Worker.Steps {
         refusal);
     byte[] reason = refusal.getBytes(StandardCharsets.UTF_8);
     int length = Math.min(reason.length, REASON_BYTES_MAX);
-    answer(Wire.DEFINE, Outcome.NAK, length).put(reason, 0, length);
+    begin(Wire.DEFINE | Wire.ANSWER, sequence - 1, 1 + length)
+        .put((byte) status)
+        .put(reason, 0, length);
     return true;
   }
 

@@ -147,7 +147,7 @@ public final class HostMemory {
         }
         case Journal.WRITE -> {
           if (heartbeats.contains(region)) {
-            return; // Earlier releases recorded them. This one could be of any age.
+            return; // Only journals of earlier releases hold heartbeats, which may be of any age.
           }
           take(growth(region, register, value));
           table.restore(region, register, value);
@@ -355,7 +355,7 @@ public final class HostMemory {
 
   /**
    * The identity of the log that this memory belongs to; 0 for none. It is kept as the run of
-   * process 0, which does not exist, so earlier releases still read the journal.
+   * process 0, which does not exist.
    */
   public long log() {
     return run(0).session();
@@ -368,7 +368,7 @@ public final class HostMemory {
 
   /** The largest admitted run of a process. */
   Run run(int process) {
-    return runs.getOrDefault(process, Run.UNNUMBERED);
+    return runs.getOrDefault(process, Run.NONE);
   }
 
   /** Remembers a run for as long as the contents. Called before anything is done for that run. */
@@ -436,8 +436,9 @@ public final class HostMemory {
       }
       Region other = Wire.decodeRegionOrNull(known);
       throw new RegionConflictException(
-          Wire.conflict(region.id())
-              + ", and the new definition has other settings; the region was first defined as "
+          "region "
+              + region.id()
+              + " is defined already, and the new definition has other settings; the region was first defined as "
               + (other == null
                   ? "another region"
                   : other.name()

@@ -1,6 +1,7 @@
 package org.remora.socket.wire;
 
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.LogIdentity;
@@ -8,6 +9,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.Protocol;
 import org.remora.memory.remote.RemoteConnection.Persistence;
 import org.remora.socket.Identity;
 import org.remora.socket.PreSharedKeys;
@@ -27,8 +29,6 @@ public final class ClientHandshake {
   private boolean challenged;
   private boolean mistrusted;
   private long incarnation;
-  private boolean knowsFences;
-  private boolean omitsOldValues;
   private Persistence persistence = Persistence.NONE;
   private @Nullable LogIdentity identity;
   private LongSupplier clock = () -> 0;
@@ -80,16 +80,6 @@ public final class ClientHandshake {
     return incarnation;
   }
 
-  /** Whether the server is a memory host that knows fences. */
-  public boolean knowsFences() {
-    return knowsFences;
-  }
-
-  /** Whether the server is a memory host that can omit old values from a range. */
-  public boolean omitsOldValues() {
-    return omitsOldValues;
-  }
-
   /** What the server keeps of its contents, if it is a memory host. */
   public Persistence persistence() {
     return persistence;
@@ -109,14 +99,14 @@ public final class ClientHandshake {
   public void greet(int service, Run run, long first) {
     hello =
         new Handshake.Hello(
-                Wire.VERSION,
+                Protocol.CURRENT,
                 service,
                 security instanceof TlsSecurity,
                 self,
                 peer,
-                identity == null ? Handshake.nonce(run) : Handshake.nonceForLog(run),
-                run.session(),
-                first)
+                run,
+                first,
+                Authentication.nonce())
             .encode();
     connection.send(Wire.HELLO, 0, hello);
   }
@@ -130,15 +120,9 @@ public final class ClientHandshake {
     if (challenged || mistrusted) {
       return false;
     }
-    int proofBytes = security instanceof PreSharedKeys ? Handshake.PROOF_BYTES : 0;
-    int bytes = Handshake.NONCE_BYTES + Long.BYTES + proofBytes;
-    LogIdentity own = to - from == bytes + Long.BYTES ? identity : null;
-    long theirs = own == null ? 0 : in.getLong(from + bytes);
-    Value covered = own == null ? hello : Handshake.withLog(hello, theirs);
     Handshake.Challenge challenge;
     try {
-      challenge =
-          Handshake.Challenge.decode(Value.copyOf(in, from, own == null ? to - from : bytes));
+      challenge = Handshake.Challenge.decode(Value.copyOf(in, from, to - from));
     } catch (MalformedValueException malformed) {
       return false;
     }
@@ -146,33 +130,26 @@ public final class ClientHandshake {
     if (security instanceof PreSharedKeys) {
       key = connection.socket.key(self, peer);
       if (key == null
-          || !Authentication.matches(
-              Handshake.serverProof(key, covered, challenge.nonce(), challenge.incarnation()),
-              challenge.proof())) {
+          || !Authentication.matches(challenge.proven(key, hello).proof(), challenge.proof())) {
         mistrusted = true;
-        connection.send(Wire.PROOF, 0, Value.of(new byte[Handshake.PROOF_BYTES]));
+        Value zeros = Value.of(new byte[Handshake.PROOF_BYTES]);
+        connection.send(Wire.PROOF, 0, new Handshake.Proof(OptionalLong.empty(), zeros).encode());
         return true;
       }
     } else if (!peer.equals(connection.socket.certified())) {
       return false;
     }
     incarnation = challenge.incarnation();
-    knowsFences = challenge.knowsFences();
-    omitsOldValues = challenge.omitsOldValues();
     persistence = challenge.persistence();
     challenged = true;
-    if (own != null) {
-      met(own, theirs); // the process may adopt the server's log here
-      logs = new Logs(own.value(), theirs);
-      covered = Handshake.withLog(covered, own.value());
-    } else if (identity != null && peer.kind() == Identity.Kind.MEMORY) {
-      identity.metEarlierMemory();
+    OptionalLong named = OptionalLong.empty();
+    if (identity != null && challenge.log().isPresent()) {
+      long theirs = challenge.log().getAsLong();
+      met(identity, theirs); // the process may adopt the server's log here
+      logs = new Logs(identity.value(), theirs);
+      named = OptionalLong.of(identity.value());
     }
-    Value proof =
-        key == null
-            ? Value.EMPTY
-            : Handshake.clientProof(key, covered, challenge.nonce(), incarnation);
-    connection.send(Wire.PROOF, 0, own == null ? proof : Handshake.withLog(proof, own.value()));
+    connection.send(Wire.PROOF, 0, challenge.answer(key, hello, named).encode());
     return true;
   }
 

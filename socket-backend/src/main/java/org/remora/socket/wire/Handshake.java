@@ -1,6 +1,7 @@
 package org.remora.socket.wire;
 
 import java.nio.charset.StandardCharsets;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
@@ -8,6 +9,7 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.Protocol;
 import org.remora.memory.remote.RemoteConnection.Persistence;
 import org.remora.socket.Identity;
 import org.remora.socket.Security;
@@ -18,24 +20,26 @@ import org.remora.socket.TlsSecurity;
  * ends exchange. The callers do the I/O.
  *
  * <pre>
- *   client → server   HELLO       client's identity, expected server identity, client's nonce
- *   server → client   CHALLENGE   server's nonce, server's incarnation number, server's proof
- *   client → server   PROOF       client's proof
+ *   client → server   HELLO       client's protocol, identity, run and nonce; expected server
+ *   server → client   CHALLENGE   server's nonce, incarnation number, storage, log and proof
+ *   client → server   PROOF       client's log and proof
  *   server → client   READY       from a memory: the largest frame size that it accepts
  *                                 from a process: the number of the last message that it received
  * </pre>
  *
  * <p>The incarnation number changes when a memory restarts without its contents.
  *
- * <p>A client that checks {@linkplain org.remora.memory.LogIdentity logs} says so in its nonce. A
- * server that checks them too then appends its identity to CHALLENGE, and the client appends its
- * own to PROOF. Earlier releases neither ask for that nor answer it.
+ * <p>A server refuses a HELLO of another {@link Protocol}, and names its own in the refusal.
+ *
+ * <p>A server that checks {@linkplain org.remora.memory.LogIdentity logs} names its log. A client
+ * that checks them too then names its own.
  *
  * <p>A proof is an HMAC-SHA256 under the key that the client and the server share. The input of the
- * HMAC is the role of the prover (client or server), the HELLO, and the part of the CHALLENGE
- * before the server's proof. This input contains both nonces, so no proof can be used twice. It
- * also contains the role and both identities, so no proof is valid in the other direction or
- * between other members. Under TLS the certificates prove the identities, and the proofs are empty.
+ * HMAC is the role of the prover (client or server), the HELLO, the part of the CHALLENGE before
+ * the server's proof, and for the client its log. This input contains both nonces, so no proof can
+ * be used twice. It also contains the role and both identities, so no proof is valid in the other
+ * direction or between other members. Under TLS the certificates prove the identities, and the
+ * proofs are empty.
  */
 public final class Handshake {
   static final int NONCE_BYTES = Authentication.NONCE_BYTES;
@@ -56,21 +60,6 @@ public final class Handshake {
   /** The {@link Hello#first} of a guest that proves the clients' secret, and not the group's. */
   public static final long AS_CLIENT = 1;
 
-  /** The first bytes of the nonce of a memory host that knows fences. */
-  private static final long FENCE_MAGIC = 0x524d5241464e4331L; // RMRAFNC1
-
-  /** The next bytes of that nonce, if the host can omit old values from a range. */
-  private static final int OMITS_MAGIC = 0x46524f4d; // FROM
-
-  /** The next bytes, if the host is durable. Earlier releases take them for random ones. */
-  private static final int DURABLE_MAGIC = 0x4b455054; // KEPT
-
-  /** The next bytes, if the host forces each write before it answers. */
-  private static final int FORCED_MAGIC = 0x45414348; // EACH
-
-  /** The bytes after the epoch in the nonce of a client that checks logs. */
-  private static final Value LOG_MAGIC = Value.of("LOG1");
-
   private static final int PROCESS_KIND = 1;
   private static final int MEMORY_KIND = 2;
   private static final byte[] CLIENT = "remora client".getBytes(StandardCharsets.UTF_8);
@@ -80,7 +69,7 @@ public final class Handshake {
 
   /** Why a connection is refused. */
   public enum Refusal {
-    /** The other end uses another version of the protocol. */
+    /** The client speaks another {@link Protocol}. The server's follows the code. */
     VERSION(1, "the protocol versions differ"),
     /** The client wants another member, or a service that is not offered here. */
     WRONG_PLACE(2, "the address leads to a different member or service than the client expected"),
@@ -111,74 +100,53 @@ public final class Handshake {
   /**
    * The first frame of a client.
    *
-   * @param version the version of the protocol
    * @param service {@link #MEMORY}, {@link #LINK} or {@link #CALLS}
    * @param tls whether certificates prove the identities
-   * @param nonce fresh; it also carries the epoch of the client's run, in bytes that a server of an
-   *     earlier release takes for random ones
-   * @param session generated anew at each start of the client; 0 to a memory in earlier releases
    * @param first for a link, the number of the oldest message that the sender still has; for a
-   *     memory, 0 or {@link Wire#WANTS_PROGRESS}; for calls, 0, {@link #AS_CLIENT}, or the negative
-   *     number of one client
+   *     memory, 0; for calls, 0, {@link #AS_CLIENT}, or the negative number of one client
    */
   public record Hello(
-      int version,
+      Protocol protocol,
       int service,
       boolean tls,
       Identity from,
       Identity to,
-      Value nonce,
-      long session,
-      long first) {
+      Run run,
+      long first,
+      Value nonce) {
     /** The body of the frame. */
     public Value encode() {
       ValueWriter writer =
-          new ValueWriter()
-              .putInt(Wire.MAGIC)
-              .putByte(version >>> 8)
-              .putByte(version)
+          protocol
+              .encodeTo(new ValueWriter().putInt(Wire.MAGIC))
               .putByte(service)
               .putByte(tls ? 1 : 0);
       put(writer, from);
       put(writer, to);
-      return writer.putBytes(nonce).putLong(session).putLong(first).toValue();
+      return writer.putBytes(run.encode()).putLong(first).putBytes(nonce).toValue();
     }
 
-    /** The run that the client belongs to. */
-    public Run run() {
-      return Run.ofGreeting(nonce, session);
-    }
-
-    /** Whether the client asks for the server's log, and will name its own. */
-    boolean checksLog() {
-      return nonce.slice(Run.GREETING_BYTES, LOG_MAGIC.length()).equals(LOG_MAGIC);
-    }
-
-    /** The protocol version of a HELLO. This part is the same in every version. */
-    static int version(Value bytes) {
-      ValueReader reader = new ValueReader(bytes);
+    /** Reads the beginning of a HELLO, which is the same in every protocol. */
+    static Protocol takeProtocol(ValueReader reader) {
       if (reader.takeInt() != Wire.MAGIC) {
         throw new MalformedValueException("the peer uses another protocol");
       }
-      return reader.takeByte() << 8 | reader.takeByte();
+      return Protocol.decodeFrom(reader);
     }
 
     /** Decodes the body of the frame, or throws {@link MalformedValueException}. */
     public static Hello decode(Value bytes) {
       ValueReader reader = new ValueReader(bytes);
-      reader.takeInt();
-      int version = reader.takeByte() << 8 | reader.takeByte();
-      int service = reader.takeByte();
-      int tls = reader.takeByte();
-      if (tls > 1) {
-        throw new MalformedValueException("the handshake names an unknown security mode: " + tls);
-      }
-      Identity from = takeIdentity(reader);
-      Identity to = takeIdentity(reader);
-      Value nonce = takeBytes(reader, NONCE_BYTES);
       Hello hello =
           new Hello(
-              version, service, tls == 1, from, to, nonce, reader.takeLong(), reader.takeLong());
+              takeProtocol(reader),
+              reader.takeByte(),
+              takeFlag(reader),
+              takeIdentity(reader),
+              takeIdentity(reader),
+              Run.decode(reader.takeBytes(Run.BYTES)),
+              reader.takeLong(),
+              reader.takeBytes(NONCE_BYTES));
       reader.end();
       return hello;
     }
@@ -189,75 +157,62 @@ public final class Handshake {
    *
    * @param incarnation the server's incarnation, which changes when the server has lost its
    *     contents
+   * @param persistence what a memory host keeps of its contents
+   * @param log the identity of the server's log; empty if it checks none
    * @param proof the server's proof; empty under TLS
    */
-  public record Challenge(Value nonce, long incarnation, Value proof) {
-    /** Whether the server accepts operations on regions with a fence. */
-    boolean knowsFences() {
-      return new ValueReader(nonce).takeLong() == FENCE_MAGIC;
+  public record Challenge(
+      Value nonce, long incarnation, Persistence persistence, OptionalLong log, Value proof) {
+    /** The same challenge with the server's proof for a HELLO. */
+    public Challenge proven(byte @Nullable [] key, Value hello) {
+      return new Challenge(
+          nonce, incarnation, persistence, log, hmac(key, SERVER, hello, covered()));
     }
 
-    /** Whether the server accepts {@link Wire#READ_RANGE_FROM}. */
-    boolean omitsOldValues() {
-      ValueReader reader = new ValueReader(nonce);
-      return reader.takeLong() == FENCE_MAGIC && reader.takeInt() == OMITS_MAGIC;
+    /** The client's answer. {@code ofClient} is its log. */
+    public Proof answer(byte @Nullable [] key, Value hello, OptionalLong ofClient) {
+      return new Proof(ofClient, hmac(key, CLIENT, hello, put(covered(), ofClient)));
     }
 
-    /** What the server keeps of its contents. */
-    Persistence persistence() {
-      ValueReader reader = new ValueReader(nonce);
-      if (reader.takeLong() != FENCE_MAGIC
-          || reader.takeInt() != OMITS_MAGIC
-          || reader.takeInt() != DURABLE_MAGIC) {
-        return Persistence.NONE;
-      }
-      return reader.takeInt() == FORCED_MAGIC ? Persistence.FORCED : Persistence.DURABLE;
+    private ValueWriter covered() {
+      return put(
+          new ValueWriter().putBytes(nonce).putLong(incarnation).putByte(persistence.code), log);
     }
 
     /** The body of the frame. */
     public Value encode() {
-      return new ValueWriter().putBytes(nonce).putLong(incarnation).putBytes(proof).toValue();
+      return covered().putValue(proof).toValue();
     }
 
     /** Decodes the body of the frame, or throws {@link MalformedValueException}. */
     public static Challenge decode(Value bytes) {
       ValueReader reader = new ValueReader(bytes);
-      Value nonce = takeBytes(reader, NONCE_BYTES);
-      long incarnation = reader.takeLong();
-      int proven = bytes.length() - NONCE_BYTES - 8;
-      if (proven != 0 && proven != PROOF_BYTES) {
-        throw new MalformedValueException(
-            "the proof of identity in the handshake has an invalid length: " + proven);
-      }
-      return new Challenge(nonce, incarnation, bytes.slice(NONCE_BYTES + 8, proven));
+      return new Challenge(
+          reader.takeBytes(NONCE_BYTES),
+          reader.takeLong(),
+          Persistence.of(reader.takeByte()),
+          takeLog(reader),
+          takeProof(reader));
     }
   }
 
-  /** The nonce of a client's HELLO, of which 16 bytes are random. */
-  public static Value nonce(Run run) {
-    return Authentication.nonce(run.greeting());
-  }
-
-  /** The nonce of a client that checks logs, of which 12 bytes are random. */
-  static Value nonceForLog(Run run) {
-    return Authentication.nonce(run.greeting(), LOG_MAGIC);
-  }
-
-  /** The bytes of a frame, or those that a proof covers, followed by the identity of a log. */
-  static Value withLog(Value bytes, long log) {
-    return new ValueWriter().putBytes(bytes).putLong(log).toValue();
-  }
-
-  /** The nonce of a memory host. It names the host's features; at least 12 bytes are random. */
-  static Value nonceOfHost(Persistence persistence) {
-    ValueWriter features = new ValueWriter().putLong(FENCE_MAGIC).putInt(OMITS_MAGIC);
-    if (persistence != Persistence.NONE) {
-      features.putInt(DURABLE_MAGIC);
+  /**
+   * The client's answer to a CHALLENGE.
+   *
+   * @param log the identity of the client's log; empty if one of the two ends checks none
+   * @param proof the client's proof; empty under TLS
+   */
+  public record Proof(OptionalLong log, Value proof) {
+    /** The body of the frame. */
+    public Value encode() {
+      return put(new ValueWriter(), log).putValue(proof).toValue();
     }
-    if (persistence == Persistence.FORCED) {
-      features.putInt(FORCED_MAGIC);
+
+    /** Decodes the body of the frame, or throws {@link MalformedValueException}. */
+    public static Proof decode(Value bytes) {
+      ValueReader reader = new ValueReader(bytes);
+      return new Proof(takeLog(reader), takeProof(reader));
     }
-    return Authentication.nonce(features.toValue());
   }
 
   /** The wrong key or certificate of a member that proves nothing, as text for logs. */
@@ -267,20 +222,11 @@ public final class Handshake {
         : "a key that differs from the local key (check key-file)";
   }
 
-  /** The proof in CHALLENGE, over the client's HELLO and the server's nonce and incarnation. */
-  public static Value serverProof(byte[] key, Value hello, Value nonce, long incarnation) {
-    return proof(SERVER, key, hello, nonce, incarnation);
-  }
-
-  /** The body of PROOF, over the client's HELLO and the server's nonce and incarnation. */
-  public static Value clientProof(byte[] key, Value hello, Value nonce, long incarnation) {
-    return proof(CLIENT, key, hello, nonce, incarnation);
-  }
-
-  private static Value proof(byte[] side, byte[] key, Value hello, Value nonce, long incarnation) {
-    return Value.of(
-        Authentication.hmac(
-            key, side, hello.toBytes(), nonce.toBytes(), Value.ofWord(incarnation).toBytes()));
+  /** A proof; empty without a key, as under TLS. */
+  private static Value hmac(byte @Nullable [] key, byte[] side, Value hello, ValueWriter rest) {
+    return key == null
+        ? Value.EMPTY
+        : Value.of(Authentication.hmac(key, side, hello.toBytes(), rest.toValue().toBytes()));
   }
 
   /** The refusal with that code; null if there is none. */
@@ -293,18 +239,63 @@ public final class Handshake {
     return null;
   }
 
-  /** The text of a code, for logs. */
-  public static String reason(int code) {
+  /** The protocol that a server names in the body of a REFUSED; null if it has another reason. */
+  public static @Nullable Protocol otherProtocol(Value refused) {
+    ValueReader reader = new ValueReader(refused);
+    try {
+      if (reader.takeByte() != Refusal.VERSION.code) {
+        return null;
+      }
+      return refused.length() == 1 ? Protocol.FIRST : Protocol.decodeFrom(reader);
+    } catch (MalformedValueException malformed) {
+      return null;
+    }
+  }
+
+  /** The reason in the body of a REFUSED, which is not empty, for logs. */
+  public static String reason(Value refused) {
+    Protocol other = otherProtocol(refused);
+    if (other != null) {
+      return other.mismatch();
+    }
+    int code = refused.byteAt(0);
     Refusal refusal = refusal(code);
     return refusal == null
         ? "unknown reason code " + code + "; the other end may run a newer release"
         : refusal.reason;
   }
 
+  private static ValueWriter put(ValueWriter writer, OptionalLong log) {
+    return log.isEmpty() ? writer.putByte(0) : writer.putByte(1).putLong(log.getAsLong());
+  }
+
   private static void put(ValueWriter writer, Identity identity) {
     writer
         .putByte(identity.kind() == Identity.Kind.PROCESS ? PROCESS_KIND : MEMORY_KIND)
         .putInt(identity.number());
+  }
+
+  private static boolean takeFlag(ValueReader reader) {
+    int flag = reader.takeByte();
+    if (flag > 1) {
+      throw new MalformedValueException("a flag in the handshake is neither 0 nor 1: " + flag);
+    }
+    return flag == 1;
+  }
+
+  private static OptionalLong takeLog(ValueReader reader) {
+    return takeFlag(reader) ? OptionalLong.of(reader.takeLong()) : OptionalLong.empty();
+  }
+
+  /** Reads the last field of a frame. */
+  private static Value takeProof(ValueReader reader) {
+    Value proof = reader.takeValue();
+    reader.end();
+    if (proof.isBottom() || (proof.length() != 0 && proof.length() != PROOF_BYTES)) {
+      throw new MalformedValueException(
+          "the proof of identity in the handshake has an invalid length: " + proof.length());
+    }
+    return proof;
   }
 
   private static Identity takeIdentity(ValueReader reader) {
@@ -317,13 +308,5 @@ public final class Handshake {
           "the handshake names no valid process or memory: kind " + kind + ", number " + number);
     }
     return kind == PROCESS_KIND ? Identity.process(number) : Identity.memory(number);
-  }
-
-  private static Value takeBytes(ValueReader reader, int count) {
-    ValueWriter writer = new ValueWriter(count);
-    for (int i = 0; i < count; i++) {
-      writer.putByte(reader.takeByte());
-    }
-    return writer.toValue();
   }
 }

@@ -1,5 +1,7 @@
 package org.remora.socket.wire;
 
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -9,7 +11,10 @@ import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.Protocol;
 import org.remora.memory.remote.RemoteConnection.Persistence;
 import org.remora.socket.Identity;
 import org.remora.socket.PreSharedKeys;
@@ -52,10 +57,10 @@ public final class ServerHandshake {
   /** The key of the pair; null under TLS. */
   private byte @Nullable [] key;
 
-  private Value nonce = Value.EMPTY;
+  /** The body of the HELLO, and the answer to it. */
+  private Value greeting = Value.EMPTY;
 
-  /** The HELLO, and the identity that was appended to the CHALLENGE. */
-  private Value covered = Value.EMPTY;
+  private Handshake.@Nullable Challenge challenge;
 
   /** The identity of this server's log; null if it checks none. */
   private @Nullable LongSupplier log;
@@ -86,7 +91,7 @@ public final class ServerHandshake {
     admitsGuests = true;
   }
 
-  /** Makes the handshake exchange the identities of the logs with a client that asks for that. */
+  /** Makes the handshake name this server's log, and take the client's if that has one. */
   public void checkLog(LongSupplier own) {
     log = own;
   }
@@ -125,52 +130,37 @@ public final class ServerHandshake {
     return refusal;
   }
 
-  /**
-   * Puts the refusal of a run, because {@code known} was admitted before. Clients of earlier
-   * releases name no run, and get the code only.
-   */
+  /** Puts the refusal of a run, because {@code known} was admitted before. */
   public void refuse(Run known) {
-    boolean numbered = hello().run().epoch() > 0;
-    ByteBuffer out = connection.begin(Wire.REFUSED, 0, numbered ? 1 + Long.BYTES : 1);
-    out.put((byte) Handshake.Refusal.REPLACED.code);
-    if (numbered) {
-      out.putLong(known.epoch());
-    }
+    connection
+        .begin(Wire.REFUSED, 0, 1 + Long.BYTES)
+        .put((byte) Handshake.Refusal.REPLACED.code)
+        .putLong(known.epoch());
   }
 
   /** Takes a frame of the client, whose body is {@code in[from, to)}, and puts the answer. */
   public Step frame(int type, ByteBuffer in, int from, int to) {
     Value body = Value.copyOf(in, from, to - from);
-    if (hello == null && type == Wire.HELLO) {
-      try {
-        return Handshake.Hello.version(body) == Wire.VERSION
-            ? greet(Handshake.Hello.decode(body), body)
-            : refuse(Handshake.Refusal.VERSION);
-      } catch (MalformedValueException malformed) {
-        return Step.MALFORMED;
+    try {
+      if (challenge == null && type == Wire.HELLO) {
+        Protocol theirs = Handshake.Hello.takeProtocol(new ValueReader(body));
+        return theirs.isSpoken() ? greet(Handshake.Hello.decode(body), body) : refuse(theirs);
       }
+      if (challenge != null && type == Wire.PROOF) {
+        return check(challenge, Handshake.Proof.decode(body));
+      }
+      return Step.MALFORMED;
+    } catch (MalformedValueException malformed) {
+      return Step.MALFORMED;
     }
-    if (hello != null && type == Wire.PROOF) {
-      return isProof(body) ? Step.PROVEN : refuse(Handshake.Refusal.NOT_PROVEN);
-    }
-    return Step.MALFORMED;
   }
 
-  private boolean isProof(Value body) {
-    if (log == null || !hello().checksLog()) {
-      return Authentication.matches(proof(covered), body);
+  private Step check(Handshake.Challenge sent, Handshake.Proof shown) {
+    if (!Authentication.matches(sent.answer(key, greeting, shown.log()).proof(), shown.proof())) {
+      return refuse(Handshake.Refusal.NOT_PROVEN);
     }
-    if (body.length() < Long.BYTES) {
-      return false;
-    }
-    long named = body.slice(body.length() - Long.BYTES, Long.BYTES).word();
-    clientLog = OptionalLong.of(named);
-    return Authentication.matches(
-        Handshake.withLog(proof(Handshake.withLog(covered, named)), named), body);
-  }
-
-  private Value proof(Value over) {
-    return key == null ? Value.EMPTY : Handshake.clientProof(key, over, nonce, incarnation);
+    clientLog = log == null ? OptionalLong.empty() : shown.log();
+    return Step.PROVEN;
   }
 
   private Step greet(Handshake.Hello said, Value bytes) {
@@ -186,11 +176,6 @@ public final class ServerHandshake {
     if (isGuest && !admitsGuests) {
       return refuse(Handshake.Refusal.NO_GUESTS);
     }
-    Long named = log != null && said.checksLog() ? log.getAsLong() : null;
-    covered = named == null ? bytes : Handshake.withLog(bytes, named);
-    nonce =
-        service == Handshake.MEMORY ? Handshake.nonceOfHost(persistence) : Authentication.nonce();
-    Value own = Value.EMPTY;
     if (security instanceof PreSharedKeys) {
       // The clients' secret opens the service for guests alone, so a client cannot act as a member.
       key =
@@ -200,7 +185,7 @@ public final class ServerHandshake {
       if (key == null) {
         return refuse(Handshake.Refusal.NOT_PROVEN);
       }
-      own = Handshake.serverProof(key, covered, nonce, incarnation);
+
     } else if (isGuest
         ? demandsClient && !connection.socket.certifiesClient()
         : !said.from().equals(connection.socket.certified())) {
@@ -208,10 +193,28 @@ public final class ServerHandshake {
       return refuse(Handshake.Refusal.NOT_PROVEN);
     }
     hello = said;
-    Value challenge = new Handshake.Challenge(nonce, incarnation, own).encode();
-    connection.send(
-        Wire.CHALLENGE, 0, named == null ? challenge : Handshake.withLog(challenge, named));
+    greeting = bytes;
+    OptionalLong named = log == null ? OptionalLong.empty() : OptionalLong.of(log.getAsLong());
+    challenge =
+        new Handshake.Challenge(
+                Authentication.nonce(), incarnation, persistence, named, Value.EMPTY)
+            .proven(key, greeting);
+    connection.send(Wire.CHALLENGE, 0, challenge.encode());
     return Step.GOES_ON;
+  }
+
+  private Step refuse(Protocol theirs) {
+    try {
+      if (connection.socket.channel().getRemoteAddress() instanceof InetSocketAddress source) {
+        claimed = "somebody at " + source.getHostString(); // The rest of its HELLO is unreadable.
+      }
+    } catch (IOException closed) {
+      // The refusal is logged without the address.
+    }
+    refusal = theirs.mismatch();
+    ValueWriter body = new ValueWriter().putByte(Handshake.Refusal.VERSION.code);
+    connection.send(Wire.REFUSED, 0, Protocol.CURRENT.encodeTo(body).toValue());
+    return Step.REFUSED;
   }
 
   private Step refuse(Handshake.Refusal why) {

@@ -16,9 +16,6 @@ import org.remora.memory.remote.RegionCodec;
 public final class Wire {
   static final int MAGIC = 0x524d5241; // RMRA
 
-  /** A server refuses a client that names another version. */
-  public static final int VERSION = 1;
-
   /** Length, type and sequence number. */
   public static final int HEADER_BYTES = 9;
 
@@ -40,9 +37,6 @@ public final class Wire {
   /** The time between two reports that a long frame is still arriving. */
   public static final long PROGRESS_NANOS = 500_000_000;
 
-  /** In the field {@code first} of a HELLO to a memory: the client accepts {@link #PROGRESS}. */
-  public static final long WANTS_PROGRESS = 1;
-
   // Types of frames.
 
   /** The client's first frame: a {@link Handshake.Hello}. */
@@ -51,7 +45,7 @@ public final class Wire {
   /** The server's answer to HELLO: a {@link Handshake.Challenge}. */
   public static final int CHALLENGE = 2;
 
-  /** The client's proof of its identity. */
+  /** The client's answer to CHALLENGE: a {@link Handshake.Proof}. */
   public static final int PROOF = 3;
 
   /** The server has admitted the client. */
@@ -81,8 +75,6 @@ public final class Wire {
   /** Keeps the place of an operation that the host must not execute. */
   public static final int NOTHING = 22;
 
-  // Only hosts that know fences accept these: see Handshake.Challenge.
-
   /** Body: region, the epoch that the process asks for. */
   public static final int WISH = 23;
 
@@ -92,11 +84,14 @@ public final class Wire {
   /** Like {@link #WRITE}, with an epoch before the value. */
   public static final int WRITE_AT = 25;
 
-  /** Only hosts that omit old values accept this: see Handshake.Challenge. */
+  /** Like {@link #READ_RANGE}, with the lowest number of a wanted value after the count. */
   public static final int READ_RANGE_FROM = 26;
 
   /** From a memory host, without a body: more bytes of the next operation have arrived. */
   public static final int PROGRESS = 27;
+
+  /** Body: region, the incarnation that is to end. It is answered only if it is refused. */
+  public static final int RETIRE = 28;
 
   /** On a link. Body: number of the message, channel, payload. */
   public static final int MESSAGE = 32;
@@ -118,15 +113,10 @@ public final class Wire {
   /** The host has refused the operation. */
   public static final int NAK = 1;
 
-  private Wire() {}
+  /** The host has refused a {@link #DEFINE}, because another region has the id. */
+  public static final int CONFLICT = 2;
 
-  /**
-   * The first words of the reason in a refused DEFINE if another region has the id. They are part
-   * of the protocol: the answer has no other field, and hosts of all releases send them.
-   */
-  public static String conflict(int region) {
-    return "region " + region + " is defined already";
-  }
+  private Wire() {}
 
   /** The length of a value in an answer: −1 for ⊥. */
   public static int wireLength(Value value) {

@@ -49,8 +49,8 @@ final class ArchiveGroup {
 
   final int machines;
 
-  /** The unpacked archive for the next starts. */
-  Path home;
+  /** The unpacked archive. */
+  private final Path home;
 
   private final Path directory;
   private final Path file;

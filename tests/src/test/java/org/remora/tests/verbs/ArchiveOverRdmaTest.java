@@ -1,7 +1,6 @@
 package org.remora.tests.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -10,7 +9,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.remora.memory.release.Release;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.SoftRoce;
 
@@ -22,8 +20,6 @@ import org.remora.tests.support.SoftRoce;
 @SoftRoce
 @Timeout(value = 60, unit = TimeUnit.MINUTES) // Beside the load, one start takes three minutes.
 class ArchiveOverRdmaTest {
-  /** The file {@code apps/target/remora-*.tar.gz} of a build of the previous release. */
-  private static final String EARLIER = System.getProperty("remora.earlier.archive");
 
   @TempDir private Path directory;
   private ArchiveGroup group;
@@ -38,7 +34,7 @@ class ArchiveOverRdmaTest {
   @ParameterizedTest
   @ValueSource(ints = {3, 4})
   void allAreKilledAndThenAMachineIsReplaced(int machines) throws Exception {
-    start(ArchiveGroup.archive(), machines);
+    start(machines);
     group.killAll();
     group.startAll();
     group.awaitAnswers();
@@ -52,27 +48,11 @@ class ArchiveOverRdmaTest {
     group.endLoad();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {3, 4})
-  void thePreviousReleaseIsUpgradedInTurn(int machines) throws Exception {
-    assumeThat(EARLIER).as("-Dremora.earlier.archive").isNotNull();
-    start(Path.of(EARLIER), machines);
-    group.home = ArchiveGroup.unpack(ArchiveGroup.archive(), directory.resolve("upgrade"));
-    for (int number = 1; number <= machines; number++) {
-      group.awaitWhole();
-      group.stop(number);
-      group.awaitAnswers();
-      group.start(number, "");
-    }
-    assertThat(group.awaitWhole()).contains(Release.CURRENT.version());
-    group.endLoad();
-  }
-
-  private void start(Path archive, int machines) throws Exception {
+  private void start(int machines) throws Exception {
     group =
         new ArchiveGroup(
             directory,
-            ArchiveGroup.unpack(archive, directory.resolve("home")),
+            ArchiveGroup.unpack(ArchiveGroup.archive(), directory.resolve("home")),
             machines,
             yaml ->
                 machines == 3

@@ -34,6 +34,7 @@ import org.remora.memory.remote.LinkInbox;
 import org.remora.memory.remote.LinkOutbox;
 import org.remora.memory.remote.LinkOwner;
 import org.remora.memory.remote.LinkRefusals;
+import org.remora.memory.remote.LogThrottle;
 import org.remora.memory.remote.NamedAddress;
 import org.remora.verbs.channel.LinkConnection.Delivery;
 import org.remora.verbs.channel.LinkConnection.LinkPeer;
@@ -136,11 +137,12 @@ public final class ChannelLinks implements AutoCloseable {
   private final Map<Integer, NamedAddress> addresses = new ConcurrentSkipListMap<>();
 
   /** This run of the process; set by {@link #start}, as is what to do when it is replaced. */
-  private Run run = Run.UNNUMBERED;
+  private Run run = Run.NONE;
 
   private Runnable replaced = () -> {};
   private volatile boolean closed;
   LinkConnection.@Nullable Logs logs;
+  final LogThrottle throttle = new LogThrottle();
   private BiConsumer<Integer, InetAddress> sources = (peer, source) -> {};
 
   /** The peers whose connection has ended since the last round of the links' thread. */
@@ -524,7 +526,7 @@ public final class ChannelLinks implements AutoCloseable {
       address(connection.peer).learn(source.getAddress());
       sources.accept(connection.peer, source.getAddress());
     }
-    peer.inbox.admit(connection.run(), connection.incarnation(), proof.next());
+    peer.inbox.admit(connection.run(), proof.next());
     peer.connection = connection;
     peer.heardAt = System.nanoTime();
     peer.attempt = null;

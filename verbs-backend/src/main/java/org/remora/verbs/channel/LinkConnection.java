@@ -20,7 +20,7 @@ import org.remora.memory.remote.Backoff;
 import org.remora.memory.remote.LinkDemand;
 import org.remora.memory.remote.LinkInbox;
 import org.remora.memory.remote.LinkOutbox;
-import org.remora.memory.remote.LogThrottle;
+import org.remora.memory.remote.Protocol;
 import org.remora.verbs.channel.ChannelLinks.Settings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +40,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>A HELLO names its sender. A PROOF authenticates its sender, and is computed from both HELLOs.
+ * A HELLO of another {@link Protocol} is answered with the protocol of this end only.
  *
  * <p>Each start of a process is a {@link Run}. Two runs of the peer can be alive at once, for
  * example if the older run was only paused. Suppose that the newer run has already connected to
@@ -54,12 +55,8 @@ import org.slf4j.LoggerFactory;
 final class LinkConnection {
   private static final Logger LOG = LoggerFactory.getLogger(ChannelLinks.class);
 
-  /** The arguments of {@link ChannelLinks#checkLog}, and the throttle of its warnings. */
-  record Logs(LongSupplier own, BiConsumer<Integer, Long> met, LogThrottle throttle) {
-    Logs(LongSupplier own, BiConsumer<Integer, Long> met) {
-      this(own, met, new LogThrottle());
-    }
-  }
+  /** The arguments of {@link ChannelLinks#checkLog}. */
+  record Logs(LongSupplier own, BiConsumer<Integer, Long> met) {}
 
   /** A message for the process, and the receive buffer that it occupies until then. */
   record Delivery(LinkMessage.Data data, int from, ReceivedMessage lent) {}
@@ -80,7 +77,7 @@ final class LinkConnection {
   private LinkMessage.@Nullable Log theirLog;
   private boolean proved;
 
-  /** Whether this end has refused the run or the log of the peer. */
+  /** Whether this end has refused the protocol, the run or the log of the peer. */
   private boolean refused;
 
   private @Nullable ByteBuffer rest;
@@ -96,14 +93,9 @@ final class LinkConnection {
     connecting = peer != 0;
   }
 
-  /** The incarnation of the peer; valid once it is authenticated. */
-  long incarnation() {
-    return theirs == null ? 0 : theirs.incarnation();
-  }
-
   /** The run of the peer; valid once it is authenticated. */
   Run run() {
-    return theirs == null ? Run.UNNUMBERED : theirs.run();
+    return theirs == null ? Run.NONE : theirs.run();
   }
 
   /** Serves this connection when it is ready; returns the reason to drop it, or null. */
@@ -182,16 +174,14 @@ final class LinkConnection {
 
   private void sayHello() throws IOException {
     LinkMessage.Hello hello =
-        links.logs == null
-            ? LinkMessage.Hello.of(links.self(), peer, links.currentRun())
-            : LinkMessage.Hello.checkingLog(links.self(), peer, links.currentRun());
+        LinkMessage.Hello.of(links.self(), peer, links.currentRun(), links.logs != null);
     own = hello;
     put(hello.encode());
   }
 
   private void sayProof() throws IOException {
     Value proof = links.prove(transcript(connecting));
-    long received = links.inboxOf(peer).receivedOf(incarnation());
+    long received = links.inboxOf(peer).receivedOf(run().session());
     put(new LinkMessage.Proof(proof, received, links.outboxOf(peer).first()).encode());
   }
 
@@ -237,7 +227,7 @@ final class LinkConnection {
       logs.met().accept(peer, there);
     } else if (!LogIdentity.admits(here, there)
         && !LogIdentity.admits(there, here)
-        && logs.throttle().isDue(peer)) {
+        && links.throttle.isDue(peer)) {
       LOG.warn(
           "process {} refuses process {}: it belongs to {}, but this process to {}",
           links.self(),
@@ -276,68 +266,93 @@ final class LinkConnection {
     if (refused) {
       return "the peer kept sending after its handshake was rejected";
     }
-    if (message instanceof LinkMessage.Hello hello && theirs == null) {
-      boolean mine = hello.to() == links.self() && hello.from() != links.self();
-      boolean known = hello.from() >= 1 && hello.from() <= links.processes();
-      if (!mine || !known || (connecting && hello.from() != peer)) {
-        return "received an unexpected HELLO from process " + hello.from() + " to " + hello.to();
-      }
-      theirs = hello;
-      if (!connecting) {
-        peer = hello.from();
-        sayHello();
-      }
-      Logs logs = links.logs;
-      if (logs != null && hello.checksLog()) {
-        LinkMessage.Log log = new LinkMessage.Log(logs.own().getAsLong());
-        ownLog = log;
-        put(log.encode());
-      } else if (connecting && !refuses()) {
-        sayProof();
-      }
+    boolean awaitsLog = ownLog != null && theirLog == null;
+    boolean awaitsProof = theirs != null && !awaitsLog;
+    return switch (message) {
+      case LinkMessage.OtherProtocol(Protocol other) when theirs == null && !other.isSpoken() ->
+          take(other);
+      case LinkMessage.Hello hello when theirs == null -> take(hello);
+      case LinkMessage.Log log when awaitsLog -> take(log);
+      case LinkMessage.Replaced replaced when awaitsProof -> take(replaced);
+      case LinkMessage.Proof proof when awaitsProof -> take(proof);
+      default -> "the peer sent an unexpected message during the handshake";
+    };
+  }
+
+  private @Nullable String take(Protocol other) throws IOException {
+    if (links.throttle.isDue("protocol of " + peer)) {
+      LOG.warn(
+          "process {} has no link to {}: {}",
+          links.self(),
+          connecting ? "process " + peer : "a process that connects",
+          other.mismatch());
+    }
+    if (connecting) {
+      return "the peer speaks another protocol";
+    }
+    refused = true; // This end stays, so that its answer arrives.
+    put(new LinkMessage.OtherProtocol(Protocol.CURRENT).encode());
+    return null;
+  }
+
+  private @Nullable String take(LinkMessage.Hello hello) throws IOException {
+    boolean mine = hello.to() == links.self() && hello.from() != links.self();
+    boolean known = hello.from() >= 1 && hello.from() <= links.processes();
+    if (!mine || !known || (connecting && hello.from() != peer)) {
+      return "received an unexpected HELLO from process " + hello.from() + " to " + hello.to();
+    }
+    theirs = hello;
+    if (!connecting) {
+      peer = hello.from();
+      sayHello();
+    }
+    Logs logs = links.logs;
+    if (logs != null && hello.checksLog()) {
+      LinkMessage.Log log = new LinkMessage.Log(logs.own().getAsLong());
+      ownLog = log;
+      put(log.encode());
+    } else if (connecting && !refuses()) {
+      sayProof();
+    }
+    return null;
+  }
+
+  private @Nullable String take(LinkMessage.Log log) throws IOException {
+    theirLog = log;
+    if (connecting && !refuses()) {
+      sayProof();
+    }
+    return null;
+  }
+
+  private String take(LinkMessage.Replaced replaced) {
+    Value refusal = Authentication.refusal(transcript(!connecting), replaced.epoch());
+    if (!links.verify(peer, refusal, replaced.proof())) {
+      return "the peer failed to authenticate as process " + peer;
+    }
+    links.refusedBy(peer);
+    return "the peer refuses this process: a newer instance of this process has connected";
+  }
+
+  private @Nullable String take(LinkMessage.Proof proof) throws IOException {
+    if (!links.verify(peer, transcript(!connecting), proof.proof())) {
+      return "the peer failed to authenticate as process " + peer;
+    }
+    if (refuses()) {
       return null;
     }
-    if (ownLog != null && theirLog == null) {
-      if (!(message instanceof LinkMessage.Log log)) {
-        return "the peer did not name its log";
-      }
-      theirLog = log;
-      if (connecting && !refuses()) {
-        sayProof();
-      }
-      return null;
+    if (!connecting) {
+      sayProof();
     }
-    if (message instanceof LinkMessage.Replaced replaced && theirs != null) {
-      Value refusal = Authentication.refusal(transcript(!connecting), replaced.epoch());
-      if (!links.verify(peer, refusal, replaced.proof())) {
-        return "the peer failed to authenticate as process " + peer;
-      }
-      links.refusedBy(peer);
-      return "the peer refuses this process: a newer instance of this process has connected";
+    if (isOfOtherLog()) {
+      refused = true; // the accepting end stays, so that its proof arrives
+      return connecting ? "the peer belongs to another log" : null;
     }
-    if (message instanceof LinkMessage.Proof proof && theirs != null) {
-      if (!links.verify(peer, transcript(!connecting), proof.proof())) {
-        return "the peer failed to authenticate as process " + peer;
-      }
-      if (refuses()) {
-        return null;
-      }
-      if (!connecting) {
-        sayProof();
-      }
-      if (isOfOtherLog()) {
-        refused = true; // the accepting end stays, so that its proof arrives
-        return connecting ? "the peer belongs to another log" : null;
-      }
-      proved = true;
-      if (channel instanceof ChannelCore core) {
-        core.trusted = true;
-      }
-      return links.proved(this, proof)
-          ? null
-          : "the peer acknowledged messages that were never sent";
+    proved = true;
+    if (channel instanceof ChannelCore core) {
+      core.trusted = true;
     }
-    return "the peer sent an unexpected message during the handshake";
+    return links.proved(this, proof) ? null : "the peer acknowledged messages that were never sent";
   }
 
   /** Writes all pending messages; returns whether all were written. */

@@ -9,6 +9,7 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.Protocol;
 
 /**
  * The wire messages on a connection between two processes ({@link ChannelLinks}). Each end first
@@ -27,41 +28,34 @@ sealed interface LinkMessage {
   /**
    * Names the sender and the receiver.
    *
-   * @param incarnation a random number that identifies this run of the process
-   * @param nonce a random number for this connection; it begins with the greeting of the run,
-   *     except in earlier releases
+   * @param nonce a random number for this connection
    */
-  record Hello(int from, int to, long incarnation, Value nonce) implements LinkMessage {
-    private static final Value LOG_MAGIC = Value.of("LOG1");
-
-    /** A HELLO with a new nonce. */
-    static Hello of(int from, int to, Run run) {
-      return new Hello(from, to, run.session(), Authentication.nonce(run.greeting()));
-    }
-
-    /** As {@link #of}, for a sender that checks logs. 12 bytes of the nonce are random. */
-    static Hello checkingLog(int from, int to, Run run) {
-      return new Hello(from, to, run.session(), Authentication.nonce(run.greeting(), LOG_MAGIC));
-    }
-
-    /** Whether the sender checks logs. Earlier releases take the mark for random bytes. */
-    boolean checksLog() {
-      return nonce.slice(Run.GREETING_BYTES, LOG_MAGIC.length()).equals(LOG_MAGIC);
-    }
-
-    /** The run of the sender. */
-    Run run() {
-      return Run.ofGreeting(nonce, incarnation);
+  record Hello(Protocol protocol, int from, int to, Run run, boolean checksLog, Value nonce)
+      implements LinkMessage {
+    /** A HELLO of this release, with a new nonce. */
+    static Hello of(int from, int to, Run run, boolean checksLog) {
+      return new Hello(Protocol.CURRENT, from, to, run, checksLog, Authentication.nonce());
     }
 
     Value encode() {
-      return new ValueWriter()
-          .putByte(1)
+      return protocol
+          .encodeTo(new ValueWriter().putByte(7))
           .putInt(from)
           .putInt(to)
-          .putLong(incarnation)
+          .putBytes(run.encode())
+          .putByte(checksLog ? 1 : 0)
           .putValue(nonce)
           .toValue();
+    }
+  }
+
+  /**
+   * Names the sender's protocol, in answer to a HELLO of another one. Such a HELLO decodes to this
+   * message too. Both begin alike in every protocol.
+   */
+  record OtherProtocol(Protocol protocol) implements LinkMessage {
+    Value encode() {
+      return protocol.encodeTo(new ValueWriter().putByte(8)).toValue();
     }
   }
 
@@ -120,15 +114,17 @@ sealed interface LinkMessage {
     try {
       LinkMessage message =
           switch (in.takeByte()) {
-            case 1 -> hello(in);
+            case 1 -> new OtherProtocol(Protocol.FIRST); // its HELLO
             case 2 -> proof(in);
             case 3 -> new Data(in.takeLong(), in.takeLong(), in.takeInt(), payload(whole));
             case 4 -> new Ack(in.takeLong());
             case 5 -> replaced(in);
             case 6 -> new Log(in.takeLong());
+            case 7 -> hello(in);
+            case 8 -> new OtherProtocol(Protocol.decodeFrom(in));
             default -> null;
           };
-      if (!(message instanceof Data)) {
+      if (!(message instanceof Data || message instanceof OtherProtocol)) {
         in.end();
       }
       return message;
@@ -138,7 +134,18 @@ sealed interface LinkMessage {
   }
 
   private static @Nullable LinkMessage hello(ValueReader in) {
-    Hello hello = new Hello(in.takeInt(), in.takeInt(), in.takeLong(), in.takeValue());
+    Protocol protocol = Protocol.decodeFrom(in);
+    if (!protocol.isSpoken()) {
+      return new OtherProtocol(protocol);
+    }
+    Hello hello =
+        new Hello(
+            protocol,
+            in.takeInt(),
+            in.takeInt(),
+            Run.decode(in.takeBytes(Run.BYTES)),
+            in.takeByte() != 0,
+            in.takeValue());
     return hello.nonce.length() == NONCE_BYTES ? hello : null;
   }
 

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -25,6 +26,7 @@ import org.remora.memory.Run;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.Protocol;
 import org.remora.tests.support.Seeds;
 
 /**
@@ -323,16 +325,52 @@ public abstract class LinksConformance {
     assertThat(ended).hasValue(1);
   }
 
-  /** Processes of earlier releases say nothing of their run: theirs is the oldest. */
+  private static LinkMessage.Hello hello(int from, int to, long session, Value nonce) {
+    return new LinkMessage.Hello(Protocol.CURRENT, from, to, new Run(1, session), false, nonce);
+  }
+
   @Test
-  public final void aRunWithoutANumberIsTheOldest() {
-    Value random = Value.of(new byte[LinkMessage.NONCE_BYTES]);
-    assertThat(new LinkMessage.Hello(1, 2, 7, random).run()).isEqualTo(Run.UNNUMBERED);
+  public final void aGreetingNamesTheRun() {
     Run run = new Run(5, -7);
-    LinkMessage.Hello hello = LinkMessage.Hello.of(1, 2, run);
+    LinkMessage.Hello hello = LinkMessage.Hello.of(1, 2, run, true);
     assertThat(LinkMessage.decode(hello.encode().toBytes())).isEqualTo(hello);
-    assertThat(hello.run()).isEqualTo(run).isGreaterThan(Run.UNNUMBERED);
-    assertThat(LinkMessage.Hello.of(1, 2, run)).isNotEqualTo(hello);
+    assertThat(LinkMessage.Hello.of(1, 2, run, true)).isNotEqualTo(hello);
+  }
+
+  /** The first greeting was recorded from release 0.5.0. */
+  @Test
+  public final void anotherProtocolIsAnsweredWithThisOne() throws Exception {
+    Value first =
+        Value.of(
+            HexFormat.of()
+                .parseHex(
+                    "010000000100000002000000000000000700000020524d524152"
+                        + "554e31000001a3185c50004c4f47315ec16d17b3ba48a5c22a7ace"));
+    assertThat(LinkMessage.decode(first.toBytes()))
+        .isEqualTo(new LinkMessage.OtherProtocol(Protocol.FIRST));
+    Value later =
+        new LinkMessage.Hello(new Protocol(99, "9.9.9"), 1, 2, new Run(1, 1), false, Value.EMPTY)
+            .encode();
+    List<ChannelLinks> all = group(2);
+    try (RdmaSelector selector = transport().openSelector(SETTINGS.channels())) {
+      for (Value greeting : List.of(first, later)) {
+        RdmaChannel channel = selector.openChannel();
+        channel.connect(all.get(1).localAddress());
+        ChannelKit.until(channel::finishConnect, selector);
+        ByteBuffer rest = greeting.asBuffer();
+        ChannelKit.until(() -> channel.write(rest), selector);
+        List<LinkMessage> answers = new ArrayList<>();
+        ChannelKit.until(
+            () -> {
+              try (ReceivedMessage message = channel.read()) {
+                return message != null && answers.add(LinkMessage.decode(message.toBytes()));
+              }
+            },
+            selector);
+        assertThat(answers).containsExactly(new LinkMessage.OtherProtocol(Protocol.CURRENT));
+        channel.close();
+      }
+    }
   }
 
   /** A signer whose signatures need the signer's key; the key of one process is its own. */
@@ -383,9 +421,9 @@ public abstract class LinksConformance {
     Received two = new Received(all.get(1), 1);
     Value nonce = Value.of(new byte[LinkMessage.NONCE_BYTES]);
     Value proof = new LinkMessage.Proof(Value.EMPTY, 0, 1).encode();
-    Value hello3 = new LinkMessage.Hello(3, 2, 5, nonce).encode();
-    Value hello1 = LinkMessage.Hello.of(1, 2, all.get(0).currentRun()).encode();
-    Value earlier1 = new LinkMessage.Hello(1, 2, 5, nonce).encode();
+    Value hello3 = hello(3, 2, 5, nonce).encode();
+    Value hello1 = LinkMessage.Hello.of(1, 2, all.get(0).currentRun(), false).encode();
+    Value earlier1 = hello(1, 2, 5, nonce).encode();
     all.get(0).links(1).send(2, Value.of("first"));
     await("the first message").until(() -> two.of(1).size(), seen -> seen == 1);
     List<List<Value>> speeches =
@@ -394,9 +432,9 @@ public abstract class LinksConformance {
             List.of(Value.of("no message of ours at all")),
             List.of(proof),
             List.of(hello3),
-            List.of(new LinkMessage.Hello(1, 1, 5, nonce).encode()),
-            List.of(new LinkMessage.Hello(2, 2, 5, nonce).encode()),
-            List.of(new LinkMessage.Hello(1, 2, 5, Value.of("short")).encode()),
+            List.of(hello(1, 1, 5, nonce).encode()),
+            List.of(hello(2, 2, 5, nonce).encode()),
+            List.of(hello(1, 2, 5, Value.of("short")).encode()),
             List.of(hello1, hello1),
             List.of(hello1, new LinkMessage.Ack(0).encode()),
             List.of(hello1, new LinkMessage.Proof(Value.of("wrong"), 0, 1).encode()),
@@ -517,7 +555,7 @@ public abstract class LinksConformance {
     await("the kept message").until(() -> received.of(1).equals(List.of("kept")));
   }
 
-  /** Links that check no log send what earlier releases send. Each end connects once. */
+  /** Each end connects once. */
   @Test
   public final void aProcessThatNamesNoLogIsAdmitted() throws Exception {
     for (int checking = 0; checking < 2; checking++) {
@@ -552,10 +590,8 @@ public abstract class LinksConformance {
   /** What is proved is bound to both names, both random numbers and the side. */
   @Test
   public final void transcriptsDiffer() {
-    LinkMessage.Hello one =
-        new LinkMessage.Hello(1, 2, 5, Value.of(new byte[LinkMessage.NONCE_BYTES]));
-    LinkMessage.Hello two =
-        new LinkMessage.Hello(2, 1, 6, Value.of(new byte[LinkMessage.NONCE_BYTES]));
+    LinkMessage.Hello one = hello(1, 2, 5, Value.of(new byte[LinkMessage.NONCE_BYTES]));
+    LinkMessage.Hello two = hello(2, 1, 6, Value.of(new byte[LinkMessage.NONCE_BYTES]));
     byte[] other = new byte[LinkMessage.NONCE_BYTES];
     other[31] = 1;
     assertThat(
@@ -563,9 +599,9 @@ public abstract class LinksConformance {
                 LinkMessage.transcript(true, one, two),
                 LinkMessage.transcript(false, one, two),
                 LinkMessage.transcript(true, two, one),
-                LinkMessage.transcript(true, new LinkMessage.Hello(1, 2, 5, Value.of(other)), two),
-                LinkMessage.transcript(true, one, new LinkMessage.Hello(2, 1, 6, Value.of(other))),
-                LinkMessage.transcript(true, new LinkMessage.Hello(3, 2, 5, one.nonce()), two),
+                LinkMessage.transcript(true, hello(1, 2, 5, Value.of(other)), two),
+                LinkMessage.transcript(true, one, hello(2, 1, 6, Value.of(other))),
+                LinkMessage.transcript(true, hello(3, 2, 5, one.nonce()), two),
                 Authentication.refusal(LinkMessage.transcript(true, one, two), 1),
                 Authentication.refusal(LinkMessage.transcript(true, one, two), 2)))
         .doesNotHaveDuplicates();
