@@ -8,9 +8,8 @@ module org.remora.store {
   requires transitive org.remora.group;
   requires transitive org.remora.memory;
   requires static transitive org.jspecify;
-  requires transitive com.fasterxml.jackson.core;
+  requires com.fasterxml.jackson.core;
   requires transitive java.net.http;
-  requires transitive jdk.httpserver;
   requires transitive micrometer.core;
   requires org.pcollections;
   requires org.remora.socket;

@@ -41,7 +41,7 @@ public sealed interface AgreeBehaviour extends org.remora.testing.Behaviour {
             program.omega(assault.process()),
             assault.input(),
             assault.accomplices());
-    // An event of its own, as in release 0.1, whose orders of events are still replayed.
+    // An event of its own: the printed orders of events count it.
     assault.process().execute(() -> start(target));
   }
 

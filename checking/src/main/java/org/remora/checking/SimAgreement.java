@@ -90,7 +90,9 @@ public final class SimAgreement {
         IntStream.rangeClosed(1, n)
             .mapToObj(p -> new Input(agree.proposal(p), 0, agree.priority(p)))
             .toList(),
-        new TreeMap<>());
+        new TreeMap<>(),
+        List.of(),
+        List.of());
   }
 
   /** Ω names the lowest process that is not known to have crashed. */

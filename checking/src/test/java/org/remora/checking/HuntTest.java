@@ -91,52 +91,41 @@ class HuntTest {
         .hasAtLeastOneElementOfType(Fault.MemoryRebirth.class);
   }
 
-  /** Each word of the lines of release 0.1, and what it is today. */
   @ParameterizedTest
   @CsvSource(
       delimiter = ';',
       value = {
-        "paxos;processes=3 memories=0;"
-            + "n=3 m=0 seed=1 flights=one-delay order=in-time faults=- byzantine=- propose=-",
-        "disk-paxos;processes=3 memories=3 seed=-7 adversarial=40 latency=wide torn broken=200"
-            + " crash=p1@2500 crash=p2#4 crash=m3@0 crash=m1#9 slow=m2:0-5000+700"
-            + " fault=restart:p1@4000+500 fault=cut:1.2:0-5000 byzantine=3:liar"
-            + " lead=2:1500>2,60000>1 propose=1:v1@0 propose=2:a+b%21@5000!9;"
+        "paxos;n=3 m=0 seed=1 flights=one-delay order=in-time faults=- byzantine=- propose=-",
+        "disk-paxos;"
             + "n=3 m=3 seed=-7 flights=uneven order=adversarial:40 faults=p1@2500,p2#4,m3@0,m1#9,"
             + "slow:m2+700:0-5000,restart:p1@4000+500,cut:1.2:0-5000,broken:200 byzantine=p3:liar"
             + " torn=framed lead=2:1500>2,60000>1 propose=1:v1@0 propose=2:a+b%21@5000!9",
-        "paxos;processes=3 memories=2 latency=heavy-tailed order=p1~m2,p2>p3,p3 propose=1:v1@0;n=3"
-            + " m=2 seed=1 flights=long-tailed order=p1,p2,p3,p1~m2,p2>p3,p3 faults=- byzantine=-"
-            + " propose=1:v1@0",
-        "hybrid-ben-or;processes=2 memories=2 graph=1-2 objects=registers coin=local seed=3"
-            + " latency=uniform propose=1:v1@0;"
+        "paxos;n=3 m=2 seed=1 flights=long-tailed order=p1,p2,p3,p1~m2,p2>p3,p3 faults=-"
+            + " byzantine=- propose=1:v1@0",
+        "hybrid-ben-or;"
             + "n=2 m=2 seed=3 flights=uniform order=in-time faults=- byzantine=- propose=1:v1@0"
             + " coin=local graph=1-2 objects=registers",
-        "robust-backup;processes=3 memories=1 faults=1 patience=5000 byzantine=1:equivocate"
-            + " propose=2:v2@0;"
+        "robust-backup;"
             + "n=3 m=1 seed=1 flights=one-delay order=in-time faults=- byzantine=p1:equivocate"
             + " propose=2:v2@0 patience=5000 tolerated=1",
       })
-  void linesOfRelease01AreRead(String algorithm, String line, String today) {
-    Hunt hunt = Hunt.of(algorithm);
-    Plan plan = PlanLine.parse(hunt, line);
-    assertThat(plan).hasToString(today).isEqualTo(PlanLine.parse(hunt, today));
+  void everyFieldOfALineIsRead(String algorithm, String line) {
+    assertThat(PlanLine.parse(Hunt.of(algorithm), line)).hasToString(line);
   }
 
-  /** Lines that release 0.1 printed, and what its processes decided. */
+  /** Printed lines, and what their processes decided. */
   @ParameterizedTest
   @CsvSource(
       delimiter = ';',
       value = {
-        "paxos;skip-phase-1;processes=3 memories=1 seed=243 adversarial=0 latency=wide"
-            + " lead=1:60000>1 lead=2:60000>1 lead=3:560>3,60000>1 propose=1:v1@0 propose=3:v3@0"
-            + " order=p3+3,p1+3,p1+3;{1=v1, 2=v1, 3=v3}",
-        "disk-paxos;skip-final-read;processes=2 memories=3 seed=299 adversarial=0"
-            + " latency=constant lead=1:60000>1 lead=2:14950>2,60000>1 propose=1:v1@4000"
-            + " propose=2:v2@27567 order=p2+2,p2,p2+3;{1=v1, 2=v2}",
+        "paxos;skip-phase-1;n=3 m=1 seed=243 flights=uneven order=p1,p2,p3,p3+3,p1+3,p1+3"
+            + " faults=- byzantine=- lead=1:60000>1 lead=2:60000>1 lead=3:560>3,60000>1"
+            + " propose=1:v1@0 propose=3:v3@0;{1=v1, 2=v1, 3=v3}",
+        "disk-paxos;skip-final-read;n=2 m=3 seed=299 flights=one-delay order=p1,p2,p2+2,p2,p2+3"
+            + " faults=- byzantine=- lead=1:60000>1 lead=2:14950>2,60000>1 propose=1:v1@4000"
+            + " propose=2:v2@27567;{1=v1, 2=v2}",
       })
-  void linesOfRelease01MeanTheSameRun(
-      String algorithm, String rule, String line, String decisions) {
+  void aPrintedLineMeansTheSameRun(String algorithm, String rule, String line, String decisions) {
     Hunt hunt = mutant(algorithm, rule);
     assertThat(hunt.run(PlanLine.parse(hunt, line)).decisions()).hasToString(decisions);
   }
@@ -145,26 +134,23 @@ class HuntTest {
   @ValueSource(
       strings = {
         "",
-        "processes=3",
-        "processes=0 memories=0",
-        "processes=3 memories=0 processes=3",
-        "processes=3 memories=0 crash=p4@1",
-        "processes=3 memories=0 crash=m1@1",
-        "processes=3 memories=0 crash=p1",
-        "processes=3 memories=0 lead=1:5>9",
-        "processes=3 memories=0 lead=1:9>1,5>2",
-        "processes=3 memories=0 lead=4:9>1",
-        "processes=3 memories=0 propose=1:%zz@0",
-        "processes=3 memories=0 latency=slow",
-        "processes=3 memories=0 byzantine=1:equivocate",
-        "processes=3 memories=0 seed=99999999999999999999",
-        "processes=3 memories=0 slow=m1:0-9+9",
-        "processes=3 memories=0 broken=1000",
-        "processes=3 memories=0 nonsense",
-        "processes=999999999 memories=0",
+        "processes=3 memories=0",
+        "n=0 m=0 seed=1 flights=one-delay order=in-time faults=- byzantine=-",
+        "n=3 m=0 seed=1 flights=one-delay order=in-time faults=- byzantine=- n=3",
+        "n=3 m=0 seed=1 flights=one-delay order=in-time faults=m1@1 byzantine=-",
+        "n=3 m=0 seed=1 flights=one-delay order=in-time faults=p1 byzantine=-",
+        "n=3 m=0 seed=1 flights=one-delay order=in-time faults=- byzantine=- lead=1:5>9",
+        "n=3 m=0 seed=1 flights=one-delay order=in-time faults=- byzantine=- lead=1:9>1,5>2",
+        "n=3 m=0 seed=1 flights=one-delay order=in-time faults=- byzantine=- lead=4:9>1",
+        "n=3 m=0 seed=1 flights=one-delay order=in-time faults=- byzantine=- propose=1:%zz@0",
+        "n=3 m=0 seed=1 flights=one-delay order=in-time faults=- byzantine=p1:equivocate",
+        "n=3 m=0 seed=99999999999999999999 flights=one-delay order=in-time faults=- byzantine=-",
+        "n=3 m=0 seed=1 flights=one-delay order=in-time faults=slow:m1+9:0-9 byzantine=-",
+        "n=3 m=0 seed=1 flights=one-delay order=in-time faults=broken:1000 byzantine=-",
+        "n=3 m=0 seed=1 flights=one-delay order=in-time faults=- byzantine=- nonsense",
+        "n=999999999 m=0 seed=1 flights=one-delay order=in-time faults=- byzantine=-",
         "n=3 m=999999999 seed=1 flights=one-delay order=in-time faults=- byzantine=-",
-        "processes=3 memories=0 order=p1,q",
-        "processes=3 memories=0 adversarial=5 order=p1",
+        "n=3 m=0 seed=1 flights=one-delay order=p1,q faults=- byzantine=-",
         "n=3 m=0",
         "n=3 m=0 seed=1 flights=slow order=in-time faults=- byzantine=-",
         "n=3 m=0 seed=1 flights=one-delay order=in-time faults=p4@1 byzantine=-",
@@ -173,9 +159,7 @@ class HuntTest {
   void whatIsNoPlanIsRefused(String line) {
     assertThatThrownBy(() -> PlanLine.parse(Hunt.of("paxos"), line))
         .isInstanceOf(BadScenarioException.class)
-        .hasMessageMatching(
-            "invalid (field of the )?plan: .*|the plan's field \\w+ is (missing|given twice)"
-                + "|the fields 'order' and 'adversarial' cannot be .*");
+        .hasMessageMatching("invalid (field of the )?plan: .*");
   }
 
   private static Hunt mutant(String algorithm, String mutation) {

@@ -55,19 +55,6 @@ public record Counterexample(
     edits = List.copyOf(edits);
   }
 
-  /** A counterexample without edits, of a deterministic program. */
-  public Counterexample(
-      Trial trial,
-      Plan plan,
-      String requirement,
-      String wrong,
-      @Nullable Throwable cause,
-      Plan drawn,
-      boolean minimal,
-      int runs) {
-    this(trial, plan, requirement, wrong, cause, drawn, minimal, runs, List.of(), null);
-  }
-
   static Counterexample found(
       Trial trial, Run run, String requirement, String wrong, @Nullable Throwable cause) {
     return new Counterexample(

@@ -219,51 +219,6 @@ public record Plan(
   }
 
   /**
-   * A plan in which liars make all their edits.
-   *
-   * @throws IllegalArgumentException as the canonical constructor does
-   */
-  public Plan(
-      int processes,
-      int memories,
-      long seed,
-      Flights flights,
-      Order order,
-      List<Fault> faults,
-      SortedMap<Integer, Behaviour> byzantine,
-      SimWorld.Tearing tearing,
-      List<List<LeaderChange>> leaders,
-      List<Input> inputs,
-      SortedMap<String, String> settings,
-      List<Split> splits) {
-    this(
-        processes, memories, seed, flights, order, faults, byzantine, tearing, leaders, inputs,
-        settings, splits, List.of());
-  }
-
-  /**
-   * A plan without splits.
-   *
-   * @throws IllegalArgumentException as the canonical constructor does
-   */
-  public Plan(
-      int processes,
-      int memories,
-      long seed,
-      Flights flights,
-      Order order,
-      List<Fault> faults,
-      SortedMap<Integer, Behaviour> byzantine,
-      SimWorld.Tearing tearing,
-      List<List<LeaderChange>> leaders,
-      List<Input> inputs,
-      SortedMap<String, String> settings) {
-    this(
-        processes, memories, seed, flights, order, faults, byzantine, tearing, leaders, inputs,
-        settings, List.of());
-  }
-
-  /**
    * A plan with atomic registers, in which process 1 leads and the trial sets the inputs.
    *
    * @throws IllegalArgumentException if n or m is out of range, or a Byzantine process does not
@@ -288,7 +243,9 @@ public record Plan(
         SimWorld.Tearing.NONE,
         List.of(),
         List.of(),
-        new TreeMap<>());
+        new TreeMap<>(),
+        List.of(),
+        List.of());
   }
 
   /** A plan without faults. */

@@ -12,13 +12,6 @@ import org.remora.topology.picture.Summary;
  * many links join each two zones (such as racks), or groups of nodes.
  */
 public final class GraphPicture {
-  /**
-   * A size up to which every release draws plans.
-   *
-   * @deprecated pictures have no limit on the number of nodes
-   */
-  @Deprecated public static final int NODES_MAX = 500;
-
   private GraphPicture() {}
 
   /** Draws a plan, with its {@link Plan#losses} or else those of {@link LossReport#of(Plan)}. */

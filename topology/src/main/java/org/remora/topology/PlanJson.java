@@ -255,7 +255,8 @@ public final class PlanJson {
     List<String> labels = tree.has("labels") ? tree.texts("labels") : PlanRequest.numbered(nodes);
     Zones zones = tree.has("zones") ? Zones.of(tree.texts("zones")) : null;
     JsonTree queuePairs = tree.object("queuePairs");
-    // Earlier releases did not write the field.
+    // Plan files of earlier releases lack the field. Users keep them anywhere, out of a migration's
+    // reach.
     boolean linksOnly = !"false".equals(queuePairs.scalar("linksOnly"));
     return new Plan(
         labels,

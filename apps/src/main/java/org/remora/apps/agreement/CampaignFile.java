@@ -21,7 +21,7 @@ import org.remora.checking.Hunt;
  * <pre>
  * {"campaign":"remora-campaign/1","configurations":[
  *   {"options":"--algorithm paxos","next":4001,"runs":4000,"decided":4000,"aborted":0,"eventsMax":1234,
- *    "violations":0,"failures":[{"seed":17,"property":"disagreement …","schedule":"processes=2 …"}]}]}
+ *    "violations":0,"failures":[{"seed":17,"property":"disagreement …","schedule":"n=2 …"}]}]}
  * </pre>
  */
 final class CampaignFile {

@@ -273,7 +273,10 @@ public final class CoordinationCommand extends Subcommand {
         address, directory(), policy, settings, stateLimit(directory()));
   }
 
-  /** A directory of an earlier release may hold more than a limit would allow, so it gets none. */
+  /**
+   * The limit in the file {@code state-limit}, which a new directory gets. Directories of release
+   * 0.4 and earlier lack it and get no limit: only the operator knows whether their state fits.
+   */
   private static String stateLimit(@Nullable Path directory) throws IOException {
     if (directory == null) {
       return "auto";

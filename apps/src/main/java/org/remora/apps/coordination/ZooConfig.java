@@ -36,9 +36,6 @@ import org.remora.socket.Endpoint;
 final class ZooConfig implements SettingSource {
   private static final int BYTES_MAX = 1 << 20;
 
-  /** The largest request that the replicas of all releases apply. */
-  private static final int EARLIER_BYTES_MAX = 3 << 20;
-
   /** Our names of settings that have another name in ZooKeeper. */
   private static final Map<String, String> NAMES =
       Map.ofEntries(
@@ -171,25 +168,7 @@ final class ZooConfig implements SettingSource {
       return new Answer(
           name, Use.NOT_SUPPORTED, "there is one port for HTTP: that of the metrics provider");
     }
-    if (name.equals("jute.maxbuffer") && exceedsEarlierReleases()) {
-      return new Answer(
-          name,
-          Use.NOT_SUPPORTED,
-          "a group takes only 3 MiB from this file; give --request-bytes-max for more, once all"
-              + " servers have that option");
-    }
     return ZooSettings.answer(name, settings.getOrDefault(name, ""));
-  }
-
-  /**
-   * Earlier releases ignored {@code jute.maxbuffer}, and skip larger requests in the log. If the
-   * first upgraded server of a group accepted one, the replicas would differ.
-   */
-  private boolean exceedsEarlierReleases() {
-    String text = settings.get("jute.maxbuffer");
-    return inGroup
-        && text != null
-        && parse("jute.maxbuffer", text, Long::decode) > EARLIER_BYTES_MAX;
   }
 
   /**
@@ -332,9 +311,6 @@ final class ZooConfig implements SettingSource {
 
   private @Nullable String text(String key) {
     String name = NAMES.get(key);
-    if (key.equals("request-bytes-max") && exceedsEarlierReleases()) {
-      return Integer.toString(EARLIER_BYTES_MAX);
-    }
     if (name != null) {
       String text = settings.getOrDefault(name, DEFAULTS.get(name));
       // For both of us, 0 means the default time-out, or no limit of connections.

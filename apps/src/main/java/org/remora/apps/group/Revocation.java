@@ -100,7 +100,7 @@ public final class Revocation implements MachineClient.Revoker {
 
   /** The hashes of all keys to revoke. */
   Set<String> hashes(Group group, Replacement replacement) {
-    // Commands of earlier releases have neither option, and must keep working.
+    // A replica with a new signing key can be replaced without either option, with a warning.
     boolean mayStay = group.lyingMemories() == 0 && replacement.key() != null;
     return hashes(group, names(group, replacement), mayStay);
   }

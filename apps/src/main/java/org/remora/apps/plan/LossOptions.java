@@ -20,7 +20,7 @@ final class LossOptions {
   private List<Integer> machines = new ArrayList<>();
 
   @Option(
-      names = {"--lost-zones", "--lost-racks"},
+      names = "--lost-zones",
       split = ",",
       paramLabel = "K",
       description = "The same for the loss of any K zones with all their machines.")

@@ -138,10 +138,10 @@ class ZooConfigTest {
   }
 
   @Test
-  void anUpgradeAloneDoesNotLetAGroupAcceptWhatItsOldReplicasSkip() throws IOException {
+  void aGroupTakesTheLargestRequestFromTheFile() throws IOException {
     ZooConfig member = ZooConfig.read(write("jute.maxbuffer=0xa00000"), true);
-    assertThat(member.value("request-bytes-max", Integer::decode)).isEqualTo(3 << 20);
-    assertThat(member.answers().get(0).toString()).contains("not supported", "--request-bytes-max");
+    assertThat(member.value("request-bytes-max", Integer::decode)).isEqualTo(10 << 20);
+    assertThat(member.answers().getFirst().use()).isEqualTo(ZooSettings.Use.USED);
   }
 
   @Test

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.admin.AdminClient;
+import org.remora.admin.signed.Follower;
+import org.remora.admin.signed.SignedRoutes;
 import org.remora.apps.Ran;
 import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.PrivateKey;
@@ -24,15 +26,12 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.Successions;
 import org.remora.memory.Value;
 import org.remora.store.byzantine.ByzantineStoreClient;
-import org.remora.store.byzantine.ByzantineStoreServer;
-import org.remora.store.byzantine.Follower;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Ports;
 
 /** Tests the changes of clients and replicas in a Byzantine store whose members are processes. */
 @Integration
-@SuppressWarnings("deprecation") // also tests the forwarders in the store
 class ByzantineMembersTest {
   @TempDir private Path directory;
   private ByzantineStoreGroup group;
@@ -174,7 +173,7 @@ class ByzantineMembersTest {
     Successions.keepNote(liar, note);
     GroupFile next = Successions.after(liar, note).orElseThrow();
     Files.createFile(ClientKeys.administered(next).stateFile());
-    try (var server = ByzantineStoreServer.between(next, 1)) {
+    try (var server = SignedRoutes.between(next, 1, List.of(Follower.ports(next).getFirst()))) {
       assertThat(server.address()).isEqualTo(restarted.clients().get(0));
       assertThat(Follower.ofMember(restarted).poll(2, null, () -> false)).isFalse();
       URI ready = URI.create("http://127.0.0.1:" + server.address().getPort() + "/ready");

@@ -3,7 +3,8 @@ package org.remora.apps.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -21,7 +22,7 @@ import org.remora.apps.Ran;
 import org.remora.group.config.GroupFile;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
-import org.remora.store.StoreSecurity;
+import org.remora.socket.TlsSecurity;
 import org.remora.tests.support.Integration;
 
 /** The key-value store on the Byzantine log: three memories and three replicas, a JVM each. */
@@ -47,7 +48,6 @@ class ByzantineStoreTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // the liar needs a server that answers every path
   void nothingIsLostAndNoLieIsBelieved() throws Exception {
     client(0, "put colour red");
     assertThat(client(0, "get colour")).isEqualTo("red\n");
@@ -61,10 +61,14 @@ class ByzantineStoreTest {
 
     // The leader is killed, and somebody with its certificate answers clients in its place.
     group.replica(1).destroyForcibly().waitFor();
-    HttpServer liar =
-        StoreSecurity.ofKeyStore(
-                ByzantineStoreGroup.certificate("process-1"), "remora".toCharArray())
-            .listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), group.door(1)));
+    HttpsServer liar =
+        HttpsServer.create(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), group.door(1)), 0);
+    liar.setHttpsConfigurator(
+        new HttpsConfigurator(
+            TlsSecurity.ofKeyStore(
+                    ByzantineStoreGroup.certificate("process-1"), "remora".toCharArray())
+                .context()));
     List<String> asked = new ArrayList<>();
     liar.createContext(
         "/",

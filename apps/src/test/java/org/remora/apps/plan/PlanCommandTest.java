@@ -80,7 +80,7 @@ class PlanCommandTest {
     String plan = "plan --nodes 100000 --degree 16 ";
     refused("so the limit is 49999", (plan + "--lost-machines 5,50000").split(" ", -1));
     refused("must not be negative", (plan + "--lost-machines -1").split(" ", -1));
-    refused("the nodes have no zones", (plan + "--lost-racks 1").split(" ", -1));
+    refused("the nodes have no zones", (plan + "--lost-zones 1").split(" ", -1));
     refused("--picture writes SVG only", (plan + "--picture a.PNG").split(" ", -1));
     String chart = "plan chart --nodes 100000 --chart " + file("c.svg");
     refused("is not below 100000", (chart + " --degrees 4,100000").split(" ", -1));

@@ -112,7 +112,7 @@ public final class AgreementProgram implements Program {
     } else if (input.nanos() == 0) {
       propose(part, input);
     } else {
-      // An event of its own, as in release 0.1, whose orders of events are still replayed.
+      // An event of its own: the printed orders of events count it.
       process.execute(() -> process.clock().after(input.nanos(), () -> propose(part, input)));
     }
     var _ =

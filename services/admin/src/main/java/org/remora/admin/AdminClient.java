@@ -141,7 +141,7 @@ public final class AdminClient {
   }
 
   private Optional<String> status(Asked asked) throws AdminException, InterruptedException {
-    Optional<String> status = asked.await().map(EarlierReleases::withRelease);
+    Optional<String> status = asked.await();
     Optional<String> checked = status.flatMap(text -> trust.checked(asked.replica, text));
     if (status.isPresent() && checked.isEmpty()) {
       calls.silences.put(asked.replica, "its answer is not a status of this replica");

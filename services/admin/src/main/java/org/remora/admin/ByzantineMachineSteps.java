@@ -69,8 +69,7 @@ final class ByzantineMachineSteps extends MachineSteps {
       throw new AdminException(
           "machine "
               + machine
-              + " is removed, but the others do not answer yet"
-              + (isWhole() ? ": " : " (memories on release 0.4 need an upgrade first): ")
+              + " is removed, but the others do not answer yet: "
               + e.getMessage());
     }
   }
@@ -181,9 +180,6 @@ final class ByzantineMachineSteps extends MachineSteps {
                   .filter(p -> isWhole || reached(statuses.get(p - 1), memory) >= memories)
                   .toArray());
       if (others.size() >= needed) {
-        if (change.resize() != null) {
-          requireRelease(others.stream().mapToObj(p -> Json.fields(statuses.get(p - 1))).toList());
-        }
         break;
       }
       // The members may still be starting after an earlier change, or have ended this log.

@@ -106,24 +106,10 @@ final class ByzantineStatus {
         return Readiness.health(replica, status);
       } else if (number(status, "applied") < entry) {
         return "replica " + replica + " lacks entry " + entry + ", which another replica reports";
-      } else if (!status.containsKey(MemberStatus.FEATURES) && hasFeatures(statuses)) {
-        // It has passed a feature's entry to its state machine, and stops only at a checkpoint.
-        return "replica "
-            + replica
-            + " has gone back to a release without the features that are on: upgrade it again";
       }
     }
     return confirmed(statuses).orElseThrow().leader() == 0
         ? "no majority of the replicas names the same leader"
         : null;
-  }
-
-  /** Whether f + 1 replicas report that a feature is on. */
-  private boolean hasFeatures(List<Optional<String>> statuses) {
-    return statuses.stream()
-            .map(status -> Json.fields(status).get(MemberStatus.FEATURES))
-            .filter(since -> since instanceof Map<?, ?> on && !on.isEmpty())
-            .count()
-        > faults(statuses);
   }
 }

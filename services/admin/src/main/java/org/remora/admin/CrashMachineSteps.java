@@ -6,7 +6,6 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Group;
 import org.remora.group.Location;
-import org.remora.group.config.GroupFile;
 
 /** Lets a replica of a crash log make each change, through {@link MachineRoutes}. */
 final class CrashMachineSteps extends MachineSteps {
@@ -21,6 +20,7 @@ final class CrashMachineSteps extends MachineSteps {
   Group refresh() throws AdminException, InterruptedException {
     AdminClient.Answer answer =
         admin.send("GET", "/machines", new byte[0], Map.of(), code -> code == 200 || code == 404);
+    // The port of a log without a Member has no such route, and its machines never change.
     group = answer.code() == 200 ? group.withMachines(answer.text()) : group;
     return group;
   }
@@ -81,9 +81,6 @@ final class CrashMachineSteps extends MachineSteps {
   }
 
   private int change(String path) throws AdminException, InterruptedException {
-    if (GroupFile.of(group).machineList().version() == 0) {
-      requireRelease(statuses());
-    }
     String[] answer;
     try {
       answer = admin.post("/machines/" + path).text().split("\n", 2);

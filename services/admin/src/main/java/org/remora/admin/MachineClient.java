@@ -55,7 +55,7 @@ public final class MachineClient {
         : steps.group;
   }
 
-  /** Asks a replica for the machines. One of an earlier release knows of no change. */
+  /** Asks a replica for the machines. */
   public Group refresh() throws AdminException, InterruptedException {
     return steps.refresh();
   }

@@ -73,17 +73,6 @@ abstract class MachineSteps {
     return Seat.areWhole(Succession.seats(group));
   }
 
-  final void requireRelease(List<Map<String, Object>> statuses) throws AdminException {
-    for (Map<String, Object> status : statuses) {
-      if (!status.isEmpty() && EarlierReleases.stopsAtMachineChange(status, isWhole())) {
-        throw new AdminException(
-            "replica "
-                + status.get("replica")
-                + " runs an earlier release, and would stop: upgrade it first; nothing was changed");
-      }
-    }
-  }
-
   static boolean serves(Map<String, Object> status) {
     return List.of("UP", "DEGRADED").contains(String.valueOf(status.get("health")));
   }

@@ -107,7 +107,7 @@ final class Readiness {
     return Math.max(agreed(one, other), agreed(other, one)) >= entry;
   }
 
-  /** A replica of an earlier release cannot compare, and must not hold up its own upgrade. */
+  /** A replica whose history is incomplete cannot compare, and must not hold up the others. */
   private static long agreed(Map<String, Object> replica, Map<String, Object> with) {
     List<Long> all = Json.numbers(replica, "agreedUpTo");
     if (all.isEmpty()) {

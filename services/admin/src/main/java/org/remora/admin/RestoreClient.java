@@ -145,7 +145,7 @@ final class RestoreClient {
             body,
             headers.getOrDefault(replica, Map.of()));
     if (answer.code() == 404) {
-      throw new IOException("replica " + replica + " takes no backups: upgrade it");
+      throw new IOException("replica " + replica + " takes no backups");
     } else if (answer.code() >= 400 && answer.code() != RestoreRoute.NOT_UPLOADED) {
       throw new IOException("replica " + replica + " refuses: " + FailureText.line(answer.text()));
     }

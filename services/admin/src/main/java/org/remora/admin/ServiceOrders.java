@@ -40,7 +40,7 @@ final class ServiceOrders {
       if (status.isEmpty()) {
         obstacles.add("replica " + replica + " does not answer");
       } else if (!status.containsKey(MemberStatus.PROGRAM_VERSION)) {
-        obstacles.add("replica " + replica + " runs no typed service, or a release before 0.5");
+        obstacles.add("replica " + replica + " runs no typed service");
       } else if (program != version) {
         obstacles.add("replica " + replica + " has a program of version " + program);
       } else if (status.get(MemberStatus.UPGRADE) instanceof String why

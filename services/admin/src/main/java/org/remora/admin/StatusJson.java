@@ -36,7 +36,7 @@ final class StatusJson {
     fields.put("silentReplicas", report.silentReplicas());
     fields.put("silentMemories", report.silentMemories());
     fields.put("emptiedMemories", report.emptiedMemories());
-    fields.put(EarlierReleases.FOLLOWS_MACHINES, true);
+    fields.put("followsMachines", true);
     return of(report.summary(), health, fields);
   }
 
@@ -52,7 +52,7 @@ final class StatusJson {
       json.writeNumberField("stored", stored);
       json.writeStringField("log", status.log());
       JsonText.write(service, json);
-      json.writeBooleanField(EarlierReleases.FOLLOWS_MACHINES, true);
+      json.writeBooleanField("followsMachines", true);
       json.writeNumberField("sessions", status.sessions());
       json.writeBooleanField("mayRestartNext", status.mayRestartNext());
       LossJson.write("replicas", status.configuration().replicas().stream().boxed().toList(), json);

@@ -47,7 +47,7 @@ class ReadinessTest {
     assertThat(missing(LEADER.replace(good, bad), FOLLOWER)).isEqualTo(what);
   }
 
-  /** An empty list, like a missing one, belongs to a replica that cannot compare yet. */
+  /** An empty list belongs to a replica that cannot compare yet. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -41,11 +41,6 @@ public record ClientTls(
     requireKnown(cipherSuites, known.getCipherSuites());
   }
 
-  /** With the JVM's default protocols and cipher suites. */
-  public ClientTls(InetSocketAddress address, SSLContext context, boolean needsCertificates) {
-    this(address, context, needsCertificates, List.of(), List.of());
-  }
-
   private static void requireKnown(List<String> names, String[] known) {
     for (String name : names) {
       if (!List.of(known).contains(name)) {

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.coordination.server.Server;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
-import org.remora.crash.log.ReplicaStatus.Health;
 import org.remora.log.Log;
+import org.remora.log.LogStatus.Health;
 import org.remora.memory.ProcessContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -155,19 +155,10 @@ public final class CoordinationServer implements AutoCloseable {
   /**
    * The health of this server: that of its replica, but {@code BEHIND} while the server waits for
    * an import or the replicas' clocks, and {@code CUT_OFF} while the log does not answer its
-   * appends, or its store cannot be written. Completes on the event loop, so wait with a time
-   * limit.
+   * appends. Completes on the event loop, so wait with a time limit.
    */
-  @SuppressWarnings("deprecation") // Earlier releases have promised this type.
   public CompletableFuture<Health> health() {
-    return server
-        .health()
-        .thenApply(health ->
-            switch (health) {
-              case DISK_FAILS -> Health.CUT_OFF;
-              case NOT_MEMBER -> Health.NO_LEADER;
-              default -> Health.valueOf(health.name());
-            });
+    return server.health();
   }
 
   /** Why this server accepts no sessions now, for people; empty if it does. Does not block. */

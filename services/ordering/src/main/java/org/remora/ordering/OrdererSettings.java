@@ -55,37 +55,6 @@ public record OrdererSettings(
     sources = List.copyOf(sources);
   }
 
-  /** Settings that assume other ordering services to be stopped, without a cluster certificate. */
-  public OrdererSettings(
-      Path directory,
-      String mspId,
-      Path msp,
-      Port clients,
-      @Nullable Port participation,
-      @Nullable Port operations,
-      @Nullable Tls fetching,
-      List<String> sources,
-      long reserveBytes,
-      Limits limits,
-      boolean cutsEarly,
-      boolean checksExpiry) {
-    this(
-        directory,
-        mspId,
-        msp,
-        clients,
-        participation,
-        operations,
-        fetching,
-        sources,
-        reserveBytes,
-        limits,
-        cutsEarly,
-        checksExpiry,
-        true,
-        null);
-  }
-
   /**
    * Settings with the default limits, a reserve of 256 MiB, and with no port but that for clients.
    */
@@ -102,7 +71,9 @@ public record OrdererSettings(
         256 << 20,
         Limits.DEFAULT,
         false,
-        true);
+        true,
+        true,
+        null);
   }
 
   /** These settings with a port for {@code osnadmin}. */

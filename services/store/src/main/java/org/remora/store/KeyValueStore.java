@@ -42,7 +42,7 @@ public final class KeyValueStore implements CheckedMachine, StateLimit.Machine {
   /** The first byte of the result of a command that the limit has refused. */
   private static final int FULL = 2;
 
-  /** Follows a refusal. It is no part of the result, which all releases must give alike. */
+  /** Follows a refusal. It is no part of the result, which a replay must repeat. */
   private static final String CURE =
       ". 'remora client list PREFIX' shows the keys, and 'remora client delete --prefix PREFIX'"
           + " deletes them";
@@ -160,10 +160,7 @@ public final class KeyValueStore implements CheckedMachine, StateLimit.Machine {
       return backup.isBottom() ? 0 : 1 + Integer.BYTES + ValueWriter.sizeOf(backup);
     }
 
-    /**
-     * Writes the backup last, and only if there is one, so that earlier releases can read a summary
-     * without one.
-     */
+    /** Writes the backup last, and only if there is one. */
     ValueWriter encodeOrigin(ValueWriter writer) {
       return backup.isBottom()
           ? writer
@@ -332,7 +329,7 @@ public final class KeyValueStore implements CheckedMachine, StateLimit.Machine {
 
   /**
    * Refuses a {@link KeyListing} as a key that is not UTF-8. The outcome is part of the replicated
-   * state, so it must be the one that replicas and learners of release 0.4 have.
+   * state, so a replay of a stored query must repeat it.
    */
   @Override
   public Value queryInLog(Value question) {

@@ -15,7 +15,7 @@ import org.remora.socket.ClientIdentity;
 
 /**
  * The route {@code /keys}, which lists or deletes one page of a prefix. A deletion appends an
- * ordinary command for each key, so replicas of all releases apply it alike.
+ * ordinary command for each key.
  */
 final class PrefixRoute {
   private static final List<String> PARAMETERS = List.of("prefix", "after", "limit");

@@ -163,15 +163,7 @@ public final class StoreClient implements KeyValueClient {
             + (after == null ? "" : "&after=" + escape(after))
             + "&limit="
             + checked.limit();
-    Answer answer =
-        call(() -> admin.send("GET", path, NO_BODY, Map.of(), code -> code == 200 || code == 404));
-    if (answer.code() == 404) {
-      throw new NoAnswerException(
-          "replica "
-              + answer.replica()
-              + " cannot list keys: it runs a release before 0.5, or another service. Ask another"
-              + " replica first, or upgrade it");
-    }
+    Answer answer = call(() -> admin.send("GET", path, NO_BODY, Map.of(), code -> code == 200));
     try {
       return KeyPage.parse(answer.text());
     } catch (IOException e) {

@@ -1,16 +1,8 @@
 package org.remora.store;
 
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsParameters;
-import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.util.Optional;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Access;
 import org.remora.socket.TlsSecurity;
@@ -75,35 +67,5 @@ public final class StoreSecurity {
   /** The scheme of the URLs of replicas: {@code http} or {@code https}. */
   public String scheme() {
     return access.scheme();
-  }
-
-  /**
-   * Creates a server of the JDK that is not started yet. It checks certificates, but no token.
-   *
-   * @deprecated Stalled clients block its threads. Use {@link org.remora.admin.HttpPort}.
-   */
-  @Deprecated
-  public HttpServer listen(InetSocketAddress address) throws IOException {
-    // These properties are read when the first server of the JVM is created. Without the first, the
-    // body of an answer waits 40 ms, until the client's system acknowledges the header. Without the
-    // second, a request that is not completed blocks a thread for ever.
-    System.getProperties().putIfAbsent("sun.net.httpserver.nodelay", "true");
-    System.getProperties().putIfAbsent("sun.net.httpserver.maxReqTime", "10");
-    Optional<SSLContext> context = access.serverContext();
-    if (context.isEmpty()) {
-      return HttpServer.create(address, 0);
-    }
-    HttpsServer server = HttpsServer.create(address, 0);
-    server.setHttpsConfigurator(
-        new HttpsConfigurator(context.get()) {
-          @Override
-          public void configure(HttpsParameters parameters) {
-            SSLParameters mutual = getSSLContext().getDefaultSSLParameters();
-            mutual.setProtocols(new String[] {"TLSv1.3"});
-            mutual.setNeedClientAuth(true);
-            parameters.setSSLParameters(mutual);
-          }
-        });
-    return server;
   }
 }

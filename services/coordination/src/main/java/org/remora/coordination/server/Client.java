@@ -315,7 +315,7 @@ final class Client {
     phase = Phase.OPENING;
     timeoutMillis = timeout;
     if (id == 0) {
-      server.earlier.whenReady(() -> open(zxid, asksReadOnly));
+      open(zxid, asksReadOnly);
     } else {
       resume(id, password, zxid, asksReadOnly);
     }

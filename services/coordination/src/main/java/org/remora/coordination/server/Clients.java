@@ -58,7 +58,6 @@ final class Clients implements StateObserver {
   /** This server as the sender of commands. */
   final Origin self;
 
-  final EarlierReleases earlier;
   final Passwords passwords;
   final ReplicatedState state;
   final Batches batches;
@@ -93,8 +92,7 @@ final class Clients implements StateObserver {
             settings.requestBytesMax(),
             Platform.current()::nanoTime);
     self = log.origin();
-    earlier = new EarlierReleases(log, state, batches);
-    passwords = new Passwords(state, earlier);
+    passwords = new Passwords(state);
     reconfiguration = new Reconfiguration(log, settings, state, batches);
     this.state = state;
     this.batches = batches;

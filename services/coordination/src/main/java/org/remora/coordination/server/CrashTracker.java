@@ -33,9 +33,6 @@ final class CrashTracker extends SessionTracker {
   CrashTracker(ProcessContext process, Log replica, Clients clients) {
     super(process, replica, clients, Long.MAX_VALUE);
     batches.dateBy(batches.clock::forChanges);
-    if (process.processes() > 1) {
-      clients.earlier.requireNotes();
-    }
   }
 
   @Override

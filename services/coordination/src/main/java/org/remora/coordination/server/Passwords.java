@@ -12,12 +12,10 @@ final class Passwords {
   static final int BYTES = 16;
 
   private final ReplicatedState state;
-  private final EarlierReleases earlier;
   private final Random random = Platform.current().random();
 
-  Passwords(ReplicatedState state, EarlierReleases earlier) {
+  Passwords(ReplicatedState state) {
     this.state = state;
-    this.earlier = earlier;
   }
 
   Value generate() {
@@ -28,9 +26,7 @@ final class Passwords {
 
   /** The {@link Session#verifier} for a new session. */
   Value verifier(Value password) {
-    return earlier.hashes() && state.trust().keeps(Rule.HASHED_PASSWORDS)
-        ? Session.hash(password)
-        : password;
+    return state.trust().keeps(Rule.HASHED_PASSWORDS) ? Session.hash(password) : password;
   }
 
   /**

@@ -63,7 +63,6 @@ public final class Server {
     adminCommands = new AdminCommands(clients, tracker, figures, fourLetterCommands);
     clients.waitFor("starting");
     sockets = new SocketLoop(process, clients, address, fourLetterCommands);
-    process.execute(clients.earlier::start);
   }
 
   /** Answers the four-letter commands, but accepts no sessions until {@link #start}. */

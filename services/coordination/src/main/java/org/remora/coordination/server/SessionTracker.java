@@ -204,7 +204,6 @@ abstract class SessionTracker {
         batches.addHeard(heard);
       }
       clients.reconfiguration.round(leads);
-      clients.earlier.round();
     }
     endRound();
     batches.flush();

@@ -44,8 +44,7 @@ public record Batch(long run, long time, List<Command> commands) {
 
   /**
    * This batch, with a reading of its server's clock if that is not its time. The reading travels
-   * as the expiry of session 0, which never exists. So every release applies it, without any
-   * effect.
+   * as the expiry of session 0, which never exists, so applying it has no effect.
    */
   public Batch withReading(long millis) {
     if (millis == time) {

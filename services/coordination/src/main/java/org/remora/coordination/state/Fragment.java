@@ -30,18 +30,6 @@ public record Fragment(int member, long batch, int offset, int total, Value byte
   /** Size limit of a batch of a server that may not open sessions. */
   static final int SMALL_TOTAL_MAX = 2 << 20;
 
-  /** Added to the number of a {@link #note}. No server has such a number. */
-  static final int NOTES = 1 << 30;
-
-  /**
-   * A log command that leaves a note in the state of the crash log, for {@link
-   * ReplicatedState#hasNote}. It is the beginning of a batch that never ends. So earlier releases
-   * apply it alike, and keep it in their snapshots.
-   */
-  public static Value note(int number) {
-    return new Fragment(NOTES + number, 0, 0, 1, Value.EMPTY).encode();
-  }
-
   /** Cuts an encoded batch into log commands of at most {@code commandBytes} each. */
   public static List<Value> split(int member, long batch, Value whole, int commandBytes) {
     int room = commandBytes - HEADER_BYTES;

@@ -66,11 +66,6 @@ final class PartialBatches {
     return null;
   }
 
-  /** Whether a server has an incomplete batch. */
-  boolean has(int server) {
-    return begun.containsKey(server);
-  }
-
   void drop(int server) {
     begun.remove(server);
   }

@@ -38,8 +38,8 @@ import org.remora.memory.parts.Parts;
  * <p>All checks of a request are made here, at its position in the log. Nothing may depend on a
  * clock or on randomness. A command may do only what the {@link Rule}s permit to its sender.
  *
- * <p>On the crash log, servers of earlier releases may apply the same commands. So results and
- * snapshots must stay the same there, byte for byte.
+ * <p>Stored commands are replayed, and replicas compare their results and snapshots. So those must
+ * stay the same, byte for byte.
  */
 public final class ReplicatedState implements StateLimit.Machine {
   /**
@@ -165,11 +165,6 @@ public final class ReplicatedState implements StateLimit.Machine {
   /** The rights of the servers. */
   public Rights rights() {
     return rights;
-  }
-
-  /** Whether {@link Fragment#note} with this number was applied. */
-  public boolean hasNote(int number) {
-    return partial.has(Fragment.NOTES + number);
   }
 
   /** The number of batches that have taken effect. */

@@ -19,7 +19,8 @@ public final class Session {
 
   /**
    * The {@link #hash} of the password with which the client resumes the session. It is the password
-   * itself if a server of an earlier release was in the group when the session began.
+   * itself in sessions that releases up to 0.5 have opened without hashing. A migration cannot hash
+   * those, because stored commands that resume the session carry the same bytes.
    */
   public final Value verifier;
 

@@ -77,10 +77,7 @@ final class StateImport {
     head.putText(origin).putLong(zxid).putLong(series).putInt(pieces.size());
   }
 
-  /**
-   * Writes nothing without a running or complete import, unless further fields follow. So earlier
-   * releases can read the snapshot.
-   */
+  /** Writes nothing without a running or complete import, unless further fields follow. */
   void encodeIfNeeded(RecordWriter head, boolean moreFollows) {
     if (!pieces.isEmpty() || !origin.isEmpty()) {
       encode(head);

@@ -1,7 +1,6 @@
 package org.remora.coordination.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,10 +29,10 @@ import org.remora.memory.Value;
 import org.remora.socket.LocalMachine;
 import org.remora.tests.support.Integration;
 
-/** A group on the crash log hashes passwords as soon as it has no server of an earlier release. */
+/** A group on the crash log stores only the hashes of new passwords. */
 @Integration
 class PasswordsTest {
-  /** With this tick, a pause of the JVM cuts no server off. The tests wait for one round. */
+  /** With this tick, a pause of the JVM cuts no server off. */
   private static final CoordinationSettings SETTINGS =
       CoordinationSettings.DEFAULT.withTickMillis(8_000);
 
@@ -94,26 +93,16 @@ class PasswordsTest {
     }
   }
 
-  /** A replica without a server stands for an earlier release, since it leaves no note either. */
   @Test
-  void anUpgradedGroupHashesWhenItsLastServerIsUpgraded() throws Exception {
+  void aStoredSessionWithAPlainPasswordResumes() throws Exception {
     Value password = Value.of("0123456789abcdef");
     Value opening = new Batch(7, 0, List.of(new Command.Open(password, 600_000, 0))).encode();
     replicas.get(2).append(Fragment.split(3, 0, opening, 1_000).get(0)).join();
     InetSocketAddress first = serve(1);
-    WireClient.open(serve(2)).close();
-    try (WireClient during = WireClient.open(first, 40_000)) {
-      assertThat(verifier(during)).isEqualTo(during.password);
-      InetSocketAddress last = serve(3);
-      await("the note that all servers hash passwords")
-          .until(() -> atFirst(state -> state.hasNote(0)));
-      try (WireClient after = WireClient.open(first);
-          WireClient old = WireClient.resume(last, 1, password);
-          WireClient moved = during.again(last)) {
-        assertThat(verifier(after)).isEqualTo(Session.hash(after.password));
-        assertThat(old.session).isEqualTo(1);
-        assertThat(moved.session).isEqualTo(during.session);
-      }
+    try (WireClient fresh = WireClient.open(first);
+        WireClient stored = WireClient.resume(serve(2), 1, password)) {
+      assertThat(verifier(fresh)).isEqualTo(Session.hash(fresh.password));
+      assertThat(stored.session).isEqualTo(1);
     }
   }
 }

@@ -52,7 +52,8 @@ class TlsTest {
             ANY_PORT,
             null,
             Durability.Policy.NONE,
-            CoordinationSettings.DEFAULT.withTls(new ClientTls(ANY_PORT, context("server"), true)));
+            CoordinationSettings.DEFAULT.withTls(
+                new ClientTls(ANY_PORT, context("server"), true, List.of(), List.of())));
   }
 
   @AfterEach

@@ -81,7 +81,7 @@ class ReplicatedStateTest {
 
   /** The hash is that of the results and snapshots of commit 7143f597, for the same commands. */
   @Test
-  void anEarlierReleaseAppliesTheSameCommandsAlike() {
+  void storedCommandsReplayAsTheyWereApplied() {
     assertThat(trace(new ReplicatedState()))
         .isEqualTo("5abf92f4c2fb6ae68a21f852f4ac9b5d06a3ef3237c2c648655902842f620af9");
   }
@@ -91,7 +91,8 @@ class ReplicatedStateTest {
     Value hash = Value.EMPTY;
     for (int i = 0; i < 200; i++) {
       List<Value> next = new ArrayList<>(commands.next());
-      next.add(Fragment.note(i / 50));
+      // Stored logs have such batches, which never end.
+      next.add(new Fragment((1 << 30) + i / 50, 0, 0, 1, Value.EMPTY).encode());
       for (Value command : next) {
         Value result = state.apply(i, command);
         Value snapshot = state.snapshot();

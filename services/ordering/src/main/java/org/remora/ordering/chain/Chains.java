@@ -256,7 +256,7 @@ public final class Chains implements AutoCloseable {
    */
   public void introduce(Set<Integer> replicas, List<ByteString> tls) {
     members = Set.copyOf(replicas);
-    introducer.update(members, tls);
+    introducer.update(tls);
   }
 
   /**
@@ -300,7 +300,6 @@ public final class Chains implements AutoCloseable {
 
   /** Checks the result of an update against the group. Among liars, {@code apply} does so again. */
   void checkUpdate(Channel channel, ChannelConfig next) throws Refusal {
-    machine.requireReadable(next);
     Signers.requireCorrect(next, settings, RULES);
     Set<Integer> replicas = members;
     // A lone orderer signs the update to a new key with its old one, so it cannot have both.
@@ -308,13 +307,7 @@ public final class Chains implements AutoCloseable {
         || (replicas.size() == 1 && next.bft() && next.consenters().size() == 1)) {
       return;
     }
-    ChannelSigners crew =
-        machine.crew(next, replicas, publisher.parties(channel.serial()).absent());
-    if (machine.isUpgraded()) {
-      crew.require();
-    } else {
-      crew.requirePossible();
-    }
+    machine.crew(next, replicas, publisher.parties(channel.serial()).absent()).require();
   }
 
   /** A new stream of envelopes. It needs no closing. */
@@ -371,10 +364,6 @@ public final class Chains implements AutoCloseable {
       ChannelConfig config = Directory.configOfFirst(block, settings, RULES);
       // Among liars this suffices too: a channel begins only if a correct orderer has joined it.
       PeerRules.checkJoin(config);
-      // In a group without channels, the introduction before this join completes the upgrade.
-      if (!hasCaughtUp || !publisher.kept().isEmpty()) {
-        machine.requireReadable(config);
-      }
       Set<Integer> replicas = members;
       if (!replicas.isEmpty()) {
         // The orderers of a new group start one by one, so unknown ones may be consenters.
@@ -412,7 +401,7 @@ public final class Chains implements AutoCloseable {
     return CompletableFuture.allOf(
         settings.trust().leftBehind(remaining, replicas).stream()
             .map(removed -> new Stamp(removed, clock.millis(), false))
-            .map(stamp -> log.append(Commands.frames(stamp, Lane.run(0), 0, false, leave)))
+            .map(stamp -> log.append(Commands.frames(stamp, 0, 0, false, leave)))
             .map(sender::watch)
             .toArray(CompletableFuture<?>[]::new));
   }

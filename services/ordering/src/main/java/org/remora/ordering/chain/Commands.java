@@ -8,7 +8,6 @@ import java.io.UncheckedIOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
@@ -102,6 +101,7 @@ public final class Commands {
   record Leave(String name) implements Item {}
 
   /** {@code members} are the log's replicas, as the sender knows them. */
+  /** Only {@link EarlierEntries} list members. */
   record Introduce(List<Integer> members, Introduction introduction) implements Item {}
 
   private Commands() {}
@@ -172,12 +172,12 @@ public final class Commands {
     return named(LEAVE, name);
   }
 
-  static ByteString introduce(Collection<Integer> members, Introduction introduction) {
+  static ByteString introduce(Introduction introduction) {
     ByteString.Output bytes = ByteString.newOutput();
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     try {
       out.writeRawByte(INTRODUCE);
-      Snapshots.writeAll(out, members, out::writeInt32NoTag);
+      out.writeUInt32NoTag(0); // no members
       introduction.write(out);
       out.flush();
     } catch (IOException e) {

@@ -11,12 +11,6 @@ import org.remora.ordering.chain.Commands.Stamp;
 
 /** The replicated state of one sender: its last stamp, its next command, its unfinished item. */
 final class Lane {
-  /**
-   * The upper half of each run of a sender that knows {@link Introduction}s. Earlier releases
-   * choose runs at random and store them unchanged, so the mark is part of their state too.
-   */
-  private static final long UPGRADED = 0x52656d32;
-
   Stamp stamp;
 
   private long run;
@@ -30,13 +24,8 @@ final class Lane {
     this.stamp = stamp;
   }
 
-  /** The run with this count. */
-  static long run(int count) {
-    return (UPGRADED << Integer.SIZE) | Integer.toUnsignedLong(count);
-  }
-
-  boolean isUpgraded() {
-    return run >>> Integer.SIZE == UPGRADED;
+  long run() {
+    return run;
   }
 
   /** Moves on to a command if it is the next one, or the first of a run. */

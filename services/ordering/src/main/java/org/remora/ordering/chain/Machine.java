@@ -70,8 +70,8 @@ final class Machine implements StateMachine, FetchingMachine {
 
   private static final int FORMAT = 1;
 
-  /** The format once {@link #isUpgraded}. It adds the time, the keys and the introductions. */
-  private static final int FORMAT_UPGRADED = 2;
+  /** The format after the first introduction. It adds the time, the keys and the introductions. */
+  private static final int FORMAT_INTRODUCED = 2;
 
   /** Gets the effects of commands, on the event loop. No method may wait or throw. */
   interface Observer {
@@ -108,6 +108,7 @@ final class Machine implements StateMachine, FetchingMachine {
   private final Verdicts verdicts;
   private final Observer observer;
   private final Ordered ordered = new Ordered();
+  private final EarlierEntries earlier = new EarlierEntries();
 
   /** By sender. */
   private final SortedMap<Integer, Lane> lanes = new TreeMap<>();
@@ -128,8 +129,6 @@ final class Machine implements StateMachine, FetchingMachine {
 
   /** By replica. Each change replaces the map. */
   private volatile SortedMap<Integer, Introduction> introductions = new TreeMap<>();
-
-  private volatile boolean isUpgraded;
 
   Machine(Chains.Settings settings, Set<Rule> kept, Verdicts verdicts, Observer observer) {
     this.settings = settings;
@@ -154,11 +153,6 @@ final class Machine implements StateMachine, FetchingMachine {
   /** The replicated time among liars; 0 on the crash log. Any thread may ask. */
   long millis() {
     return millis;
-  }
-
-  /** Whether introductions count; see {@link Rule#ALL_UPGRADED}. Any thread may ask. */
-  boolean isUpgraded() {
-    return isUpgraded;
   }
 
   /** By replica. Any thread may ask, and none may change the map. */
@@ -326,30 +320,24 @@ final class Machine implements StateMachine, FetchingMachine {
   }
 
   private Code introduce(int sender, Introduce item) {
-    // A new group does not wait for all, so a liar cannot keep the rules from it.
-    if (!isUpgraded
+    if (!item.members().isEmpty()
         && directory.nextSerial() > 1
-        && !trust.members(settings, item).stream().allMatch(this::hasUpgraded)
-        && rules.contains(Rule.ALL_UPGRADED)) {
-      return Code.INVALID; // as in earlier releases
+        && earlier.refuseIntroduction(trust.members(settings, item), lanes)
+        && rules.contains(Rule.REPLAY_REFUSALS)) {
+      return Code.INVALID;
     }
     SortedMap<Integer, Introduction> next = new TreeMap<>(introductions);
     next.put(sender, item.introduction());
     introductions = next;
-    isUpgraded = true;
+    earlier.haveEnded = true;
     return Code.DONE;
-  }
-
-  private boolean hasUpgraded(int replica) {
-    Lane lane = lanes.get(replica);
-    return lane != null && lane.isUpgraded();
   }
 
   private void reconfigure(Chain chain, ByteString envelope, @Nullable Instant now) throws Refusal {
     ChannelConfig next = Admission.check(chain.config(), parse(envelope, true), now);
     trust.recheckUpdate(this, chain, envelope, next);
     Signers.requireCorrect(next, settings, rules);
-    if (isUpgraded && rules.contains(Rule.MEMBERS_CAN_SIGN)) {
+    if (earlier.haveEnded && rules.contains(Rule.MEMBERS_CAN_SIGN)) {
       crew(next, settings.keys().keySet(), chain.absent()).require();
     }
     allowEnvelopesOf(next);
@@ -378,19 +366,17 @@ final class Machine implements StateMachine, FetchingMachine {
     chain.add(envelope);
   }
 
-  void checkForPeers(ChannelConfig config, ByteString envelope, ChannelConfig next) throws Refusal {
-    if (isUpgraded && rules.contains(Rule.CHECK_FOR_PEERS)) {
+  private void checkForPeers(ChannelConfig config, ByteString envelope, ChannelConfig next)
+      throws Refusal {
+    if (earlier.haveEnded && rules.contains(Rule.CHECK_FOR_PEERS)) {
       PeerRules.check(config, ParsedEnvelope.parse(envelope), next);
     }
   }
 
-  /** Refuses a configuration that replicas of an earlier release would refuse. For any thread. */
-  void requireReadable(ChannelConfig config) throws Refusal {
-    if (!isUpgraded && config.hasRareForms()) {
-      throw Refusal.unavailable(
-          "the configuration has a certificate that earlier releases cannot read;"
-              + " upgrade and start all orderers first");
-    }
+  /** Repeats among liars the checks of an update that its sender may have left out. */
+  void recheckUpdate(ChannelConfig config, ByteString envelope, ChannelConfig next) throws Refusal {
+    earlier.checkUpdate(next);
+    checkForPeers(config, envelope, next);
   }
 
   /** Parses an envelope, and refuses one that is not of the kind that its item states. */
@@ -407,7 +393,7 @@ final class Machine implements StateMachine, FetchingMachine {
 
   /**
    * Runs the {@link #readers}. The answer is always empty: among liars a question can be ordered in
-   * the log, and all releases must then give the same answer.
+   * the log, and all replicas must then give the same answer.
    */
   @Override
   public Value query(Value question) {
@@ -443,7 +429,7 @@ final class Machine implements StateMachine, FetchingMachine {
     ByteString.Output bytes = ByteString.newOutput();
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     try {
-      out.writeUInt32NoTag(isUpgraded ? FORMAT_UPGRADED : FORMAT);
+      out.writeUInt32NoTag(earlier.haveEnded ? FORMAT_INTRODUCED : FORMAT);
       out.writeInt32NoTag(bodyBytesMax);
       out.writeUInt32NoTag(lanes.size());
       for (Lane lane : lanes.values()) {
@@ -455,7 +441,7 @@ final class Machine implements StateMachine, FetchingMachine {
       }
       directory.write(out);
       ordered.write(out);
-      if (isUpgraded) {
+      if (earlier.haveEnded) {
         out.writeInt64NoTag(millis);
         Snapshots.writeMap(out, settings.keys(), out::writeBytesNoTag);
         Snapshots.writeMap(out, introductions, each -> each.write(out));
@@ -477,7 +463,7 @@ final class Machine implements StateMachine, FetchingMachine {
     CodedInputStream in = Snapshots.join(parts);
     try {
       int format = in.readUInt32();
-      if (format != FORMAT && format != FORMAT_UPGRADED) {
+      if (format != FORMAT && format != FORMAT_INTRODUCED) {
         throw new IllegalArgumentException(
             "upgrade this orderer: it cannot read a snapshot of format " + format);
       }
@@ -489,7 +475,7 @@ final class Machine implements StateMachine, FetchingMachine {
       directory = new Directory(settings, rules, observer);
       directory.read(in);
       ordered.read(in);
-      boolean isNewer = format == FORMAT_UPGRADED;
+      boolean isNewer = format == FORMAT_INTRODUCED;
       millis = isNewer ? in.readInt64() : 0;
       Map<Integer, ByteString> keys = isNewer ? Snapshots.readMap(in, in::readBytes) : Map.of();
       SortedMap<Integer, Introduction> known =
@@ -498,7 +484,7 @@ final class Machine implements StateMachine, FetchingMachine {
         forgetReplaced(keys, known);
       }
       introductions = known;
-      isUpgraded = isNewer;
+      earlier.haveEnded = isNewer;
       if (!in.isAtEnd()) {
         throw new IOException("bytes follow its end");
       }

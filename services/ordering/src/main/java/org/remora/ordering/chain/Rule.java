@@ -57,8 +57,8 @@ enum Rule {
   CHECK_ENVELOPES,
 
   /**
-   * Among liars, that check includes the rules of peers, once all replicas are upgraded. Otherwise
-   * a liar could order a client's or an administrator's mistake that all correct orderers refuse.
+   * Among liars, that check includes the rules of peers. Otherwise a liar could order a client's or
+   * an administrator's mistake that all correct orderers refuse.
    */
   CHECK_FOR_PEERS,
 
@@ -93,10 +93,10 @@ enum Rule {
   PROVEN_IDENTITY,
 
   /**
-   * Introductions count only once all members run a release that knows them, or if the group has
-   * never had a channel. A replica of an earlier release would otherwise reach another state.
+   * A stored introduction that was refused is refused in a replay too. Otherwise the entries after
+   * it would be judged by other rules than the first time: see {@link EarlierEntries}.
    */
-  ALL_UPGRADED,
+  REPLAY_REFUSALS,
 
   /**
    * A successor forgets the votes, clock and identity of a replica that was replaced or removed.

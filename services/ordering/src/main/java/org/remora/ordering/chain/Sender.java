@@ -96,7 +96,7 @@ final class Sender {
   private int offset;
 
   private @Nullable Log log;
-  private int run = new SecureRandom().nextInt();
+  private long run = new SecureRandom().nextLong();
   private long number;
 
   /** Whether the run has ended, and its commands in flight are still to be answered. */
@@ -300,7 +300,7 @@ final class Sender {
         return;
       }
       boolean moreFollows = offset > 0 || bytesToFill(room) == 0;
-      Value command = Commands.frames(stamps.get(), Lane.run(run), number++, moreFollows, frames);
+      Value command = Commands.frames(stamps.get(), run, number++, moreFollows, frames);
       CompletableFuture<Value> result = target.append(command);
       flight.add(new Sent(result, items, now));
       sentAt = now;

@@ -184,8 +184,7 @@ public enum Trust {
     @Override
     void recheckUpdate(Machine machine, Chain chain, ByteString envelope, ChannelConfig next)
         throws Refusal {
-      machine.requireReadable(next);
-      machine.checkForPeers(chain.config(), envelope, next);
+      machine.recheckUpdate(chain.config(), envelope, next);
     }
 
     @Override
@@ -278,7 +277,7 @@ public enum Trust {
   abstract void recheckUpdate(Machine machine, Chain chain, ByteString envelope, ChannelConfig next)
       throws Refusal;
 
-  /** The log's replicas, as {@code apply} knows them at an introduction. */
+  /** The replicas for which a stored introduction has waited: see {@link EarlierEntries}. */
   abstract Collection<Integer> members(Settings settings, Introduce item);
 
   /** Whether a channel keeps others from taking its name. */

@@ -26,9 +26,9 @@ import org.remora.ordering.msp.Wire;
  * Refuses new envelopes and configurations that would crash peers, or cut them off from the
  * orderers. Every verdict is a function of its input alone.
  *
- * <p>Release 0.3 lacks these rules. So they never judge a snapshot or a ledger, and an update may
- * keep a fault that the channel already has. Otherwise such a channel could not be repaired in
- * steps.
+ * <p>Stored configurations may break these rules. So the rules never judge a snapshot or a ledger,
+ * and an update may keep a fault that the channel already has. Otherwise such a channel could not
+ * be repaired in steps.
  */
 public final class PeerRules {
   /** Peers compute fractions in floating point, which differs at the ends of the range. */

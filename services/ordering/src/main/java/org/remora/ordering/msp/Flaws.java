@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds forms in parsed certificates and revocation lists that peers refuse. The parsers must still
- * accept them, because they also read the configurations that an earlier release has ordered.
+ * accept them, because they also read the configurations in stored blocks.
  */
 final class Flaws {
   private static final Set<Integer> NAMES_THAT_PEERS_READ =

@@ -155,7 +155,9 @@ final class Msp {
   /** The identity with this certificate, which must have a chain to a root. */
   Identity identity(ByteString pem) throws MspException {
     Certificate certificate = Certificate.parse(pem);
-    // Release 0.3 refuses its envelopes, and a replay must do the same. It knows no rare MSP.
+    // Stored entries of release 0.3 with such a creator were refused, and a replay must do the
+    // same.
+    // That release had no rare MSP. No migration can drop the entries, because they are signed.
     if (certificate.isRare && !isRare) {
       throw new MspException(
           "the certificate "

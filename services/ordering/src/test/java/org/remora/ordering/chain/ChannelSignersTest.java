@@ -115,18 +115,18 @@ class ChannelSignersTest {
     assertThat(order(replica, 2, orderer(1), Y, X)).isEqualTo(Code.INVALID);
   }
 
-  static void oneReplicaRunsEarlierRelease(Set<Rule> rules) {
+  static void logHasRefusedIntroductions(Set<Rule> rules) {
     for (boolean liars : List.of(false, true)) {
       TestReplica replica = TestReplica.joined(liars, rules);
-      assertThat(replica.introduce(1)).isEqualTo(Code.INVALID);
-      assertThat(replica.introduce(2)).isEqualTo(Code.INVALID);
+      assertThat(replica.replayIntroduction(1)).isEqualTo(Code.INVALID);
+      assertThat(replica.replayIntroduction(2)).isEqualTo(Code.INVALID);
       assertThat(replica.machine.snapshot().toBytes()[0]).as("the format").isEqualTo((byte) 1);
       if (liars) {
         assertThat(order(replica, 2, orderer(1), X, Y)).isEqualTo(Code.DONE);
-        replica.introduce(1);
+        replica.replayIntroduction(1);
       }
-      assertThat(replica.introduce(3)).isEqualTo(Code.DONE);
-      assertThat(replica.machine.isUpgraded()).isTrue();
+      assertThat(replica.replayIntroduction(3)).isEqualTo(Code.DONE);
+      assertThat(replica.machine.snapshot().toBytes()[0]).as("the format").isEqualTo((byte) 2);
     }
   }
 
@@ -175,7 +175,7 @@ class ChannelSignersTest {
   void theProofOfAReplacedMachineIsWorthless() {
     TestReplica ended = group(Chains.RULES);
     TestReplica next = successor(ended, Chains.RULES, "a", "b", "new");
-    next.send(3, Commands.introduce(ALL, ended.machine.introductions().get(3)));
+    next.send(3, Commands.introduce(ended.machine.introductions().get(3)));
     assertThat(order(next, 2, orderer(1), X, orderer(3))).isEqualTo(Code.INVALID);
   }
 
@@ -191,7 +191,7 @@ class ChannelSignersTest {
       SigningIdentity claimed = listed.get(random.nextInt(4));
       switch (random.nextInt(4)) {
         case 0 -> replica.introduce(3, claimed, orderer(3));
-        case 1 -> replica.send(3, Commands.introduce(ALL, replica.machine.introductions().get(2)));
+        case 1 -> replica.send(3, Commands.introduce(replica.machine.introductions().get(2)));
         case 2 -> replica.send(3, Commands.leave(Samples.NAME));
         default -> replica.send(3, join(BFT));
       }
@@ -229,12 +229,12 @@ class ChannelSignersTest {
       Introduction own =
           Introduction.of(
               TestReplica.oneOfThree(sender, false, false), orderer(sender), List.of(stranger));
-      replica.send(sender, Commands.introduce(ALL, own));
+      replica.send(sender, Commands.introduce(own));
     }
     assertThatThrownBy(replica.machine.crew(config, ALL, Set.of())::require)
         .hasMessageContaining("none could take the next update");
     List<ByteString> listed = List.of(config.consenters().get(0).getServerTlsCert());
-    replica.send(1, Commands.introduce(ALL, Introduction.of(replica.settings, orderer(1), listed)));
+    replica.send(1, Commands.introduce(Introduction.of(replica.settings, orderer(1), listed)));
     replica.machine.crew(config, ALL, Set.of()).require();
     assertThat(replica.machine.crew(config, ALL, Set.of()).needed()).containsExactly(1);
   }

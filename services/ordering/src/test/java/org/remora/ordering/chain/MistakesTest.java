@@ -46,7 +46,7 @@ import org.remora.ordering.msp.TlsCertificates;
 import org.remora.tests.support.OneThread;
 import org.remora.tests.support.Search;
 
-/** Where the rules of peers apply. A group is not upgraded until its orderers are introduced. */
+/** Where the rules of peers apply. They begin with the first introduction. */
 @OneThread
 class MistakesTest {
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -73,8 +73,7 @@ class MistakesTest {
   /** The scenario of {@link Rule#CHECK_FOR_PEERS}. */
   static void liarOrdersMistakes(Set<Rule> rules) {
     TestReplica replica = TestReplica.joined(true, rules);
-    // The log refuses introductions until the last orderer has sent one.
-    List.of(1, 2, 3, 1, 2).forEach(replica::introduce);
+    List.of(1, 2, 3).forEach(replica::introduce);
     TestReplica restored = new TestReplica(true, rules);
     restored.machine.restore(replica.machine.snapshot());
     for (TestReplica each : List.of(replica, restored)) {
@@ -85,9 +84,9 @@ class MistakesTest {
   }
 
   @Test
-  void duringAnUpgradeCommandsHaveTheResultsOfTheEarlierRelease() {
+  void storedCommandsBeforeTheFirstIntroductionKeepTheirResults() {
     TestReplica replica = TestReplica.joined(true, Chains.RULES);
-    List.of(1, 2).forEach(replica::introduce);
+    List.of(1, 2).forEach(replica::replayIntroduction);
     assertThat(replica.send(3, replica.order(withoutAction()))).isEqualTo(Code.DONE);
     assertThat(replica.send(3, reconfigure(replica, RARE))).isEqualTo(Code.INVALID);
     assertThat(replica.send(3, reconfigure(replica, FATAL))).isEqualTo(Code.DONE);
@@ -99,7 +98,7 @@ class MistakesTest {
   @Test
   void theCrashLogAppliesWhatAnOldOrdererHasAccepted() {
     TestReplica replica = TestReplica.joined(false, Chains.RULES);
-    List.of(1, 2).forEach(replica::introduce);
+    List.of(1, 2).forEach(replica::replayIntroduction);
     assertThat(replica.send(3, replica.order(withoutAction()))).isEqualTo(Code.DONE);
     assertThat(replica.send(3, reconfigure(replica, FATAL))).isEqualTo(Code.DONE);
   }
@@ -110,7 +109,6 @@ class MistakesTest {
     createLog(amongLiars);
     Chains first = start(1);
     start(2);
-    assertThat(first.machine.isUpgraded()).isTrue();
     assertThatThrownBy(() -> clock.await(first.join(genesis(NAME, FATAL).toByteString())))
         .cause()
         .hasMessageContaining("more than 31 bits")
@@ -122,21 +120,14 @@ class MistakesTest {
   @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anOldGroupWaitsForItsLastOrderer(boolean amongLiars) {
+  void aStoredGroupHasTheNewRulesWithoutItsLastOrderer(boolean amongLiars) {
     createOldGroup(amongLiars, Samples.genesis(amongLiars));
     Chains first = start(1);
     start(2);
-    assertThat(first.machine.isUpgraded()).isFalse();
+    assertThat(first.machine.introductions()).containsOnlyKeys(1, 2);
     Envelope update = update(first.channel(NAME).orElseThrow().config(), RARE);
-    Answer early = clock.await(first.broadcast().submit(update));
-    assertThat(early.status()).isEqualTo(Status.SERVICE_UNAVAILABLE);
-    assertThat(early.info()).contains("upgrade and start all orderers");
-    ByteString other = genesis("other", RARE).toByteString();
-    assertThatThrownBy(() -> clock.await(first.join(other))).hasMessageContaining("upgrade and");
-    start(3);
-    assertThat(first.machine.isUpgraded()).isTrue();
-    Answer late = clock.await(first.broadcast().submit(update));
-    assertThat(late.status()).as(late.info()).isEqualTo(Status.SUCCESS);
+    Answer answer = clock.await(first.broadcast().submit(update));
+    assertThat(answer.status()).as(answer.info()).isEqualTo(Status.SUCCESS);
   }
 
   @Test

@@ -60,7 +60,7 @@ class RuleTest {
       case NEEDS_CORRECT_SIGNER -> RuleTest::oneSignatureWouldSuffice;
       case MEMBERS_CAN_SIGN -> ChannelSignersTest::liarOrdersUpdateThatNobodyCanSign;
       case PROVEN_IDENTITY -> ChannelSignersTest::liarPosesAsConsenter;
-      case ALL_UPGRADED -> ChannelSignersTest::oneReplicaRunsEarlierRelease;
+      case REPLAY_REFUSALS -> ChannelSignersTest::logHasRefusedIntroductions;
       case FORGET_REPLACED -> ChannelSignersTest::replacedLiarHasVoted;
       case ORDER_ONCE -> RuleTest::gatewaySendsToAll;
       case TIME_BY_QUORUM -> RuleTest::liarMovesTime;

@@ -106,11 +106,18 @@ final class TestReplica implements Machine.Observer {
   /** Introduces a sender with one certificate, and a proof by the key of another. */
   Code introduce(int sender, SigningIdentity claimed, SigningIdentity owned) {
     ByteString proof = owned.sign(Introduction.claim(settings, sender));
+    return send(
+        sender, Commands.introduce(new Introduction(claimed.serialized(), List.of(), proof)));
+  }
+
+  /** Applies an introduction as releases 0.4 and 0.5 have stored it: with members 1 to 3. */
+  Code replayIntroduction(int sender) {
+    Introduction own = Introduction.of(settings, Samples.ORDERERS.get(sender - 1), List.of());
     ByteString item =
-        Commands.introduce(
-            List.of(1, 2, 3), new Introduction(claimed.serialized(), List.of(), proof));
-    return apply(
-            sender, Commands.frames(stamp(sender), Lane.run(7), 0, false, List.of(whole(item))))
+        ByteString.copyFrom(new byte[] {4, 3, 1, 2, 3})
+            .concat(Commands.introduce(own).substring(2));
+    long run = (EarlierEntries.MARK << Integer.SIZE) + 7;
+    return apply(sender, Commands.frames(stamp(sender), run, 0, false, List.of(whole(item))))
         .code();
   }
 

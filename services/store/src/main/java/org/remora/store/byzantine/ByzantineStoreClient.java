@@ -7,16 +7,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminException;
 import org.remora.admin.SignedClient;
-import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.ByzantineLog;
-import org.remora.byzantine.log.FinalState;
 import org.remora.group.Group;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Signer;
@@ -81,73 +76,9 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
     return new ByzantineStoreClient(SignedClient.of(group, number, patience), patience);
   }
 
-  /**
-   * Ends the log for good, and fetches its state.
-   *
-   * @deprecated Use {@link SignedClient#handOver}.
-   */
-  @Deprecated
-  public FinalState handOver(ByzantineLog next, Value group, String note)
-      throws StoreClient.NoAnswerException, InterruptedException {
-    return await(() -> client.handOver(next, group, note));
-  }
-
-  /**
-   * Begins to end the log.
-   *
-   * @deprecated Use {@link SignedClient#beginHandOver}.
-   */
-  @Deprecated
-  public CompletableFuture<FinalState> beginHandOver(ByzantineLog next, Value group, String note) {
-    return client.beginHandOver(next, group, note);
-  }
-
   /** As {@link SignedClient#isHandedOver}. */
   public boolean isHandedOver() {
     return client.isHandedOver();
-  }
-
-  /**
-   * Adds clients.
-   *
-   * @deprecated Use {@link SignedClient#addClients}.
-   */
-  @Deprecated
-  public void addClients(List<PublicKey> keys, ObjIntConsumer<PublicKey> added)
-      throws StoreClient.NoAnswerException, InterruptedException {
-    run(() -> client.addClients(keys, added));
-  }
-
-  /**
-   * Removes a client.
-   *
-   * @deprecated Use {@link SignedClient#removeClient}.
-   */
-  @Deprecated
-  public void removeClient(int removed) throws StoreClient.NoAnswerException, InterruptedException {
-    run(() -> client.removeClient(removed));
-  }
-
-  /**
-   * Gives a client a new key.
-   *
-   * @deprecated Use {@link SignedClient#rekeyClient}.
-   */
-  @Deprecated
-  public void rekeyClient(int changed, PublicKey key)
-      throws StoreClient.NoAnswerException, InterruptedException {
-    run(() -> client.rekeyClient(changed, key));
-  }
-
-  /**
-   * Lists all clients.
-   *
-   * @deprecated Use {@link SignedClient#clients}.
-   */
-  @Deprecated
-  public SortedMap<Integer, PublicKey> clients()
-      throws StoreClient.NoAnswerException, InterruptedException {
-    return await(() -> client.clients());
   }
 
   /**
@@ -239,7 +170,7 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
         throw new StoreClient.NoAnswerException(
             "too few replicas gave the same page of keys within "
                 + patience.toSeconds()
-                + " s: they run a release before 0.5, or these keys come and go all the time");
+                + " s: these keys come and go all the time");
       }
       platform.sleep(LIST_PAUSE.toNanos());
     }
@@ -265,23 +196,10 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
     T make() throws AdminException, InterruptedException;
   }
 
-  private interface Action {
-    void run() throws AdminException, InterruptedException;
-  }
-
   private static <T> T await(Call<T> call)
       throws StoreClient.NoAnswerException, InterruptedException {
     try {
       return call.make();
-    } catch (AdminException e) {
-      throw noAnswer(e);
-    }
-  }
-
-  private static void run(Action action)
-      throws StoreClient.NoAnswerException, InterruptedException {
-    try {
-      action.run();
     } catch (AdminException e) {
       throw noAnswer(e);
     }

@@ -12,7 +12,6 @@ import org.remora.admin.HttpPort;
 import org.remora.admin.Route;
 import org.remora.admin.signed.SignedRoutes;
 import org.remora.byzantine.log.ByzantineReplica;
-import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.log.Log;
 import org.remora.log.SignedRequests;
@@ -132,28 +131,6 @@ public final class ByzantineStoreServer implements AutoCloseable {
     member.group().boundAdmin(member.number()).ifPresent(admin::alsoListen);
     Access access = Access.ofReplica(member.group(), member.number());
     return new ByzantineStoreServer(admin, member.log(), access);
-  }
-
-  /**
-   * Adds {@code /requests} and {@code /successions} to the admin port of a Byzantine replica.
-   *
-   * @deprecated {@link AdminServer#of(Member)} adds them.
-   */
-  @Deprecated
-  public static void addSignedRoutes(AdminServer.Builder admin, Member member) {
-    SignedRoutes.of(member, Access.ofReplica(member.group(), member.number()))
-        .forEach(admin::route);
-  }
-
-  /**
-   * Starts the server of a replica that waits for the successor to begin, after a replacement.
-   *
-   * @deprecated {@link org.remora.admin.ServiceHost} does so.
-   */
-  @Deprecated
-  public static ByzantineStoreServer between(Group group, int replica) throws IOException {
-    InetSocketAddress at = org.remora.admin.signed.Follower.ports(group).get(replica - 1);
-    return new ByzantineStoreServer(SignedRoutes.between(group, replica, List.of(at)));
   }
 
   private static Route requests(

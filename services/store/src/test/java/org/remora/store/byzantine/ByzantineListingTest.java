@@ -47,7 +47,7 @@ class ByzantineListingTest {
   private final List<Store> stores = Stream.generate(Store::new).limit(3).toList();
   private final List<ByzantineStoreServer> servers = new ArrayList<>();
 
-  /** A store that answers as release 0.4 does, until so many queries were ordered in the log. */
+  /** A store that answers no listing, until so many queries were ordered in the log. */
   private static final class Store implements CheckedMachine {
     final KeyValueStore store = KeyValueStore.forClientsOnly();
     final AtomicInteger oldAnswers = new AtomicInteger();
@@ -147,7 +147,7 @@ class ByzantineListingTest {
     try (ByzantineStoreClient client = client(5)) {
       assertThatThrownBy(() -> client.list("", null, 9))
           .isInstanceOf(StoreClient.NoAnswerException.class)
-          .hasMessageContaining("a release before 0.5");
+          .hasMessageContaining("these keys come and go");
     }
   }
 
