@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -186,7 +185,7 @@ class GroupTest {
   @Test
   void readsAFileThatWindowsSaved() throws IOException {
     Path file = folder.resolve("group.yaml");
-    Files.writeString(file, FILE + "# größer\n", Charset.forName("windows-1252"));
+    Files.writeString(file, "\uFEFF" + FILE + "# größer\r\n");
     assertThat(Group.read(file).replicas()).hasSize(3);
   }
 

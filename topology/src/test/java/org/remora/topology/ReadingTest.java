@@ -89,18 +89,19 @@ class ReadingTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16", "UTF-16LE", "windows-1252"})
-  void tablesComeInTheEncodingsOfSpreadsheets(String charset) throws IOException {
-    String text = "Source;Target\r\nMünchen;Größe\r\nMünchen;b\r\n";
-    assertThat(links(file("a.csv", text.getBytes(Charset.forName(charset)))))
+  @ValueSource(strings = {"", "\uFEFF"})
+  void aTableMayHaveAByteOrderMark(String mark) throws IOException {
+    String text = mark + "Source;Target\r\nMünchen;Größe\r\nMünchen;b\r\n";
+    assertThat(links(file("a.csv", text.getBytes(StandardCharsets.UTF_8))))
         .isEqualTo("München-Größe München-b");
   }
 
-  @Test
-  void anUncertainEncodingIsRefused() throws IOException {
-    byte[] dos = "node_a,node_b\nMünchen,b\n".getBytes(Charset.forName("IBM850"));
-    assertThat(refusal(file("a.csv", dos)))
-        .isEqualTo("the file is not UTF-8, and its encoding is uncertain: save it as UTF-8");
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16", "UTF-16LE", "windows-1252", "IBM850"})
+  void anotherEncodingIsRefused(String charset) throws IOException {
+    byte[] other = "node_a,node_b\nMünchen,b\n".getBytes(Charset.forName(charset));
+    assertThat(refusal(file("a.csv", other)))
+        .isEqualTo("the file is not text in UTF-8; save it as UTF-8");
   }
 
   @Test

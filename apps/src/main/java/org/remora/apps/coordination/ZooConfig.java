@@ -1,7 +1,6 @@
 package org.remora.apps.coordination;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.File;
@@ -11,7 +10,6 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -101,9 +99,12 @@ final class ZooConfig implements SettingSource {
     Properties properties = new Properties();
     try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(BYTES_MAX + 1);
-      String text = decode(bytes);
-      if (bytes.length > BYTES_MAX || text.indexOf('\0') >= 0) {
+      // ZooKeeper reads ISO 8859-1. It would lose the first setting after UTF-8's byte order mark.
+      String text = new String(bytes, ISO_8859_1).replaceFirst("^\\xEF\\xBB\\xBF", "");
+      if (bytes.length > BYTES_MAX) {
         throw new BadInputException(file + " is not a text file of at most 1 MiB");
+      } else if (text.indexOf('\0') >= 0) {
+        throw new BadInputException(file + " is not text in UTF-8; save it as UTF-8");
       }
       properties.load(new StringReader(text));
     } catch (NoSuchFileException e) {
@@ -115,17 +116,6 @@ final class ZooConfig implements SettingSource {
     properties.forEach(
         (name, value) -> settings.put(name.toString().strip(), value.toString().strip()));
     return settings;
-  }
-
-  /** ZooKeeper reads ISO 8859-1. A file that is valid Unicode was meant as that. */
-  private static String decode(byte[] bytes) {
-    if (bytes.length >= 2 && (bytes[0] == -1 || bytes[0] == -2) && bytes[0] + bytes[1] == -3) {
-      return new String(bytes, UTF_16);
-    }
-    String text = new String(bytes, UTF_8);
-    return Arrays.equals(text.getBytes(UTF_8), bytes)
-        ? text.replaceFirst("^\\uFEFF", "")
-        : new String(bytes, ISO_8859_1);
   }
 
   /** ZooKeeper's {@code dataDir}; null if the file names none. */
@@ -143,9 +133,11 @@ final class ZooConfig implements SettingSource {
     if (text == null) {
       return null;
     }
-    // ZooKeeper misreads a name in UTF-8, and has then put its files under the misread name.
-    File misread = new File(new String(text.getBytes(UTF_8), ISO_8859_1));
-    return parse(name, misread.exists() ? misread.getPath() : text, Path::of);
+    // Releases up to 0.5 read the name as UTF-8, and may have put their store there. A migration
+    // finds the store only through this name.
+    File asUtf8 = new File(new String(text.getBytes(ISO_8859_1), UTF_8));
+    boolean hasStore = !new File(text).exists() && new File(asUtf8, OWN_DIRECTORY).exists();
+    return parse(name, hasStore ? asUtf8.getPath() : text, Path::of);
   }
 
   /** The answers for all settings of the file, in the order of their names. */

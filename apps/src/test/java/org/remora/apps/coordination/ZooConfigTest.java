@@ -2,6 +2,7 @@ package org.remora.apps.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -127,14 +128,38 @@ class ZooConfigTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"ISO-8859-1", "UTF-8", "UTF-16", "x-UTF-16LE-BOM"})
-  void theEncodingDoesNotMatter(String encoding) throws IOException {
+  @ValueSource(strings = {"ISO-8859-1", "UTF-8"})
+  void commentsAndAByteOrderMarkDoNotMatter(String encoding) throws IOException {
     String mark = encoding.equals("UTF-8") ? "\uFEFF" : "";
     Path file = directory.resolve("zoo.cfg");
     Files.writeString(file, mark + "tickTime=7\r\n# Größe\r\n", Charset.forName(encoding));
     assertThat(ZooConfig.read(file, false).answers())
         .map(String::valueOf)
         .containsExactly("tickTime: used");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16", "UTF-16LE", "x-UTF-16LE-BOM"})
+  void utf16IsRefused(String encoding) throws IOException {
+    Path file = directory.resolve("zoo.cfg");
+    Files.writeString(file, "tickTime=7\r\n", Charset.forName(encoding));
+    assertThatThrownBy(() -> ZooConfig.read(file, false)).hasMessageEndingWith("save it as UTF-8");
+  }
+
+  @Test
+  void valuesAreReadAsZooKeeperReadsThem() throws IOException {
+    assertThat(ZooConfig.read(write("superUser=Größe"), false).superUsers())
+        .containsExactly("sasl:Gr\u00c3\u00b6\u00c3\u009fe");
+  }
+
+  @Test
+  void aStoreUnderTheNameInUtf8IsFound() throws IOException {
+    assumeTrue("UTF-8".equals(System.getProperty("sun.jnu.encoding")));
+    Path data = directory.resolve("größe");
+    Path file = write("dataDir=" + data);
+    assertThat(ZooConfig.read(file, false).data()).isNotEqualTo(data);
+    Files.createDirectories(data.resolve("remora"));
+    assertThat(ZooConfig.read(file, false).data()).isEqualTo(data);
   }
 
   @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -223,13 +222,14 @@ class GroupFileTest {
     assertThat(StoreSecurity.of(Access.ofClient(GroupFile.read(file))).token()).hasSize(64);
   }
 
-  @Test
-  void utf16WithoutAMarkIsRead() throws IOException {
-    Path file = file(GOOD);
-    Files.writeString(folder.resolve("group.key"), "00".repeat(32));
-    String token = StoreSecurity.of(Access.ofClient(GroupFile.read(file))).token();
-    Files.writeString(file, GOOD, StandardCharsets.UTF_16LE);
-    assertThat(StoreSecurity.of(Access.ofClient(GroupFile.read(file))).token()).isEqualTo(token);
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16LE", "windows-1252"})
+  void anotherEncodingWithoutAMarkIsRefused(String charset) throws IOException {
+    Path file = folder.resolve("group.yaml");
+    Files.writeString(file, GOOD + "# größer\n", Charset.forName(charset));
+    assertThat(Ran.remora("client --group", file.toString(), "status").err())
+        .contains("group.yaml: the file is not text in UTF-8; save it as UTF-8")
+        .hasLineCount(1);
   }
 
   @Test

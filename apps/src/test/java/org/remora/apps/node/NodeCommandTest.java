@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -284,9 +283,7 @@ class NodeCommandTest {
     SparseCluster clean = files.read();
     String table = Files.readString(files.addresses()).replace("process,memory", "Process,MEMORY");
     Files.writeString(
-        files.addresses(),
-        table.replace(',', ';').replace("\n", "\r\n\r\n"),
-        StandardCharsets.UTF_16);
+        files.addresses(), "\uFEFF" + table.replace(',', ';').replace("\n", "\r\n\r\n"));
     Files.writeString(files.key(), "\uFEFF" + Files.readString(files.key()));
     assertThat(files.read().memories()).isEqualTo(clean.memories());
   }

@@ -137,8 +137,15 @@ class KeysTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void filesThatAnEditorHasSavedWithAByteOrderMarkStillLoad(Charset charset) throws IOException {
+  @CsvSource({"UTF-16", "UTF-16LE", "windows-1252"})
+  void anotherEncodingIsRefused(Charset charset) throws IOException {
+    Path members = Files.writeString(folder.resolve("members"), "# größer\n", charset);
+    assertThatThrownBy(() -> Membership.load(members))
+        .hasMessage(members + ": the file is not text in UTF-8; save it as UTF-8");
+  }
+
+  @Test
+  void filesThatAnEditorHasSavedWithAByteOrderMarkStillLoad() throws IOException {
     PrivateKey key = PrivateKey.generate();
     Membership membership = new Membership(List.of(key.publicKey()));
     Path secret = folder.resolve("1.pem");
@@ -146,7 +153,7 @@ class KeysTest {
     KeyFiles.save(key, secret);
     membership.save(members);
     for (Path file : List.of(secret, members)) {
-      Files.writeString(file, "\uFEFF" + Files.readString(file).replace("\n", "\r\n"), charset);
+      Files.writeString(file, "\uFEFF" + Files.readString(file).replace("\n", "\r\n"));
     }
     assertThat(KeyFiles.loadPrivate(secret)).isEqualTo(key);
     assertThat(Membership.load(members)).isEqualTo(membership);

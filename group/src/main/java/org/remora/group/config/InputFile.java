@@ -1,5 +1,6 @@
 package org.remora.group.config;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
@@ -7,14 +8,14 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.remora.group.GroupException;
-import org.remora.memory.files.SavedText;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
 /** Reads a small text file that the user has named, such as a group file or a key. */
 public final class InputFile {
   private InputFile() {}
 
   /**
-   * The text of a file in UTF-8, UTF-16 or Windows-1252, without its byte order mark.
+   * The text of a file in UTF-8, or in the encoding that its byte order mark names.
    *
    * @throws GroupException that names the file and the cause, if it cannot be read, has more than
    *     {@code bytesMax} bytes, or is no text
@@ -38,10 +39,16 @@ public final class InputFile {
     if (bytes.length > bytesMax) {
       throw new GroupException(file + ": larger than " + bytesMax + " bytes");
     }
+    String noText = file + ": the file is not text in UTF-8; save it as UTF-8" + remedy;
+    String text;
     try {
-      return SavedText.decode(file, bytes);
+      text = new YamlUnicodeReader(new ByteArrayInputStream(bytes)).readAllAsString();
     } catch (IOException e) {
-      throw new GroupException(e.getMessage() + remedy);
+      throw new GroupException(noText);
     }
+    if (text.indexOf('\0') >= 0) {
+      throw new GroupException(noText);
+    }
+    return text;
   }
 }

@@ -1,11 +1,9 @@
 package org.remora.group.sparse;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.HybridSequence.Entry;
 import org.remora.crash.Neighbourhoods;
 import org.remora.group.GroupException;
+import org.remora.group.config.InputFile;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
@@ -417,15 +416,7 @@ public record Deployment(Path plan) {
   }
 
   private byte[] readKey() {
-    byte[] bytes;
-    try (InputStream in = Files.newInputStream(key())) {
-      bytes = in.readNBytes(KEY_FILE_BYTES_MAX);
-    } catch (IOException e) {
-      throw new GroupException("cannot read the key " + key() + ": " + e);
-    }
-    // Without white space, and without what editors add for UTF-8 and UTF-16.
-    String digits =
-        new String(bytes, ISO_8859_1).replaceAll("^[\\xBB\\xBF\\xEF\\xFE\\xFF]+|[\\s\\x00]", "");
+    String digits = InputFile.read(key(), KEY_FILE_BYTES_MAX).replaceAll("\\s", "");
     if (!digits.matches("\\p{XDigit}{32,1024}") || digits.length() % 2 != 0) {
       throw new GroupException(key() + " must hold a key of 16 to 512 bytes, in hexadecimal");
     }

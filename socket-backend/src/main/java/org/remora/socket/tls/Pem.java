@@ -32,6 +32,7 @@ import javax.crypto.spec.PBEKeySpec;
  */
 final class Pem {
   private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,40})-----");
+  private static final String IF_UTF_16 = "; if it is UTF-16, save it as UTF-8";
   private static final int SEQUENCE = 0x30;
   private static final int OCTET_STRING = 0x04;
   private static final byte[] VERSION_0 = {0x02, 0x01, 0x00};
@@ -43,8 +44,8 @@ final class Pem {
 
   Pem(Path file, byte[] contents) throws GeneralSecurityException {
     this.file = file;
-    // PEM is ASCII, so removing the zero bytes also decodes UTF-16.
-    String text = new String(contents, ISO_8859_1).replace("\0", "");
+    // The blocks are ASCII. The text around them, such as a byte order mark, may be any bytes.
+    String text = new String(contents, ISO_8859_1);
     for (Matcher begin = BEGIN.matcher(text); begin.find(); ) {
       int end = text.indexOf("-----END " + begin.group(1) + "-----", begin.end());
       if (end < 0) {
@@ -71,7 +72,7 @@ final class Pem {
       }
     }
     if (found.isEmpty()) {
-      throw error("has no certificate in PEM form (-----BEGIN CERTIFICATE-----)");
+      throw error("has no certificate in PEM form (-----BEGIN CERTIFICATE-----)" + IF_UTF_16);
     }
     return found;
   }
@@ -86,7 +87,8 @@ final class Pem {
         blocks.stream()
             .filter(each -> each.label.endsWith("PRIVATE KEY"))
             .findFirst()
-            .orElseThrow(() -> error("has no key in PEM form (-----BEGIN PRIVATE KEY-----)"));
+            .orElseThrow(
+                () -> error("has no key in PEM form (-----BEGIN PRIVATE KEY-----)" + IF_UTF_16));
     if (block.body.contains("Proc-Type:")) {
       throw error("is encrypted in OpenSSL's legacy format; convert it with: openssl pkcs8 -topk8");
     }

@@ -101,9 +101,11 @@ class CredentialWatchTest {
   void oneFileAsWindowsSavesItMayHoldKeyAndCertificate() throws Exception {
     String text = "Bag Attributes\n" + text("sec1.key") + "\n\n" + text("process-1.crt");
     for (String name : List.of("tls.crt", "tls.key")) {
-      Files.writeString(directory.resolve(name), text.replace("\n", " \r\n"), UTF_16);
+      Files.writeString(directory.resolve(name), "\uFEFF" + text.replace("\n", " \r\n"));
     }
     assertThat(served(watch(), PROCESS)).isEqualTo(certificate("process-1.crt"));
+    Files.writeString(directory.resolve("tls.crt"), text, UTF_16);
+    assertThatThrownBy(this::watch).hasMessageEndingWith("save it as UTF-8");
   }
 
   /** A mistake stops a start. In a renewal it leaves the previous files in use. */

@@ -1,7 +1,6 @@
 package org.remora.ordering.msp;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -19,14 +18,16 @@ import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
 
 /**
- * Reads PEM. An operator's files may have a byte order mark, UTF-16, any line ends and indentation.
- * PEM within Fabric's messages must be as strict as peers demand.
+ * Reads PEM. An operator's files may have a byte order mark, any line ends and indentation. PEM
+ * within Fabric's messages must be as strict as peers demand.
  */
 final class Pem {
   private static final Pattern BLOCK =
       Pattern.compile(
           "-----BEGIN ([A-Z0-9 ]++)-----[ \t]*+\r?\n([A-Za-z0-9+/= \t\r\n]*+)(?<=\n)"
               + "-----END \\1-----[ \t]*+(?:\r?\n|\\z)");
+
+  private static final String IF_UTF_16 = "; if the file is UTF-16, save it as UTF-8";
 
   private Pem() {}
 
@@ -46,7 +47,7 @@ final class Pem {
     } catch (IOException | RuntimeException e) {
       throw new MspException("the PEM text is malformed: " + e.getMessage());
     }
-    throw new MspException("there is no private key in PEM form");
+    throw new MspException("there is no private key in PEM form" + IF_UTF_16);
   }
 
   /** The first certificate of a file, as strict PEM. */
@@ -64,12 +65,11 @@ final class Pem {
     } catch (IOException | RuntimeException e) {
       throw new MspException("the PEM text is malformed: " + e.getMessage());
     }
-    throw new MspException("there is no certificate in PEM form");
+    throw new MspException("there is no certificate in PEM form" + IF_UTF_16);
   }
 
   private static PEMParser parser(byte[] file) {
-    boolean wide = file.length > 1 && (file[0] & 0xfe) == 0xfe && (file[1] & 0xfe) == 0xfe;
-    String text = new String(file, wide ? UTF_16 : UTF_8).replace("\ufeff", "");
+    String text = new String(file, UTF_8).replace("\ufeff", "");
     return new PEMParser(
         new StringReader(text.lines().map(String::strip).collect(Collectors.joining("\n"))));
   }

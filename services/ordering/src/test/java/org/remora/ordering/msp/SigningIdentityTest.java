@@ -35,7 +35,6 @@ class SigningIdentityTest {
         List.of(
             text -> text.getBytes(UTF_8),
             text -> ("\ufeff" + text.replace("\n", "\r\n")).getBytes(UTF_8),
-            text -> ("\ufeff" + text).getBytes(UTF_16LE),
             text -> ("Bag Attributes\n\n" + text.indent(4)).stripTrailing().getBytes(UTF_8));
     for (var editor : editors) {
       write("signcerts/cert.pem", editor.apply(own.pem().toStringUtf8()));
@@ -46,6 +45,8 @@ class SigningIdentityTest {
       ByteString message = ByteString.copyFromUtf8("message");
       assertThat(identity.signed(message, read.sign(message))).isTrue();
     }
+    write("signcerts/cert.pem", ("\ufeff" + own.pem().toStringUtf8()).getBytes(UTF_16LE));
+    assertFails("save it as UTF-8");
   }
 
   @Test
