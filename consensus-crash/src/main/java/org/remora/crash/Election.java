@@ -22,15 +22,15 @@ import org.remora.memory.ProcessContext;
  * step changes the preferred process. An operator's {@linkplain Omega#bid bid} is one further
  * claim.
  *
- * <p>While a running process writes plain heartbeats, as earlier releases do, only the number
- * counts. That process knows no other rule, and two rules would name two leaders for ever.
+ * <p>A detector that is not adaptive chooses by the same rules, but makes no claim and reports no
+ * process as unreachable. So among such detectors the lowest number leads.
  */
 final class Election {
   /** A running process is reported as unreachable after this time without a connection to it. */
   private static final long UNREACHABLE_NANOS = 2_000_000_000L;
 
   private final int self;
-  private final boolean extended;
+  private final boolean adaptive;
   private final Links links;
 
   /** By process: its newest heartbeat. */
@@ -55,14 +55,13 @@ final class Election {
   /** Whether the next heartbeat makes a claim without a takeover. */
   private boolean bids;
 
-  Election(ProcessContext process, Links links, boolean extended, long startNanos) {
+  Election(ProcessContext process, Links links, boolean adaptive, long startNanos) {
     self = process.self();
     this.links = links;
-    this.extended = extended;
+    this.adaptive = adaptive;
     this.startNanos = self == 1 ? 0 : startNanos;
     grow(process.processes() + 1);
     runs[self] = true;
-    words[self] = extended ? Heartbeat.extended(0, 0) : 0;
   }
 
   void grow(int size) {
@@ -81,7 +80,7 @@ final class Election {
       startNanos = 0; // The group has had a leader, or a failure.
     }
     runs[other] = running;
-    if (!extended || !running || links.unreachableNanos(other) == 0) {
+    if (!adaptive || !running || links.unreachableNanos(other) == 0) {
       excusedAt[other] = now;
     }
   }
@@ -100,7 +99,7 @@ final class Election {
   }
 
   private int claimOf(int process) {
-    return process == self || !extended ? claim : Heartbeat.claim(words[process]);
+    return process == self ? claim : Heartbeat.claim(words[process]);
   }
 
   void tookOver(long now) {
@@ -133,17 +132,17 @@ final class Election {
 
   /** The next heartbeat of this process. */
   long next(long count, boolean yields, long now) {
-    long word = count;
-    if (extended) {
-      if (claim == 0 && !yields && (bids || (hasTakenOver && now - tookOverAt >= startNanos))) {
-        int highest = IntStream.range(1, words.length).map(this::claimOf).max().orElseThrow();
-        claim = Math.min(Heartbeat.CLAIM_MAX, highest + 1);
-      }
-      word = Heartbeat.extended(count, claim);
-      for (int p = 1; p < words.length; p++) {
-        if (p != self && now - excusedAt[p] > UNREACHABLE_NANOS) {
-          word |= Heartbeat.unreachable(p);
-        }
+    if (adaptive
+        && claim == 0
+        && !yields
+        && (bids || (hasTakenOver && now - tookOverAt >= startNanos))) {
+      int highest = IntStream.range(1, words.length).map(this::claimOf).max().orElseThrow();
+      claim = Math.min(Heartbeat.CLAIM_MAX, highest + 1);
+    }
+    long word = Heartbeat.of(count, claim);
+    for (int p = 1; adaptive && p < words.length; p++) {
+      if (p != self && now - excusedAt[p] > UNREACHABLE_NANOS) {
+        word |= Heartbeat.unreachable(p);
       }
     }
     bids = false;
@@ -153,15 +152,11 @@ final class Election {
 
   /** The preferred one of the eligible processes; 0 if there is none. */
   int choose(IntPredicate eligible) {
-    boolean ranks = true;
-    for (int p = 1; p < words.length; p++) {
-      ranks &= !runs[p] || Heartbeat.isExtended(words[p]);
-    }
     int best = 0;
     int bestRank = -1;
     for (int p = 1; p < words.length; p++) {
       if (eligible.test(p)) {
-        int rank = ranks ? claimOf(p) + (isReachable(p) ? Heartbeat.CLAIM_MAX + 1 : 0) : 0;
+        int rank = claimOf(p) + (isReachable(p) ? Heartbeat.CLAIM_MAX + 1 : 0);
         if (rank > bestRank) {
           best = p;
           bestRank = rank;

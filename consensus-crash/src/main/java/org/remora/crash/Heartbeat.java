@@ -4,12 +4,10 @@ package org.remora.crash;
  * The word that a process writes in each period.
  *
  * <pre>
- * plain     | 0      | yields 1 | 0 | count 61 |
- * extended  | idle 1 | yields 1 | 1 | unreachable 16 | claim 17 | count 28 |
+ * | idle 1 | yields 1 | 1 | unreachable 16 | claim 17 | count 28 |
  * </pre>
  *
- * <p>Earlier releases take all bits after {@code yields} for the count. They see it move, and take
- * a fall for a restart, which only lengthens their timeout. A count that wraps has the same effect.
+ * <p>A count that wraps looks like a restart, which only lengthens the timeout.
  */
 final class Heartbeat {
   /** The flag of a process that asks not to be the leader. */
@@ -20,7 +18,9 @@ final class Heartbeat {
 
   static final int CLAIM_MAX = (1 << 17) - 1;
 
-  private static final long EXTENDED = 1L << 61;
+  /** Set in each heartbeat, so that none is 0. */
+  private static final long PRESENT = 1L << 61;
+
   private static final int CLAIM_SHIFT = 28;
   private static final long COUNT_MASK = (1L << CLAIM_SHIFT) - 1;
   private static final int UNREACHABLE_SHIFT = 45;
@@ -28,8 +28,8 @@ final class Heartbeat {
 
   private Heartbeat() {}
 
-  static long extended(long count, int claim) {
-    return EXTENDED | ((long) claim << CLAIM_SHIFT) | (count & COUNT_MASK);
+  static long of(long count, int claim) {
+    return PRESENT | ((long) claim << CLAIM_SHIFT) | (count & COUNT_MASK);
   }
 
   /**
@@ -39,20 +39,16 @@ final class Heartbeat {
     return 1L << (UNREACHABLE_SHIFT + process % UNREACHABLE_BITS);
   }
 
-  static boolean isExtended(long word) {
-    return (word & EXTENDED) != 0;
-  }
-
   static boolean isIdle(long word) {
     return (word & IDLE) != 0;
   }
 
   static long count(long word) {
-    return word & (isExtended(word) ? COUNT_MASK : ~YIELDS);
+    return word & COUNT_MASK;
   }
 
   /** The number with which the writer has taken the lead; 0 if it does not lead. */
   static int claim(long word) {
-    return isExtended(word) ? (int) (word >>> CLAIM_SHIFT) & CLAIM_MAX : 0;
+    return (int) (word >>> CLAIM_SHIFT) & CLAIM_MAX;
   }
 }

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Links;
@@ -182,7 +181,7 @@ public final class HeartbeatOmega implements Omega {
         new HeartbeatExchange(process, settings.first == 0 ? processes : settings.first, this::saw);
     judgedTo = new long[process.memories()];
     exchange.copyAnswerTimes(judgedTo);
-    links = process.links(ID, beat -> "beat " + beat.word());
+    links = process.links(ID, beat -> "beat " + Heartbeat.count(beat.word()));
     long longest = settings.periodNanos * settings.fall() * HeartbeatTimeouts.PATIENCE_MAX;
     election = new Election(process, links, isCalm(), longest);
     pace = new HeartbeatPace(process, links, election, settings.periodNanos, this::beat);
@@ -452,9 +451,9 @@ public final class HeartbeatOmega implements Omega {
   }
 
   @Override
-  public void allowIdle(Supplier<ProcessSet> members, Runnable woken) {
+  public void allowIdle(Runnable woken) {
     if (isCalm() && !usesMessages()) {
-      pace.allowIdle(members, woken);
+      pace.allowIdle(woken);
     }
   }
 

@@ -2,12 +2,10 @@ package org.remora.crash;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
 /**
@@ -25,10 +23,6 @@ import org.remora.memory.Value;
  * #excusedNanos}). So each heartbeat carries its own deadline, and no deadline depends on a
  * message. If the message is lost, the others find the unmarked heartbeat at their next read. Only
  * a wake-up message together with a broken connection shortens a deadline.
- *
- * <p>Earlier releases expect a heartbeat in each period. So no process rests unless the last
- * heartbeat of every member was an extended one. A member that restarts with an earlier release
- * begins with a timeout of many rests.
  */
 final class HeartbeatPace {
   /** The longest time between two heartbeats. All members rely on this value. */
@@ -50,9 +44,7 @@ final class HeartbeatPace {
   private final long restNanos;
   private final Runnable beat;
 
-  /** The members of each log that uses the detector. Without a log, the pace is always fast. */
-  private final List<Supplier<ProcessSet>> members = new ArrayList<>();
-
+  /** One for each log that uses the detector. Without a log, the pace is always fast. */
   private final List<Runnable> listeners = new ArrayList<>();
 
   /** Whether there was work since the last beat. The clock is too slow to read for each command. */
@@ -86,8 +78,7 @@ final class HeartbeatPace {
   }
 
   /** As {@link Omega#allowIdle}. */
-  void allowIdle(Supplier<ProcessSet> logMembers, Runnable woken) {
-    members.add(logMembers);
+  void allowIdle(Runnable woken) {
     listeners.add(woken);
   }
 
@@ -148,11 +139,10 @@ final class HeartbeatPace {
       hasWorked = false;
       workedAt = now;
     }
-    boolean mayMark = !members.isEmpty() && restNanos > periodNanos;
+    boolean mayMark = !listeners.isEmpty() && restNanos > periodNanos;
     boolean othersIdle = true;
     for (int p = 1; mayMark && p <= process.processes(); p++) {
       if (p != process.self()) {
-        mayMark = Heartbeat.isExtended(election.word(p)) || !(election.runs(p) || isMember(p));
         othersIdle &= Heartbeat.isIdle(election.word(p)) || !election.runs(p);
       }
     }
@@ -162,10 +152,6 @@ final class HeartbeatPace {
     } else {
       endRest();
     }
-  }
-
-  private boolean isMember(int other) {
-    return members.stream().anyMatch(log -> log.get().contains(other));
   }
 
   /** Rests until the next heartbeat of an idle group is due. False if one is to be sent now. */

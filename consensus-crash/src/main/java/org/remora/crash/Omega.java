@@ -1,6 +1,5 @@
 package org.remora.crash;
 
-import java.util.function.Supplier;
 import org.remora.memory.ProcessSet;
 
 /**
@@ -57,10 +56,9 @@ public interface Omega {
    * Lets the detector slow down while no process calls {@link #busy}. It then notices a failure
    * later. By default it never does.
    *
-   * @param members the processes that may return after any silence
    * @param woken runs on the event loop after {@link #isIdle} has become false
    */
-  default void allowIdle(Supplier<ProcessSet> members, Runnable woken) {}
+  default void allowIdle(Runnable woken) {}
 
   /** This process has work, so failures must be noticed fast. Cheap enough for each command. */
   default void busy() {}

@@ -8,7 +8,7 @@ import org.remora.memory.Value;
 /**
  * The {@linkplain Log#feature feature} of keeping the members' addresses in the crash log. The log
  * orders their versions, and does not interpret them. Programs normally use {@code
- * Member.machines}, which stands on this. Earlier releases stop at such an entry.
+ * Member.machines}, which stands on this.
  */
 public interface AddressBook {
   /** Applies the addresses to the process of a replica. Called on the event loop. */

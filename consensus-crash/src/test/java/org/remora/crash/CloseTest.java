@@ -10,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.remora.crash.internal.Instances;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
@@ -19,7 +18,6 @@ import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
-import org.remora.memory.ValueWriter;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Seeds;
 
@@ -218,28 +216,6 @@ class CloseTest {
     var red = CrashAlgorithm.DISK_PAXOS.join(refused, new Fixed(2), INSTANCE).propose(RED);
     var _ = world.run(red::isDone, 10_000);
     assertThat(red).isNotDone();
-  }
-
-  /** Process 2 acts as one of an earlier release, which asks again and again. */
-  @Test
-  void aClosedPartSendsLittleAndNothingThatAnEarlierReleaseReads() {
-    CrashAlgorithm.PAXOS.join(world.process(1), new Fixed(1), INSTANCE).close();
-    assertQuiet();
-    ProcessContext old = world.process(2);
-    List<Value> read = new ArrayList<>();
-    List<Value> unread = new ArrayList<>();
-    old.execute(() -> {
-      var links = old.links(Instances.learning(INSTANCE), Value::toString);
-      links.onReceive((from, message) -> read.add(message));
-      old.links(Instances.closing(INSTANCE), Value::toString)
-          .onReceive((from, message) -> unread.add(message));
-      for (int i = 0; i < 100; i++) {
-        links.send(1, new ValueWriter().putByte(2).putValue(RED).toValue());
-      }
-    });
-    assertQuiet();
-    assertThat(read).isEmpty();
-    assertThat(unread).hasSize(7);
   }
 
   @ParameterizedTest

@@ -82,17 +82,15 @@ class ElectionTest {
   }
 
   @Test
-  void theLowestLeadsOnlyWhileAProcessWritesPlainHeartbeats() {
-    SimWorld world =
-        SimWorld.of(3, 3).faults(List.of(new Fault.ProcessCrash(3, 100 * PERIOD))).build();
+  void aDetectorThatDoesNotAdaptRespectsClaims() {
+    SimWorld world = SimWorld.of(3, 3).build();
     List<HeartbeatOmega> omegas =
         List.of(start(world, 1, ADAPTIVE), start(world, 2, ADAPTIVE), start(world, 3, PLAIN));
     run(world, 20);
-    yieldFor(world, omegas.get(0), 1, 10);
     assertThat(omegas).allMatch(omega -> omega.leader() == 1);
     run(world, 100);
     yieldFor(world, omegas.get(0), 1, 10);
-    assertThat(omegas.subList(0, 2)).allMatch(omega -> omega.leader() == 2);
+    assertThat(omegas).allMatch(omega -> omega.leader() == 2);
   }
 
   @Test

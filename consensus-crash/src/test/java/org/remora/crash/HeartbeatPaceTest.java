@@ -15,7 +15,6 @@ import org.remora.memory.Costs;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
@@ -83,7 +82,7 @@ class HeartbeatPaceTest {
       for (int p = 1; p <= 3; p++) {
         Host host = new Host(world.process(p));
         Omega omega = HeartbeatOmega.start(host, p == 3 ? third : ADAPTIVE);
-        omega.allowIdle(() -> ProcessSet.all(3), () -> {});
+        omega.allowIdle(() -> {});
         hosts.add(host);
         omegas.add(omega);
       }
@@ -151,12 +150,12 @@ class HeartbeatPaceTest {
   }
 
   @Test
-  void aMemberWithPlainHeartbeatsKeepsAllFastEvenWhileItIsSilent() {
+  void aMemberThatDoesNotAdaptKeepsAllFastWhileItRuns() {
     Trio trio = new Trio(1, PLAIN, List.of());
     assertThat(trio.writesInASecond()).isBetween(FAST - 9, FAST + 9);
     trio.world.crashProcess(3);
     trio.run(10_000);
-    assertThat(trio.writesInASecond()).isBetween(2 * FAST / 3 - 9, 2 * FAST / 3 + 9);
+    assertThat(trio.writesInASecond()).isLessThan(SLOW);
   }
 
   @Test

@@ -19,9 +19,6 @@ import org.remora.memory.ValueWriter;
  * that arrives with the stored one, and finds out which ones most processes have.
  */
 final class DecisionExchange {
-  /** Asks for the last decision. Only release 0.4 sends it. */
-  private static final int HELLO = 3;
-
   /** Asks for the last decision, if it is later, and for those from an index on. */
   private static final int WANT = 4;
 
@@ -209,20 +206,16 @@ final class DecisionExchange {
         entries.add(Entry.take(in));
       }
       learn(from, entries);
-    } else if (kind == HELLO || kind == WANT) {
+    } else if (kind == WANT) {
       Entry shown = Entry.take(in);
-      answer(
-          from,
-          shown.index(),
-          kind == WANT ? in.takeLong() : shown.index() + 1,
-          kind == WANT ? ENTRIES_MAX : 0);
+      answer(from, shown.index(), in.takeLong());
       learn(from, List.of(shown));
     }
   }
 
-  private void answer(int to, long shown, long first, int most) {
+  private void answer(int to, long shown, long first) {
     List<Entry> entries = new ArrayList<>();
-    for (long index = first; index < first + most && index <= last.index(); index++) {
+    for (long index = first; index < first + ENTRIES_MAX && index <= last.index(); index++) {
       Entry entry = store.get(index);
       if (entry != null) {
         entries.add(entry);

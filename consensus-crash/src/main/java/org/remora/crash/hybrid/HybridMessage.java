@@ -62,9 +62,7 @@ sealed interface HybridMessage {
         processes[i] = HybridMessage.process(reader.takeInt(), 1, count);
         ids[i] = HybridMessage.process(reader.takeInt(), 0, count);
       }
-      return ids.length == 0 && named.length == 0
-          ? new Ask()
-          : new Spoken(phase, named, values, processes, ids);
+      return new Spoken(phase, named, values, processes, ids);
     }
 
     /** Readable form, for example {@code R1 2:3 3:3 with 3=blue}. */
@@ -95,14 +93,11 @@ sealed interface HybridMessage {
     }
   }
 
-  /**
-   * Asks for the decision, which may have been sent to an earlier run of the sender. It is encoded
-   * as a {@link Spoken} without votes or bytes, so that processes of release 0.1 ignore it.
-   */
+  /** Asks for the decision, which may have been sent to an earlier run of the sender. */
   record Ask() implements HybridMessage {
     @Override
     public Value encode() {
-      return new Spoken(0, new int[0], new Value[0], new int[0], new int[0]).encode();
+      return new ValueWriter().putByte(3).toValue();
     }
   }
 
@@ -117,7 +112,7 @@ sealed interface HybridMessage {
         switch (kind) {
           case 1 -> Spoken.decode(reader, processes);
           case 2 -> new Decided(reader.takeValue());
-          case 3 -> new Ask(); // as builds after release 0.1 sent it
+          case 3 -> new Ask();
           default ->
               throw new MalformedValueException("unknown kind of Hybrid Ben-Or message: " + kind);
         };

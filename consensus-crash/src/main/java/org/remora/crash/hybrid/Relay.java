@@ -24,7 +24,7 @@ import org.remora.memory.ValueWriter;
  * </pre>
  */
 final class Relay {
-  // Release 0.4 has votes of the kinds 1 and 2. DecisionExchange has 3 to 5.
+  // DecisionExchange has the kinds 4 and 5.
   private static final int REQUEST = 6;
   private static final int REPORT = 7;
   private static final int PROBE = 8;

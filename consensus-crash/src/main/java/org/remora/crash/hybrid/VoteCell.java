@@ -35,8 +35,8 @@ final class VoteCell {
   private static final int REGISTER_BITS = 15;
 
   /**
-   * Marks a word of this format. To a process of release 0.4 it is a high tag, so that one cannot
-   * overwrite a vote's tail.
+   * Marks a word that points into {@link VoteRegions#votes}, and not into {@link
+   * VoteRegions#earlier}.
    */
   private static final long WITH_TAIL = 1L << 62;
 
@@ -62,7 +62,7 @@ final class VoteCell {
 
   private boolean hasSeat;
 
-  /** Whether the memory has the registers. One of release 0.4 or of another machine refuses. */
+  /** Whether the memory has the registers. That of another machine refuses. */
   private Outcome admission = Outcome.UNKNOWN;
 
   /** {@code listener} gets each vote that is found. */

@@ -16,7 +16,9 @@ import org.remora.memory.Region;
  *     cluster's size
  * @param seats by seat, the process that has claimed it; null if each process has the seat of its
  *     number
- * @param earlier the registers of release 0.4; null if that release refused the capacity
+ * @param earlier the registers with the votes that release 0.4 left in the memories; null if the
+ *     capacity is too large for them. No migration can rewrite such a vote, because it lacks the
+ *     tail that today's votes carry
  */
 public record VoteRegions(
     Region word, Region votes, @Nullable Region seats, @Nullable Region earlier) {

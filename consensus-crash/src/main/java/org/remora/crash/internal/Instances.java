@@ -50,11 +50,6 @@ public final class Instances {
     return 2 * instance.number();
   }
 
-  /** The channel for the answers of closed parts. Earlier releases never read it. */
-  public static int closing(Instance instance) {
-    return Integer.MIN_VALUE + instance.number();
-  }
-
   /** The channel between proposers and acceptors. */
   public static int accepting(Instance instance) {
     return 2 * instance.number() + 1;

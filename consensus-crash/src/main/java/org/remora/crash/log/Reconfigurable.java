@@ -12,9 +12,8 @@ public interface Reconfigurable {
   /**
    * Changes the membership, one replica or memory at a time. A replica that is added must be
    * running. One that is removed may be closed afterwards, and must not restart under its number
-   * unless it is added again. Replicas of release 0.1 cannot read a change: upgrade them first. A
-   * new member can be added only at a replica that knows its address. A process that has no place
-   * in the log yet gets one first, as by {@link #resize}.
+   * unless it is added again. A new member can be added only at a replica that knows its address. A
+   * process that has no place in the log yet gets one first, as by {@link #resize}.
    *
    * <p>The replica first asks the members that would remain. It refuses the change unless a
    * majority of these memories, or one of these replicas, answers within 20 {@code silenceNanos}.

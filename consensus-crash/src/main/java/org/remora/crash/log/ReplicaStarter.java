@@ -51,7 +51,6 @@ public final class ReplicaStarter {
   private boolean rehearses;
   private AddressBook.@Nullable Follower follower;
   LogRules rules = LogRules.KEPT;
-  private boolean addsSessionLimits;
 
   ReplicaStarter(Node node, StateMachine machine, LogSettings settings) {
     this.node = Objects.requireNonNull(node);
@@ -128,21 +127,6 @@ public final class ReplicaStarter {
    */
   public ReplicaStarter rehearseTakeovers() {
     rehearses = true;
-    return this;
-  }
-
-  /**
-   * Lets this replica record its limits on sessions at memories that have recorded only the log's
-   * ring and window. Such a record normally means the default limits. Use this only for a log with
-   * other limits that was begun by a build that did not record them. The limits of log n then take
-   * a region id of log n + 2,048.
-   *
-   * @deprecated {@link #start} records the limits of every new log by itself, so call it without
-   *     this option. Only the logs described above still need it
-   */
-  @Deprecated
-  public ReplicaStarter addSessionLimits() {
-    addsSessionLimits = true;
     return this;
   }
 
@@ -246,8 +230,7 @@ public final class ReplicaStarter {
             regions.stream()
                 .map(region -> node.defineAt(memory, region))
                 .toArray(CompletableFuture<?>[]::new))
-        .thenCompose(
-            done -> new SettingsRegion(node, settings, addsSessionLimits).compareAt(memory));
+        .thenCompose(done -> new SettingsRegion(node, settings).compareAt(memory));
   }
 
   /** Warns once if a memory is durable but the replica is not. Used on the event loop. */

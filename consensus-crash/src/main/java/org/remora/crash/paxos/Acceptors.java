@@ -153,7 +153,7 @@ final class Acceptors {
       long run = message.proposal();
       PaxosMessage answer =
           firstRuns.computeIfAbsent(from, sender -> run) == run
-              ? new PaxosMessage.Rejected(run, Slot.NONE)
+              ? new PaxosMessage.FirstRun(run)
               : new PaxosMessage.RanBefore(run);
       links.send(from, answer.encode());
       Long last = lastRuns.put(from, run);

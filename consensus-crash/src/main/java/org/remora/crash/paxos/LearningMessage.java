@@ -24,10 +24,7 @@ sealed interface LearningMessage {
     }
   }
 
-  /**
-   * Answers a question: the sender was closed without a decision, and makes no attempts. It has its
-   * own channel, because an unknown kind of message ends a process of an earlier release.
-   */
+  /** Answers a question: the sender was closed without a decision, and makes no attempts. */
   record Closed() implements LearningMessage {
     @Override
     public Value value() {
@@ -37,7 +34,12 @@ sealed interface LearningMessage {
 
   /** The message as bytes. */
   default Value encode() {
-    int kind = this instanceof Decided ? 1 : this instanceof Ask ? 2 : 3;
+    int kind =
+        switch (this) {
+          case Decided _ -> 1;
+          case Ask _ -> 2;
+          case Closed _ -> 3;
+        };
     return new ValueWriter().putByte(kind).putValue(value()).toValue();
   }
 

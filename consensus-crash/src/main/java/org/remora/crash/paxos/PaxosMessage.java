@@ -40,13 +40,15 @@ sealed interface PaxosMessage {
 
   /**
    * Announces a run of the sender, whose random negative number is {@code proposal}. The answer is
-   * {@link RanBefore} or {@link Rejected}. It is encoded as phase 2a, so that acceptors of release
-   * 0.1 reject it without any other effect.
+   * {@link RanBefore} or {@link FirstRun}.
    */
   record Hello(long proposal) implements PaxosMessage {}
 
   /** Answers a {@link Hello}: another run of its sender has announced itself before. */
   record RanBefore(long proposal) implements PaxosMessage {}
+
+  /** Answers a {@link Hello}: no other run of its sender has announced itself. */
+  record FirstRun(long proposal) implements PaxosMessage {}
 
   /** The message as bytes. */
   default Value encode() {
@@ -58,10 +60,12 @@ sealed interface PaxosMessage {
     return switch (this) {
       case Prepare _ -> 1;
       case Promise _ -> 2;
-      case Accept _, Hello _ -> 3;
+      case Accept _ -> 3;
       case Accepted _ -> 4;
       case Rejected _ -> 5;
       case RanBefore _ -> 6;
+      case Hello _ -> 7;
+      case FirstRun _ -> 8;
     };
   }
 
@@ -75,10 +79,12 @@ sealed interface PaxosMessage {
     return switch (kind) {
       case 1 -> new Prepare(proposal);
       case 2 -> new Promise(proposal, slot);
-      case 3 -> proposal < 0 ? new Hello(proposal) : new Accept(proposal, slot);
+      case 3 -> new Accept(proposal, slot);
       case 4 -> new Accepted(proposal);
       case 5 -> new Rejected(proposal, slot);
       case 6 -> new RanBefore(proposal);
+      case 7 -> new Hello(proposal);
+      case 8 -> new FirstRun(proposal);
       default -> throw new MalformedValueException("unknown kind of Paxos message: " + kind);
     };
   }

@@ -61,7 +61,6 @@ public abstract class SingleDecree implements Consensus {
   final PaxosRules rules;
   private final Omega omega;
   private final Links links;
-  private final Links closings;
   private final CompletableFuture<Value> decision = new CompletableFuture<>();
 
   /** Whether it is certain that no earlier run of this process took part. */
@@ -111,8 +110,6 @@ public abstract class SingleDecree implements Consensus {
     links =
         process.links(
             Instances.learning(instance), message -> LearningMessage.decode(message) + "");
-    closings =
-        process.links(Instances.closing(instance), message -> LearningMessage.decode(message) + "");
   }
 
   /** Starts this process's part in the instance. */
@@ -123,10 +120,7 @@ public abstract class SingleDecree implements Consensus {
     process.onEnd(decision::completeExceptionally);
     process.execute(() -> {
       if (!isClosed) { // The task of close() may have run first.
-        Links.Receiver receiver =
-            (from, message) -> received(from, LearningMessage.decode(message));
-        links.onReceive(receiver);
-        closings.onReceive(receiver);
+        links.onReceive((from, message) -> received(from, LearningMessage.decode(message)));
         omega.onChange(listener);
       }
       started();
@@ -171,9 +165,7 @@ public abstract class SingleDecree implements Consensus {
     input = Value.BOTTOM;
     boolean hasDecided = decision.isDone() && !decision.isCompletedExceptionally();
     // The new receiver does not refer to this object, which can then be collected.
-    ClosedPart rest = new ClosedPart(links, closings, hasDecided ? decision.join() : Value.BOTTOM);
-    links.onReceive(rest);
-    closings.onReceive(rest);
+    links.onReceive(new ClosedPart(links, hasDecided ? decision.join() : Value.BOTTOM));
     closed();
     decision.completeExceptionally(why);
   }

@@ -197,13 +197,6 @@ class RestartCheckTest {
     assertThat(world.process(1).clock().now()).isLessThan(20 * Clock.DELAY_NANOS);
   }
 
-  @Test
-  void anAcceptorOfRelease01RejectsAHelloWithoutEffect() {
-    PaxosMessage asRead = new PaxosMessage.Accept(-7, Slot.NONE);
-    assertThat(new PaxosMessage.Hello(-7).encode()).isEqualTo(asRead.encode());
-    assertThat(new Acceptor().answer(asRead)).isEqualTo(new PaxosMessage.Rejected(-7, Slot.NONE));
-  }
-
   private static SimWorld world(int processes, int memories, Fault before, Fault after) {
     return SimWorld.of(processes, memories)
         .faults(List.of(before, new Fault.ProcessRestart(1, RESTART, 0), after))

@@ -22,9 +22,6 @@ import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaListener;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
-import org.remora.memory.LegalChange;
-import org.remora.memory.Permission;
-import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.socket.Endpoint;
@@ -170,52 +167,6 @@ class ReplicaStarterTest {
           ReplicatedLog.starter(process, new Lengths(), settings).omega(omega).start();
       assertThat(replica.append(Value.of("abc")).get(30, TimeUnit.SECONDS)).isNotNull();
     }
-  }
-
-  @Test
-  void theLimitsThatAnEarlierBuildRecordedStillCount() throws Exception {
-    SocketProcess process = process(1);
-    defineAsAnEarlierBuild(process, 2);
-    assertThat(start(process, FEW_SESSIONS).append(Value.of("abc")).get(30, TimeUnit.SECONDS))
-        .isNotNull();
-
-    assertRefused(start(process(2), SETTINGS.withQueues(1024, 1024, 3)), "log with 2 sessions");
-  }
-
-  @SuppressWarnings("deprecation") // it must keep working
-  @Test
-  void limitsThatAnEarlierBuildDidNotRecordAreAddedOnRequest() throws Exception {
-    SocketProcess process = process(1);
-    process.defineEverywhere(named(3, "log with ring 64 and window 8"));
-    Replica replica =
-        ReplicatedLog.starter(process, new Lengths(), FEW_SESSIONS).addSessionLimits().start();
-    assertThat(replica.append(Value.of("abc")).get(30, TimeUnit.SECONDS)).isNotNull();
-
-    assertThat(start(process(2), FEW_SESSIONS).read(Value.EMPTY).get(30, TimeUnit.SECONDS))
-        .isEqualTo(Value.ofWord(3));
-  }
-
-  @Test
-  void anEarlierBuildCanJoinALogWithTheDefaultLimits() throws Exception {
-    assertThat(start(process(1), SETTINGS).append(Value.of("abc")).get(30, TimeUnit.SECONDS))
-        .isNotNull();
-
-    defineAsAnEarlierBuild(process(2), 4096);
-  }
-
-  private static void defineAsAnEarlierBuild(SocketProcess process, int sessions) throws Exception {
-    for (int memory = 1; memory <= 3; memory++) {
-      for (Region region :
-          List.of(
-              named(3, "log with ring 64 and window 8"),
-              named(3 + 4096, "log with " + sessions + " sessions of 1024 commands"))) {
-        assertThat(process.defineAt(memory, region)).succeedsWithin(30, TimeUnit.SECONDS);
-      }
-    }
-  }
-
-  private static Region named(int id, String name) {
-    return Region.of(id, name, 1, 1, Permission.soleWriter(1, 1), LegalChange.NEVER);
   }
 
   private static void assertRefused(Replica replica, String reason) {

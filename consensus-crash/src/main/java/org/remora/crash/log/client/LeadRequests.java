@@ -47,7 +47,7 @@ public final class LeadRequests {
       if (why.isEmpty()) {
         why =
             isCurrent
-                ? "the others do not choose it. Check that they can connect to it, and run release 0.4 or later"
+                ? "the others do not choose it. Check that they can connect to it"
                 : "it is behind, or the log does not answer it";
       }
       result.completeExceptionally(

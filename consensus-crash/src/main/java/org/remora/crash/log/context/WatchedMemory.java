@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  *   else: ask the host to retire the incarnation, and report nothing more
  * </pre>
  *
- * <p>A retired incarnation is lost for every replica, also for later leaders and for those of
- * earlier releases. The log then replaces it like one that restarted empty ({@link Memories}).
+ * <p>A retired incarnation is lost for every replica, also for later leaders. The log then replaces
+ * it like one that restarted empty ({@link Memories}).
  */
 final class WatchedMemory extends RollbackWatch {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -172,8 +172,7 @@ final class WatchedMemory extends RollbackWatch {
       LOG.warn(
           "replica {}: memory {} went back: it lacks {}, which it had before its restart. It was"
               + " restored from an older copy, or its disk lost writes. It counts as emptied, and"
-              + " is filled again once a majority of the memories has agreed to that. If its host"
-              + " runs an earlier release, restart it without its store",
+              + " is filled again once a majority of the memories has agreed to that",
           core.process().self(),
           number(),
           lack);

@@ -32,7 +32,7 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
 
   /**
    * Makes the replicas compare their states after its entry. No session has its id, so it changes
-   * no state, and earlier releases skip it.
+   * no state.
    */
   public static final Command COMPARE = new Command(Kind.APPLY, -1, 1, 1, Value.EMPTY);
 
@@ -168,7 +168,7 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
 
   /**
    * The identity that a batch gives the log; 0 if it gives none. It is the {@code session} of a
-   * {@link Kind#MEMORIES} command, which earlier releases ignore.
+   * {@link Kind#MEMORIES} command.
    */
   public static long logNamedBy(Value batch) {
     return isMemories(batch) && batch.length() >= HEADER_BYTES

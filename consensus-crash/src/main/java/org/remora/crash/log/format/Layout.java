@@ -117,7 +117,7 @@ public final class Layout {
   /**
    * The register in which the first leader announces the log's identity, as one word. It is the
    * last one that entries overwrite. Readers of the ring take so short a value for an empty
-   * register, also in earlier releases.
+   * register.
    */
   public int identityRegister() {
     return registerOf(positions) + 1;

@@ -52,7 +52,7 @@ public final class Membership {
    * The payload of {@link Command.Kind#CONFIGURE}.
    *
    * @param expected the change has an effect only on the configuration with this index; {@link
-   *     #ANY} if it has no condition. Release 0.1 reads only that form
+   *     #ANY} if it has no condition
    * @param addresses it also needs this version of the {@link Addresses}; or {@link #ANY}
    */
   public record Request(Change change, long expected, long addresses) {

@@ -150,7 +150,7 @@ public final class Leadership
   /** Acts on Ω's changes from now on. {@code woken} runs when the group is no longer idle. */
   public void start(Runnable woken) {
     omega.onChange(this::leaderNamed);
-    omega.allowIdle(() -> core.configuration().replicas(), woken);
+    omega.allowIdle(woken);
   }
 
   /** As {@link Omega#busy}. */
