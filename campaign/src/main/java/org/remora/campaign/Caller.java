@@ -15,8 +15,6 @@ import org.remora.crash.log.ClosedReplicaException;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.log.LogStatus;
-import org.remora.log.internal.ReleaseExchange;
-import org.remora.memory.release.Release;
 import org.remora.sim.cluster.SimMachine;
 
 /** A client, a learner, or the program in which a member runs. */
@@ -108,15 +106,6 @@ final class Caller {
 
   private void answered(Duration calledAt) {
     run.latencies.add(run.now().minus(calledAt));
-    if (member != null
-        && member
-            .log()
-            .feature(ReleaseExchange.class)
-            .filter(each -> !each.features().isOn(Release.LIMITS))
-            .isPresent()) {
-      run.situations.add(Coverage.LATE_FEATURE);
-      run.isFullBeforeLimit |= run.latencies.size() > 50;
-    }
   }
 
   /** Whether these are the requests of its present process. */

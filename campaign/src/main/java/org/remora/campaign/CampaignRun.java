@@ -18,7 +18,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.remora.group.config.GroupFile;
 import org.remora.log.LogStatus;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.sim.disk.SimDisk;
@@ -66,9 +65,6 @@ final class CampaignRun {
 
   /** The longest pause between two requests. */
   long paceMillis;
-
-  /** Whether many commands were answered before the state had its limit. */
-  boolean isFullBeforeLimit;
 
   /** The number of all changes on disks, and the last of them. */
   long writes;
@@ -120,7 +116,7 @@ final class CampaignRun {
             ? file.replace("state-limit: auto", "state-limit: 1MiB")
             : file;
     limited += plan.has(Feature.HELD_UPGRADES) ? "hold-upgrades: true\n" : "";
-    if (plan.has(Feature.NEW_RELEASE) && !plan.has(Feature.EARLY_LIAR)) {
+    if (plan.has(Feature.NO_FIRST_FEATURES) && !plan.has(Feature.EARLY_LIAR)) {
       limited = limited.replace(Layout.FEATURES, "");
     }
     if (plan.has(Feature.KEPT_BY_LEADER)) {
@@ -182,9 +178,6 @@ final class CampaignRun {
   }
 
   private void begin() throws IOException {
-    if (plan.has(Feature.NEW_RELEASE)) {
-      Plan.any(group.replicas(), random).options.add(GroupFile.TestOption.NO_FEATURES);
-    }
     faults.supervise();
     if (plan.has(Feature.EARLY_LIAR)) {
       application.take(Feature.EARLY_LIAR, random);

@@ -23,7 +23,6 @@ final class Coverage {
   static final String RESTORE = "NEW_GROUP_FROM_A_BACKUP";
   static final String FAULT_DURING_A_RESTORE = "FAULT_DURING_A_RESTORE";
   static final String FULL_STATE = "FULL_STATE";
-  static final String LATE_FEATURE = "COMMANDS_BEFORE_A_FEATURE";
   static final String REVOCATION = "REVOCATION";
   static final String MISSED_REVOCATION = "REVOCATION_THAT_A_REPLICA_MISSED";
   static final String TWO_LASTING_FAULTS = "TWO_LASTING_FAULTS";
@@ -55,7 +54,6 @@ final class Coverage {
                 RESTORE,
                 FAULT_DURING_A_RESTORE,
                 FULL_STATE,
-                LATE_FEATURE,
                 REVOCATION,
                 MISSED_REVOCATION,
                 TWO_LASTING_FAULTS,

@@ -34,14 +34,14 @@ enum Feature {
   STATE_LIMIT,
   /** A replica of a Byzantine log gives the very first command, and is silent for a minute. */
   EARLY_LIAR,
-  /** The ring waits only for the leader's store, as in the groups of release 0.4. */
+  /** The ring waits only for the leader's store. */
   KEPT_BY_LEADER,
 
   // Steps that need that support too.
   /** All clocks are a day ahead for some seconds. */
   CLOCK_SLIP,
-  /** One replica has claimed no feature so far, and is upgraded. */
-  NEW_RELEASE,
+  /** A Byzantine log begins without features, so entries switch them on. It acts at the start. */
+  NO_FIRST_FEATURES,
   UPGRADE,
   /** One member runs the former program for a while. */
   GO_BACK,

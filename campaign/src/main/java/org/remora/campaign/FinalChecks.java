@@ -74,7 +74,7 @@ final class FinalChecks {
       run.situations.add(Coverage.FULL_STATE);
     }
     run.require(
-        limit.size() <= bytes + bytes / 8 + 65_536 || run.isFullBeforeLimit,
+        limit.size() <= bytes + bytes / 8 + 65_536,
         Oracle.COST,
         () ->
             "the state at "

@@ -18,7 +18,7 @@ enum Layout {
   BYZANTINE_SEVEN(true, 7, 7, 1),
   BYZANTINE_FIVE_OF_SEVEN(true, 5, 7, 1);
 
-  /** The line that the file of an earlier release lacks. */
+  /** The line with the features that a Byzantine log begins with. */
   static final String FEATURES =
       "  features: " + String.join(" ", Release.CURRENT.features()) + "\n";
 

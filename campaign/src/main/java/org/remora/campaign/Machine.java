@@ -20,9 +20,7 @@ import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Seat;
-import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.Host;
-import org.remora.memory.release.Release;
 import org.remora.sim.cluster.SimMachine;
 
 /** One place in a {@link Deployment}. A replacement gives it another host. */
@@ -122,14 +120,6 @@ final class Machine {
   /** The running member or host. */
   Optional<AutoCloseable> program() {
     return hasStarted() ? Optional.of(start.join()) : Optional.empty();
-  }
-
-  /** Whether its member runs, and has switched all features of this release on. */
-  boolean hasFeatures() {
-    return member()
-        .flatMap(member -> member.log().feature(ReleaseExchange.class))
-        .filter(each -> Release.CURRENT.features().stream().allMatch(each.features()::isOn))
-        .isPresent();
   }
 
   boolean hasStarted() {

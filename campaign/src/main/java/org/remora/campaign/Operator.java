@@ -11,7 +11,6 @@ import org.remora.admin.AdminException;
 import org.remora.admin.signed.Succession;
 import org.remora.group.Group;
 import org.remora.group.Location;
-import org.remora.group.config.GroupFile;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Seat;
 import org.remora.sim.cluster.SimMachine;
@@ -27,7 +26,6 @@ final class Operator {
   /** Whether any change of machines has begun, or a new group has followed the first. */
   boolean hasChanged;
 
-  private boolean hasCompletedRelease;
   private final CampaignRun run;
   private final Deployment group;
   private final LogKind log;
@@ -72,9 +70,6 @@ final class Operator {
         }
         refusal = why;
         run.note(name + " is repeated after " + why);
-        if (why.contains("the time can be reset once all replicas")) {
-          installRelease(run.random); // as the message says
-        }
       }
       running = group.operate(action);
     }
@@ -100,28 +95,6 @@ final class Operator {
   void lead(Machine replica) {
     run.note("lead " + replica);
     var _ = group.operate((client, admin) -> client.lead(replica.number));
-  }
-
-  /** Upgrades the replicas that have claimed no feature so far. */
-  void installRelease(Random own) {
-    group.replicas().stream()
-        .filter(each -> each.options.remove(GroupFile.TestOption.NO_FEATURES))
-        .forEach(each -> run.faults.inject(Feature.STOP, each, run.plan.upTo(5_000, own), own));
-  }
-
-  /** Upgrades all replicas, and restarts them cleanly once the features are on. Only once. */
-  void completeRelease(Random own) throws IOException {
-    if (hasCompletedRelease) {
-      return;
-    }
-    hasCompletedRelease = true;
-    installRelease(own);
-    run.recover();
-    run.await("the features", () -> group.replicas().stream().allMatch(Machine::hasFeatures));
-    for (Machine each : group.replicas()) {
-      run.faults.inject(Feature.STOP, each, Duration.ZERO, own);
-      run.recover();
-    }
   }
 
   /** Begins {@code upgrade}. */

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.remora.group.Member;
-import org.remora.group.config.GroupFile;
 import org.remora.memory.platform.Platform;
 import org.remora.sim.disk.SimDisk;
 
@@ -45,7 +44,6 @@ final class Restore {
     int newest = group.machines.stream().mapToInt(each -> each.version).max().orElseThrow();
     for (Machine machine : group.machines) {
       machine.version = newest;
-      machine.options.remove(GroupFile.TestOption.NO_FEATURES);
     }
     run.faults.held.clear();
     // The manual asks for one replica, or for half of them among liars.

@@ -32,7 +32,7 @@ final class Steps {
               each -> run.faults.inject(kind, each, Duration.ofSeconds(10), own));
       case UPGRADE, GO_BACK, RESTORE, FLOOD, DIVERGENCE, SHORT_OF_DISK, LOST_MEMORIES ->
           run.application.take(kind, own);
-      case NEW_RELEASE -> run.operator.installRelease(own);
+      case NO_FIRST_FEATURES -> {}
       case BACKUP -> backUp(own);
       case SLOW_LEADER -> new AdaptingLiars(run, own).lie(own.nextInt(8) == 0 ? 5 : 1);
       case LIAR -> run.liars.begin(own);

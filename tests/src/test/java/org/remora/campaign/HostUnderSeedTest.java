@@ -29,8 +29,6 @@ import org.remora.group.Replicated;
 import org.remora.group.TestGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.MemoryProbe;
-import org.remora.log.internal.ReleaseExchange;
-import org.remora.memory.release.Release;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.sim.disk.SimDisk;
 import org.remora.tests.support.Search;
@@ -47,39 +45,6 @@ class HostUnderSeedTest {
 
   private static <T> T operate(CampaignRun run, Deployment.Action<T> action) throws IOException {
     return run.await(run.deadline(), Oracle.RECOVERS, "a command", run.group.operate(action));
-  }
-
-  /** A database's members can vote on their program only once all have run together. */
-  @Test
-  void aNewDatabaseThatRestartsBeforeItsFoundingWaitsForNoMinority() throws IOException {
-    Plan plan =
-        Subjects.fixed(
-            Seeds.SEED,
-            Subjects.DATABASE,
-            Layout.THREE,
-            Feature.EARLY_START,
-            Feature.FREQUENT_SNAPSHOTS);
-    CampaignRun run = new CampaignRun(plan, file -> file);
-    Machine last = run.group.machines.get(2);
-    last.options.add(GroupFile.TestOption.NO_FEATURES);
-    Duration outage = Duration.ofSeconds(1);
-    Deployment.Edit steps =
-        () -> {
-          run.work(Duration.ofSeconds(5));
-          run.group.machines.forEach(each -> run.faults.inject(STOP, each, outage, run.random));
-          run.work(Duration.ofSeconds(20));
-          last.options.remove(GroupFile.TestOption.NO_FEATURES);
-          run.faults.inject(STOP, last, outage, run.random);
-          Member member = run.group.machines.get(0).member().orElseThrow();
-          ReleaseExchange first = member.log().feature(ReleaseExchange.class).orElseThrow();
-          while (!run.group.cluster.runUntil(() -> first.features().isOn(Release.LIMITS), outage)) {
-            run.pauseExactly(Duration.ZERO);
-          }
-          run.faults.inject(Feature.POWER_CUT, last, Duration.ofSeconds(30), run.random);
-          run.serve(run.callers.get(0), "after the founding");
-          assertThat(run.now()).isLessThan(run.faults.end());
-        };
-    assertThat(run.play(steps)).isEmpty();
   }
 
   @Test
@@ -404,29 +369,6 @@ class HostUnderSeedTest {
     assertThat(run.story).noneMatch(line -> line.contains("a newer instance"));
   }
 
-  @Search
-  @ParameterizedTest
-  @CsvSource({
-    "BYZANTINE_FOUR, NEW_RELEASE, 1",
-    "BYZANTINE_FOUR, BRISK, 0",
-    "THREE, NEW_RELEASE, 0"
-  })
-  @SuppressWarnings("try") // The log only has to be open.
-  void aNewProgramWarnsWhileExceptionsAreReplicated(Layout layout, Feature feature, int warnings)
-      throws IOException {
-    var run =
-        new CampaignRun(Subjects.fixed(Seeds.SEED, Subjects.LEDGER, layout, feature), file -> file);
-    Deployment.Edit steps =
-        () -> {
-          run.group.machines.get(0).version = 2;
-          run.faults.inject(Feature.STOP, run.group.machines.get(0), Duration.ZERO, run.random);
-        };
-    try (MemberLog log = new MemberLog(run::note)) {
-      assertThat(run.play(steps)).isEmpty();
-    }
-    assertThat(run.story).filteredOn(line -> line.contains("has a new program")).hasSize(warnings);
-  }
-
   /** The timeout grows 32 times while two of three stores hang. */
   @Search
   @ParameterizedTest
@@ -452,7 +394,7 @@ class HostUnderSeedTest {
     assertThat(run.play(steps)).isEmpty();
   }
 
-  /** A killed member replays what the former program has refused before the feature. */
+  /** A killed member replays what the former program has refused. */
   @Search
   @ParameterizedTest
   @EnumSource(names = {"BRISK", "SMALL_RING"})
@@ -463,19 +405,13 @@ class HostUnderSeedTest {
                 Seeds.SEED,
                 Subjects.LEDGER,
                 Layout.BYZANTINE_FOUR,
-                Feature.NEW_RELEASE,
+                Feature.NO_FIRST_FEATURES,
                 Feature.REFUSALS,
                 feature),
             file -> file);
     Deployment.Edit steps =
         () -> {
           run.work(Duration.ofSeconds(10));
-          run.operator.installRelease(run.random);
-          run.await(
-              run.deadline(),
-              Oracle.RECOVERS,
-              "the features",
-              () -> run.group.replicas().stream().allMatch(ProgramsApplication::hasRules));
           for (Machine each : run.group.replicas()) {
             each.version = 2;
             run.faults.inject(Feature.KILL, each, Duration.ZERO, run.random);

@@ -323,8 +323,7 @@ final class LedgerApplication extends Application {
                 // A disk can answer again before the run notes the end of its fault.
                 || before.compareTo(run.faults.end()) <= 0
                 || run.operator.isBusy()
-                || !run.liars.numbers.isEmpty()
-                || plan.has(Feature.NEW_RELEASE);
+                || !run.liars.numbers.isEmpty();
         run.require(
             plan.has(Feature.EVENT_BURSTS) && mayBeAbsent,
             Oracle.EVENTS,
@@ -347,7 +346,7 @@ final class LedgerApplication extends Application {
         run.serveBeside(List.of(any), Duration.ofMinutes(1), CampaignRun.SERVED);
       }
       case UPGRADE -> {
-        prepareUpgrade(own);
+        prepareUpgrade();
         for (Machine each : run.group.replicas()) {
           if (each.version == 1 && own.nextInt(4) > 0) {
             restart(each, 2, own);
@@ -355,7 +354,7 @@ final class LedgerApplication extends Application {
         }
       }
       case GO_BACK -> {
-        prepareUpgrade(own);
+        prepareUpgrade();
         // Only a member that goes back too late may stop.
         run.faults.expectStop(any, "upgrade this member", () -> any.version = 2);
         restart(any, 1, own);
@@ -613,14 +612,10 @@ final class LedgerApplication extends Application {
   }
 
   /** Does what the manual demands before the second program. */
-  private void prepareUpgrade(Random own) throws IOException {
+  private void prepareUpgrade() throws IOException {
     // A group that is not founded yet takes the program of any member, and has none to upgrade.
     if (run.latencies.isEmpty()) {
       run.recover();
-    }
-    // Release 0.4 replicates the class of an exception, and the two programs throw different ones.
-    if (plan.layout().byzantine && plan.has(Feature.REFUSALS) && plan.has(Feature.NEW_RELEASE)) {
-      run.operator.completeRelease(own);
     }
   }
 }

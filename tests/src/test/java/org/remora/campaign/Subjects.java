@@ -2,7 +2,7 @@ package org.remora.campaign;
 
 import static org.remora.campaign.Feature.BACKUP;
 import static org.remora.campaign.Feature.KEPT_BY_LEADER;
-import static org.remora.campaign.Feature.NEW_RELEASE;
+import static org.remora.campaign.Feature.NO_FIRST_FEATURES;
 import static org.remora.campaign.Feature.SHORT_OF_DISK;
 import static org.remora.campaign.Feature.SLOW_SNAPSHOT;
 import static org.remora.campaign.Feature.STATE_LIMIT;
@@ -18,7 +18,7 @@ final class Subjects {
       new Subject(
           "ledger",
           6,
-          ofLedger(BACKUP, Feature.EARLY_LIAR, Feature.LEARNER, KEPT_BY_LEADER, NEW_RELEASE),
+          ofLedger(BACKUP, Feature.EARLY_LIAR, Feature.LEARNER, KEPT_BY_LEADER, NO_FIRST_FEATURES),
           LedgerApplication::onHeap);
   static final Subject DATABASE =
       new Subject("database", 3, ofLedger(), LedgerApplication::inDatabase);
@@ -27,7 +27,8 @@ final class Subjects {
       new Subject(
           "store",
           5,
-          Set.of(BACKUP, KEPT_BY_LEADER, NEW_RELEASE, SLOW_SNAPSHOT, STATE_LIMIT, SHORT_OF_DISK),
+          Set.of(
+              BACKUP, KEPT_BY_LEADER, NO_FIRST_FEATURES, SLOW_SNAPSHOT, STATE_LIMIT, SHORT_OF_DISK),
           run -> new WorkloadApplication(run, new StoreWorkload(run.plan.has(STATE_LIMIT))));
 
   /** Ordering is rare, because it checks signatures. */
@@ -44,7 +45,7 @@ final class Subjects {
           new Subject(
               "coordination",
               3,
-              Set.of(BACKUP, NEW_RELEASE, SLOW_SNAPSHOT),
+              Set.of(BACKUP, NO_FIRST_FEATURES, SLOW_SNAPSHOT),
               run ->
                   new WorkloadApplication(
                       run,
@@ -53,7 +54,7 @@ final class Subjects {
           new Subject(
               "ordering",
               1,
-              Set.of(BACKUP, NEW_RELEASE, SLOW_SNAPSHOT, Feature.LOST_MEMORIES),
+              Set.of(BACKUP, NO_FIRST_FEATURES, SLOW_SNAPSHOT, Feature.LOST_MEMORIES),
               OrderingApplication::new),
           Campaign.of(Jobs.SERVICE, Jobs::command).withInvariant(Jobs::addsUp).subject());
 
