@@ -76,7 +76,10 @@ public record Statement(Kind kind, int instance, int subject, long round, Value 
     REQUESTS(11),
     /** Log: the signer wishes for epoch {@code round}. */
     WISH(20),
-    /** Log: all replicas have told the signer that they support the feature {@code content}. */
+    /**
+     * Log: all replicas have told the signer that they support the feature {@code content}. With
+     * {@code round} 1, it is a base feature, and the signer has not asked them.
+     */
     FEATURE(21),
     /** Log: in epoch {@code round} the signer has waited in vain for replica {@code subject}. */
     COMPLAINT(22);

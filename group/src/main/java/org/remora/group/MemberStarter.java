@@ -386,9 +386,6 @@ public final class MemberStarter {
       MemberParts parts =
           byzantine == null ? startCrash(machine, held) : startByzantine(byzantine, machine, held);
       parts.start(restored, heapBytes);
-      if (!group.has(GroupFile.TestOption.NO_FEATURES)) {
-        parts.log.feature(ReleaseExchange.class).ifPresent(each -> parts.node.execute(each::start));
-      }
       started = true;
       restorer = backup == null ? null : parts;
       return parts;
@@ -455,6 +452,7 @@ public final class MemberStarter {
             .members(group.members())
             .addresses(machineList)
             .archive(archive)
+            .switchFeatures()
             .identity(identity, signs)
             .listener(listener == null ? listeners : listeners.and(listener));
     Replica replica =
@@ -528,6 +526,7 @@ public final class MemberStarter {
     StateLimit.amongLiars(machine, byzantine.log().replicas());
     ByzantineGroup.Joined joined = joiner.join(node, machine, archive, held::watch);
     Log log = joined.log();
+    log.feature(ReleaseExchange.class).ifPresent(each -> node.execute(each::start));
     FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
     MemberParts member = new MemberParts(group, node, log, null, held, machine);
     member.machines = machines == null ? null : machines.apply(group);

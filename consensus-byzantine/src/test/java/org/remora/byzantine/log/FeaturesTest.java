@@ -10,6 +10,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.Signatures;
+import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.FeatureSwitch;
@@ -32,6 +34,9 @@ class FeaturesTest {
   /** Never starts the exchange, like the releases up to 0.4. */
   private static final Release SILENT = new Release("0.4", List.of());
 
+  /** Has the base features, but never starts the exchange either. */
+  private static final Release MUTE = new Release("6.0", Release.BASE);
+
   private static final Release NEW = new Release("7.0", List.of("a"));
 
   private boolean checksSignatures = true;
@@ -53,7 +58,7 @@ class FeaturesTest {
 
   /** As a member does. */
   private void greet(int replica, Release[] releases) {
-    if (!releases[replica - 1].equals(SILENT)) {
+    if (!List.of(SILENT, MUTE).contains(releases[replica - 1])) {
       scene.world.process(replica).clock().after(0, scene.replica(replica).core.releases::start);
     }
   }
@@ -102,8 +107,12 @@ class FeaturesTest {
   }
 
   private void liarAppends(SortedMap<Integer, Value> signatures) {
+    liarAppends("a", signatures);
+  }
+
+  private void liarAppends(String feature, SortedMap<Integer, Value> signatures) {
     CompletableFuture<Value> result =
-        scene.replica(LIAR).append(FeatureSwitch.command("a", signatures));
+        scene.replica(LIAR).append(FeatureSwitch.command(feature, signatures));
     assertThat(scene.run(result::isDone, 100_000)).isEqualTo(SimWorld.End.DONE);
     pass(1);
   }
@@ -129,6 +138,36 @@ class FeaturesTest {
     long entries = executor(1).lastApplied();
     pass(30);
     assertThat(executor(1).lastApplied()).isEqualTo(entries);
+  }
+
+  @Test
+  void aLiarCannotKeepTheBaseFeaturesOff() {
+    start(Release.CURRENT, MUTE, Release.CURRENT);
+    SortedMap<String, Value> forged = new TreeMap<>(Map.of(Release.LIMITS, Value.of("no")));
+    liarSends(1, new Greeting(true, SILENT, forged).encode());
+    liarSends(3, new Greeting(true, SILENT, forged).encode());
+    pass(2);
+    assertThat(featuresAt(1)).containsOnlyKeys(Release.BASE);
+    assertThat(stateAt(3)).isEqualTo(stateAt(1));
+  }
+
+  /** A liar may have stored these commands, and the state machine has got them then. */
+  @Test
+  void aBaseFeatureNeedsACorrectReplicasSignatureForThisWayOrAllForTheOther() {
+    start(MUTE, MUTE, MUTE);
+    String feature = Release.LIMITS;
+    SortedMap<Integer, Value> ofAll = new TreeMap<>();
+    for (int replica = 1; replica <= 3; replica++) {
+      Signatures signatures = scene.replica(replica).core.context.proofs().signatures();
+      ofAll.put(replica, signatures.sign(Statement.Kind.FEATURE, 0, 0, Value.of(feature)));
+    }
+    Value own = endorsementOf(LIAR, feature);
+    liarAppends(feature, new TreeMap<>(Map.of(LIAR, own)));
+    liarAppends(feature, new TreeMap<>(Map.of(1, ofAll.get(1), LIAR, own, 3, ofAll.get(3))));
+    liarAppends(feature, ofAll.headMap(3));
+    assertThat(featuresAt(1)).isEmpty();
+    liarAppends(feature, ofAll);
+    assertThat(featuresAt(1)).isEqualTo(Map.of(feature, 4L));
   }
 
   /** The liar even has a signature of replica 1, and one of replica 3 for something else. */

@@ -268,6 +268,11 @@ final class LogCore
   }
 
   @Override
+  public List<String> missingFeatures() {
+    return releases.missing();
+  }
+
+  @Override
   public Configuration configuration() {
     return state.configuration();
   }

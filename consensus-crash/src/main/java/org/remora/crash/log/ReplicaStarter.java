@@ -49,6 +49,7 @@ public final class ReplicaStarter {
   private @Nullable LogIdentity identity;
   private String founded = "";
   private boolean rehearses;
+  private boolean switchesFeatures;
   private AddressBook.@Nullable Follower follower;
   LogRules rules = LogRules.KEPT;
 
@@ -131,6 +132,15 @@ public final class ReplicaStarter {
   }
 
   /**
+   * Lets the replica tell the others its release, and switch features on, as a {@code Member} does.
+   * As a leader it proposes no new command before the base features are on.
+   */
+  public ReplicaStarter switchFeatures() {
+    switchesFeatures = true;
+    return this;
+  }
+
+  /**
    * Starts the replica. It needs no memory to be reachable yet. It applies nothing before the
    * memories have accepted its settings, and does not lead before a majority has. If half of them
    * or more refuse, because the log began with other settings, the replica stops, and reports the
@@ -156,6 +166,9 @@ public final class ReplicaStarter {
     Replica replica =
         ReplicatedLog.joinUnder(
             node, detector, machine, settings, members, listener, archive, rules, true);
+    if (switchesFeatures) {
+      node.execute(replica.core.releases::start); // before the memories' answers let it lead
+    }
     if (identity != null) {
       replica.identify(identity, founded);
     }

@@ -17,7 +17,7 @@ import org.remora.memory.release.Release;
  * @param since by the name of each feature, the index of the entry that switched it on
  */
 public record FeatureTable(SortedMap<String, Long> since) {
-  /** The table of a new log, and of every log of releases 0.1 to 0.4. */
+  /** The table before the first feature is switched on. */
   public static final FeatureTable EMPTY = new FeatureTable(new TreeMap<>());
 
   /** Copies the map. */

@@ -2,7 +2,6 @@ package org.remora.log.internal;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -25,17 +24,19 @@ import org.slf4j.LoggerFactory;
  * switch on the features that all of them support. Both logs use it, over any transport.
  *
  * <ol>
- *   <li>Each replica greets the others with its release. Releases up to 0.4 do not read this
- *       channel, so they never answer.
+ *   <li>Each replica greets the others with its release.
  *   <li>A replica <i>endorses</i> a feature while all replicas claim to support it, and greets
  *       again with the endorsement. On the Byzantine log that is a signature.
  *   <li>With the endorsements of all replicas, a replica proposes the feature to its log. The log
  *       records it in its {@link FeatureTable}.
  * </ol>
  *
- * <p>A liar can keep a feature off, as a replica of an earlier release does. It cannot switch one
- * on early, because it cannot endorse for another replica. Greetings change no replicated state, so
- * contradicting claims cannot make correct replicas differ.
+ * <p>A liar can keep such a feature off. It cannot switch one on early, because it cannot endorse
+ * for another replica. Greetings change no replicated state, so contradicting claims cannot make
+ * correct replicas differ.
+ *
+ * <p>The {@linkplain Release#BASE base features} need no claims. A replica endorses and proposes
+ * them at once, so neither a liar nor a replica that is down keeps them off.
  *
  * <p>Used on the event loop, unless a method says otherwise.
  */
@@ -44,7 +45,7 @@ public final class ReleaseExchange {
 
   private static final long STEP_NANOS = 1_000_000_000;
 
-  /** A release that does not read the channel keeps each greeting, so they must become rare. */
+  /** A replica that has not started its exchange keeps each greeting, so they must become rare. */
   private static final long GREETING_NANOS_MAX = 3600 * STEP_NANOS;
 
   /** The log that records the features. */
@@ -66,7 +67,8 @@ public final class ReleaseExchange {
     /**
      * Tries to append the entry that switches a feature on. Called repeatedly until it is on.
      *
-     * @param endorsements those of all replicas, unchecked
+     * @param endorsements unchecked; those of all replicas, or for a base feature all that have
+     *     come
      * @return false if the log's entries are too small for that
      */
     boolean propose(String feature, SortedMap<Integer, Value> endorsements);
@@ -127,7 +129,9 @@ public final class ReleaseExchange {
 
   private long stepNanos = STEP_NANOS / 100;
   private boolean hasStep;
-  private boolean hasWarned;
+
+  /** Whether the entries of the log are too small for a switch. */
+  private boolean lacksRoom;
 
   /**
    * An exchange that is silent until {@link #start}.
@@ -161,7 +165,7 @@ public final class ReleaseExchange {
 
   /**
    * Begins to greet and to answer, unless it has begun. A {@code Member} calls this. A replica
-   * without one keeps all features off, as an earlier release does.
+   * without one switches no feature on.
    */
   public void start() {
     if (links == null) {
@@ -225,7 +229,7 @@ public final class ReleaseExchange {
     stepSoon();
   }
 
-  /** The process may restart with an earlier release, so its claim no longer counts. */
+  /** The process may restart with another release, so its claim no longer counts. */
   private void broken(int from) {
     Map<Integer, Greeting> next = new TreeMap<>(heard);
     if (next.remove(from) != null) {
@@ -236,7 +240,7 @@ public final class ReleaseExchange {
 
   /**
    * The steps slow down to one a second, however many greetings a liar sends. The first ones are
-   * quick, because a new group has no limits without its features.
+   * quick, because a typed service waits for the base features.
    */
   private void stepSoon() {
     if (!hasStep && !own.features().stream().allMatch(owner.features()::isOn)) {
@@ -257,7 +261,8 @@ public final class ReleaseExchange {
             feature,
             features().since().get(feature));
       }
-      if (owner.isClosed() || owner.features().isOn(feature) || !allSupport(feature)) {
+      boolean isBase = Release.BASE.contains(feature);
+      if (owner.isClosed() || owner.features().isOn(feature) || !(isBase || allSupport(feature))) {
         continue;
       }
       // Only now, because a signature cannot be withdrawn. If replicas signed at their own upgrade,
@@ -265,15 +270,17 @@ public final class ReleaseExchange {
       SortedMap<Integer, Value> all = new TreeMap<>();
       all.put(process.self(), endorsed.computeIfAbsent(feature, owner::endorse));
       for (int replica : others()) {
-        Value proof = Objects.requireNonNull(heard.get(replica)).endorsed.get(feature);
-        if (proof == null || proof.isBottom()) {
-          greet(replica, true);
-        } else {
+        Greeting theirs = heard.get(replica);
+        Value proof = theirs == null ? null : theirs.endorsed.get(feature);
+        if (proof != null && !proof.isBottom()) {
           all.put(replica, proof);
+        } else if (theirs != null) { // A silent one is greeted anyway.
+          greet(replica, true);
         }
       }
-      if (all.size() > others().size() && !owner.propose(feature, all) && !hasWarned) {
-        hasWarned = true;
+      boolean hasEnough = isBase || all.size() > others().size();
+      if (hasEnough && !owner.propose(feature, all) && !lacksRoom) {
+        lacksRoom = true;
         LOG.warn(
             "replica {} cannot switch on the feature '{}': the log's entries are too small. Raise"
                 + " entry-bytes",
@@ -284,11 +291,16 @@ public final class ReleaseExchange {
     }
   }
 
-  /** Whether all replicas claim a feature that is not on yet. */
+  /** The base features that are not on yet; none before {@link #start}. */
+  public List<String> missing() {
+    return own.features().stream()
+        .filter(each -> links != null && Release.BASE.contains(each) && !features().isOn(each))
+        .toList();
+  }
+
+  /** Whether the log is about to switch a base feature on. */
   public boolean isSwitching() {
-    return links != null
-        && own.features().stream()
-            .anyMatch(feature -> !features().isOn(feature) && allSupport(feature));
+    return !lacksRoom && !missing().isEmpty();
   }
 
   private boolean allSupport(String feature) {

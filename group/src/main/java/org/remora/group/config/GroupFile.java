@@ -218,9 +218,7 @@ public final class GroupFile implements Group {
   /** What a simulated run changes about a member. */
   public enum TestOption {
     /** It takes frequent snapshots, and starts quickly. */
-    FREQUENT_SNAPSHOTS,
-    /** It claims no feature, as the members of earlier releases do. */
-    NO_FEATURES
+    FREQUENT_SNAPSHOTS
   }
 
   /** This group with other test options. */

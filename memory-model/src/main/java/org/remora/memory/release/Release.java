@@ -16,8 +16,8 @@ import org.remora.memory.ValueWriter;
 /**
  * A release of Remora, as a member announces it to the others.
  *
- * <p>A feature is a kind of message or a format that release 0.4 lacks. A replica uses it only from
- * the entry on at which its log has switched it on. No code compares versions.
+ * <p>A feature is a kind of message or a format that a release has added. A replica uses it only
+ * from the entry on at which its log has switched it on. No code compares versions.
  *
  * @param version the number, for people
  * @param features the names of the features that the release supports
@@ -42,8 +42,14 @@ public record Release(String version, List<String> features) {
    */
   public static final String SERVICE_RULES = "service-rules";
 
+  /**
+   * The features that every running replica supports. A log switches them on before its next
+   * command, without asking for that support. Stored entries may precede them.
+   */
+  public static final List<String> BASE = List.of(LIMITS, SERVICE_RULES);
+
   /** This release. A name stays in its list for ever, because logs have recorded it. */
-  public static final Release CURRENT = new Release(readVersion(), List.of(LIMITS, SERVICE_RULES));
+  public static final Release CURRENT = new Release(readVersion(), BASE);
 
   /** Copies the list. */
   public Release {

@@ -52,9 +52,9 @@ public final class FeatureProposer implements ReleaseExchange.Owner {
 
   @Override
   public boolean propose(String feature, SortedMap<Integer, Value> endorsements) {
-    Value command = FeatureSwitch.command(feature, endorsements);
+    Value command = FeatureSwitch.command(feature, features.select(feature, endorsements));
     CompletableFuture<Value> last = pending.get(feature);
-    // With a liar's false signature, the command would reach the state machine.
+    // With too few valid signatures, the command would reach the state machine.
     if ((last != null && !last.isDone()) || features.switchedOnBy(command) == null) {
       return true;
     }

@@ -3,8 +3,8 @@ package org.remora.byzantine.log.rules;
 /** Rules of the Byzantine log that a mutation can switch off, each with its reason. */
 public enum Rule {
   /**
-   * Whether a feature is switched on only with the valid signatures of all replicas. Otherwise a
-   * liar could switch it on at the upgraded replicas, whose states would then differ from the rest.
+   * Whether a feature is switched on only with a valid certificate. Otherwise a liar could switch
+   * it on at the upgraded replicas, whose states would then differ from the rest.
    */
   CHECKS_FEATURE_SIGNATURES,
 

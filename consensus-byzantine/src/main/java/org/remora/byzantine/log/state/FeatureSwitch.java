@@ -1,6 +1,8 @@
 package org.remora.byzantine.log.state;
 
 import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Signatures;
@@ -18,15 +20,26 @@ import org.remora.memory.release.Release;
 
 /**
  * The features that are on, and the command that switches one on. That command is a certificate:
- * the feature's name with the signatures of all replicas.
+ * the feature's name with the signatures of all replicas, or of f + 1 for a {@linkplain
+ * Release#BASE base feature}.
  *
- * <p>Safety: a correct replica signs only features that it supports. So a valid certificate is in
- * the log only if all correct replicas understand it. Any other command goes to the state machine,
- * however much it resembles a certificate, as it does in releases up to 0.4. No votes are counted
- * in the replicated state, because a liar's vote would change that state only at upgraded replicas.
+ * <p>Safety: a correct replica signs only features that it supports. So a certificate of all
+ * replicas is in the log only if all correct replicas understand it. Any other command goes to the
+ * state machine, however much it resembles a certificate. No votes are counted in the replicated
+ * state, because a liar's vote would change that state only at upgraded replicas.
+ *
+ * <p>The f + 1 signatures are over a statement of their own, and one is of a correct replica. So no
+ * liar can have stored such a certificate while replicas still passed it to the state machine, and
+ * a replay of stored entries switches at the same entry as their first run. Those entries may have
+ * certificates of all replicas also for a base feature.
  */
 public final class FeatureSwitch {
   private static final Value PREFIX = Value.of("\0Remora feature\0");
+
+  /** The rounds of the statements for a certificate of all replicas, and for one of f + 1. */
+  private static final long BY_ALL = 0;
+
+  private static final long BY_SOME = 1;
 
   private final Config config;
   private final ByzantineLogRules rules;
@@ -54,7 +67,19 @@ public final class FeatureSwitch {
 
   /** This replica's signature for a feature. */
   public Value endorse(String feature) {
-    return signatures.sign(Statement.Kind.FEATURE, 0, 0, Value.of(feature));
+    long round = Release.BASE.contains(feature) ? BY_SOME : BY_ALL;
+    return signatures.sign(Statement.Kind.FEATURE, 0, round, Value.of(feature));
+  }
+
+  /** The endorsements for the certificate of a feature: for a base feature f + 1 valid ones. */
+  public SortedMap<Integer, Value> select(String feature, SortedMap<Integer, Value> endorsements) {
+    if (!Release.BASE.contains(feature)) {
+      return endorsements;
+    }
+    SortedMap<Integer, Value> valid = new TreeMap<>(endorsements);
+    Certificate all = new Certificate(Value.of(feature), endorsements);
+    valid.keySet().retainAll(signers(all, BY_SOME).limit(config.faults() + 1L).boxed().toList());
+    return valid;
   }
 
   /** The command that switches a feature on, if the signatures are valid and complete. */
@@ -75,17 +100,24 @@ public final class FeatureSwitch {
     if (certificate == null) {
       return null;
     }
+    String feature = certificate.content().asText();
     boolean isProven =
         !rules.holds(Rule.CHECKS_FEATURE_SIGNATURES)
-            || config.replicas().stream().allMatch(replica -> hasSigned(replica, certificate));
-    return isProven ? certificate.content().asText() : null;
+            || (Release.BASE.contains(feature)
+                && signers(certificate, BY_SOME).count() > config.faults())
+            || signers(certificate, BY_ALL).count() == config.replicas().size();
+    return isProven ? feature : null;
   }
 
-  private boolean hasSigned(int replica, Certificate certificate) {
+  private IntStream signers(Certificate certificate, long round) {
+    return config.replicas().stream().filter(replica -> hasSigned(replica, certificate, round));
+  }
+
+  private boolean hasSigned(int replica, Certificate certificate, long round) {
     Value signature = certificate.signatures().get(replica);
     return signature != null
         && signatures.verify(
-            replica, Statement.Kind.FEATURE, 0, 0, certificate.content(), signature);
+            replica, Statement.Kind.FEATURE, 0, round, certificate.content(), signature);
   }
 
   /**

@@ -55,6 +55,11 @@ public interface LogContext {
     return settings().keptBy() == LogSettings.KeptBy.MAJORITY;
   }
 
+  /** The features that a leader must switch on before it proposes a new command. */
+  default List<String> missingFeatures() {
+    return List.of();
+  }
+
   /** The listener of the application. */
   ReplicaListener listener();
 

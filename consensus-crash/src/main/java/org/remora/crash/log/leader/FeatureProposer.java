@@ -10,13 +10,14 @@ import org.remora.log.internal.FeatureTable;
 import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.release.Release;
 
 /**
  * Appends the entries that switch features on.
  *
  * <p>Only a leader does so, and only in its present term. A change of the members ends the term. So
- * the entry is decided under the members whose support was checked, and never after a replica of an
- * earlier release has been added. A forwarded or repeated command would lack that guarantee.
+ * the entry is decided under the members whose support was checked, and never after a replica
+ * without the feature has been added. A forwarded or repeated command would lack that guarantee.
  */
 public final class FeatureProposer implements ReleaseExchange.Owner {
   private final LogContext core;
@@ -31,6 +32,10 @@ public final class FeatureProposer implements ReleaseExchange.Owner {
     this.core = core;
     this.state = state;
     this.leadership = leadership;
+  }
+
+  static Command command(String feature) {
+    return new Command(Command.Kind.FEATURE, 0, 0, 0, Value.of(feature));
   }
 
   @Override
@@ -50,12 +55,14 @@ public final class FeatureProposer implements ReleaseExchange.Owner {
 
   @Override
   public boolean propose(String feature, SortedMap<Integer, Value> endorsements) {
-    Command command = new Command(Command.Kind.FEATURE, 0, 0, 0, Value.of(feature));
+    Command command = command(feature);
     if (command.bytes() > core.settings().entryBytes()) {
       return false;
     }
     LeaderTerm term = leadership.term();
-    if (term != null
+    // Each term begins with the missing base features by itself.
+    if (!Release.BASE.contains(feature)
+        && term != null
         && term.isLeading()
         && term.proposal != proposedIn.getOrDefault(feature, -1L)
         && term.enqueue(command)) {

@@ -184,6 +184,9 @@ public final class LeaderTerm {
   /** The index of the entry that ends the term; 0 for none. Nothing is proposed after it. */
   private long change;
 
+  /** The last entry of this term that switches a feature on; 0 for none. */
+  private long lastSwitch;
+
   /** The commands that wait for room in the window. */
   public final CommandQueue queue;
 
@@ -371,7 +374,13 @@ public final class LeaderTerm {
         && memories.connection(ready.get(0).number()).isDurable()) {
       groupCommit = new GroupCommit(core.process().clock(), this::fill);
     }
-    mend();
+    for (String feature : core.missingFeatures().reversed()) {
+      Command command = FeatureProposer.command(feature);
+      if (command.bytes() <= core.settings().entryBytes()) { // Else the exchange warns.
+        queue.addFirst(command);
+      }
+    }
+    mend(); // Its entry must be the first one.
     if (over) {
       return;
     }
@@ -591,12 +600,18 @@ public final class LeaderTerm {
         propose(List.of()); // never before a founding entry, which mayBegin seeks at base + 1
       } else if (queue.isEmpty() || change != 0 || isTooFew() || !ring.mayWrite(next)) {
         break;
+      } else if (core.decided() < lastSwitch) {
+        break; // The next leader could adopt a command without the switch before it.
       } else if (queue.first().isAlone()) {
         // A change cannot wait in a backlog, so it would block the event loop during a pause.
         if (core.decided() < next - 1 || core.hasBacklog() || !ring.mayChange(queue.first())) {
           break;
         }
-        change = queue.first().kind() == Command.Kind.FEATURE ? 0 : next;
+        if (queue.first().kind() == Command.Kind.FEATURE) {
+          lastSwitch = next;
+        } else {
+          change = next;
+        }
         propose(List.of(queue.removeFirst()));
       } else {
         propose(queue.removeBatch());

@@ -209,6 +209,8 @@ public final class Sessions {
       dropOldResults(Math.max(RESULT_BYTES_MIN, bytesMax));
       return;
     }
+    // Stored entries from before the feature ended whole sessions, and their replay must do the
+    // same. No migration can apply them in advance, because that needs the user's state machine.
     while (resultBytes > bytesMax && sessions.size() > SESSIONS_MIN) {
       ended.accept(endEldest());
     }
