@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.internal.FeatureListener;
 import org.remora.memory.release.Release;
@@ -253,19 +254,25 @@ class MessageOrderTest {
     assertThat(sent(SERVICE.machine(), new PriorityBlockingQueue<>(BY_BYTES))).isEqualTo(WEEK);
   }
 
-  /** Replicas of release 0.4 sort such views, and all replicas must give the same bytes. */
+  /** The entries from before the rules sorted such views, and a replay must give the same bytes. */
   @Test
   void aReplicaKeepsTheOrderOnlyOnceTheLogHasTheRules() {
     StateMachine machine = SERVICE.machine();
     assertThat(apply(SERVICE, machine, new Announce())).containsExactlyElementsOf(BY_BYTES);
-    assertThat(ask(SERVICE, machine, new Days())).containsExactlyElementsOf(BY_BYTES);
-    assertThat(ask(SERVICE, machine, new Waiting()))
+    assertThat(askInLog(machine, new Days())).containsExactlyElementsOf(BY_BYTES);
+    assertThat(askInLog(machine, new Waiting()))
         .containsExactlyElementsOf(new PriorityBlockingQueue<>(WEEK.reversed()));
 
     machine.feature(FeatureListener.class).orElseThrow().switchedOn(Release.SERVICE_RULES, 2);
     assertThat(apply(SERVICE, machine, new Announce())).containsExactlyElementsOf(WEEK);
-    assertThat(ask(SERVICE, machine, new Days())).containsExactlyElementsOf(WEEK);
+    assertThat(askInLog(machine, new Days())).containsExactlyElementsOf(WEEK);
+    assertThat(askInLog(machine, new Waiting())).containsExactlyElementsOf(WEEK);
     assertThat(ask(SERVICE, machine, new Waiting())).containsExactlyElementsOf(WEEK);
+  }
+
+  private static <R> R askInLog(StateMachine machine, Query<Plan, R> query) {
+    CheckedMachine checked = machine.feature(CheckedMachine.class).orElseThrow();
+    return SERVICE.result(query, checked.queryInLog(SERVICE.encode(query)));
   }
 
   @ParameterizedTest

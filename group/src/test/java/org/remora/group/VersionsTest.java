@@ -3,6 +3,7 @@ package org.remora.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -277,17 +278,12 @@ class VersionsTest {
     }
   }
 
-  /** Release 0.4 took a new field without a version. */
+  /** Release 0.5 wrote it after {@code One.Add(7)}, in a group without {@code service-rules}. */
   @Test
   void aBackupFromBeforeTheRulesMayLackAField(@TempDir Path backups) throws Exception {
     Path backup = backups.resolve("backup");
-    var source = Tills.seeded(TestGroup.of(3, One.SERVICE), true);
-    try (var group = source.set("byzantine.features", "limits").build()) {
-      group.restart(1);
-      group.restart(2); // Without the third, service-rules stays off.
-
-      group.any().submit(new One.Add(7)).get();
-      group.any().backup(backup);
+    try (var recorded = VersionsTest.class.getResourceAsStream("before-service-rules.backup")) {
+      Files.copy(recorded, backup);
     }
     Service<Noted> bare =
         Service.of(Noted::new, Noted.Add.class, Noted.Note.class, Noted.Show.class);

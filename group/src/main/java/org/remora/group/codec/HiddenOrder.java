@@ -34,9 +34,8 @@ public final class HiddenOrder {
   private HiddenOrder() {}
 
   /**
-   * Runs a step that encodes messages as release 0.4 does, which sorts these collections. Replicas
-   * compare their results, events and timers, so all must begin to keep the order at the same
-   * entry.
+   * Runs a step that sorts these collections, for the replay of entries from before the feature
+   * {@code service-rules}. Their results, events and timers must get the same bytes again.
    */
   public static Value ignoredIn(Supplier<Value> step) {
     return ScopedValue.where(IGNORED, true).call(step::get);

@@ -46,8 +46,7 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
               + lacking.get()
               + ": upgrade this member. Or restore it, with @EncodedAs for a rename or with @Removed");
     }
-    // Release 0.4 took such changes, so its stores and backups must still open with them.
-    boolean isStrict = frame.hasRules && frame.founded;
+    boolean isStrict = frame.rules.checksChangedTypes() && frame.founded;
     Optional<String> sorted = isStrict ? schema.sortedUnlike(shape) : Optional.empty();
     if (sorted.isPresent()) {
       throw new LinkageError(

@@ -26,7 +26,7 @@ final class AgreedTime {
    *     then. It keeps the time of a crash log going with a single replica. 0 while the replica has
    *     seen no recent time
    * @param members those of a crash log
-   * @param resets as the replica knew them. Replicas of release 0.4 neither send nor read this
+   * @param resets as the replica knew them
    * @param resetTo the replica's own clock, if the operator has told it to set the time back; else
    *     0
    */

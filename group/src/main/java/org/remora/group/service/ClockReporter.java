@@ -196,10 +196,7 @@ final class ClockReporter {
     // The other replicas answer this report, even if the clock here is too slow to help.
     boolean asks = isQuiet && isAwaited && elapsed - reportedAt >= WANTED_MILLIS;
     boolean changesWish =
-        core.frame.hasRules
-            && (wantsReset
-                ? elapsed - reportedAt >= BUSY_MILLIS
-                : agreed.resetting.containsKey(self));
+        wantsReset ? elapsed - reportedAt >= BUSY_MILLIS : agreed.resetting.containsKey(self);
     if (!fires
         && !asks
         && !changesWish

@@ -160,7 +160,7 @@ final class CommandContext implements Context {
           "an event may have at most " + Events.EVENT_BYTES_MAX + " bytes, not " + bytes.length());
     }
     emittedBytes += Events.sizeOf(bytes);
-    if (frame.hasRules && emittedBytes > frame.events.bytesMax) {
+    if (frame.rules.boundsEvents() && emittedBytes > frame.events.bytesMax) {
       throw new IllegalArgumentException(
           "the events of one command may have at most "
               + frame.events.bytesMax
@@ -174,7 +174,7 @@ final class CommandContext implements Context {
   public void schedule(String key, Instant time, Command<?, ?> command) {
     Value whole = agreed.schema().encode(command);
     // The members with the group's program set this timer without its unused new components.
-    Value bytes = frame().hasRules ? agreed.narrow(whole, agreed.schema()) : whole;
+    Value bytes = frame().rules.narrowsTimers() ? agreed.narrow(whole, agreed.schema()) : whole;
     agreed.check(bytes);
     // Rounded up, so that the timer is never early.
     long due =

@@ -83,7 +83,7 @@ final class CommandRunner {
         checkSender(origin, request);
       }
       // A query counts for nothing, because a program that lacks it has refused it above.
-      if (core.frame.hasLimits && request.value() instanceof Command) {
+      if (core.frame.rules.limitsState() && request.value() instanceof Command) {
         // Nobody could repeat a timer that is refused.
         core.state.admit(command, () -> isTimer || runsWhenFull(request));
       }
@@ -222,7 +222,7 @@ final class CommandRunner {
     core.isUsed = true;
     // Until the first command or backup, all timers stem from migrations. A backup may undo them.
     boolean mayBeUndone =
-        isTimer && core.frame.hasRules && core.frame.admits(ProposalVotes.Kind.RESTORE);
+        isTimer && core.frame.rules.undoesTimers() && core.frame.admits(ProposalVotes.Kind.RESTORE);
     if (core.frame.blank && !mayBeUndone) {
       // A founding state that is still on its way would undo this command.
       core.frame.blank = false;

@@ -35,8 +35,7 @@ final class Control {
 
   /**
    * Asks for a snapshot. A slow Byzantine log would not reach a checkpoint for a long time. A full
-   * state is also measured then. With {@link Frame#hasRules} it may have a report for {@link
-   * SwitchOutcome} instead.
+   * state is also measured then. It may have a report for {@link SwitchOutcome} instead.
    */
   static final int COMPARE = 5;
 

@@ -22,7 +22,7 @@ public interface CoreMachine
 
   @Override
   default long keptResultBytesMax() {
-    return core().frame.hasLimits ? core().limit.keptResultBytes() : Long.MAX_VALUE;
+    return core().frame.rules.limitsState() ? core().limit.keptResultBytes() : Long.MAX_VALUE;
   }
 
   /** As a command, so that a replay of the commands repeats it. */
@@ -40,7 +40,8 @@ public interface CoreMachine
    */
   @Override
   default String storedName(String thrownClass) {
-    return !core().frame.hasRules || thrownClass.equals("org.remora.group.StateLimit$FullException")
+    return core().frame.rules.storesExceptions()
+            || thrownClass.equals("org.remora.group.StateLimit$FullException")
         ? thrownClass
         : "java.lang.Throwable";
   }

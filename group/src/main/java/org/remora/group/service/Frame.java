@@ -10,10 +10,10 @@ import org.remora.memory.parts.Parts;
 
 /**
  * What a service replicates beside the application's state. A snapshot of format 2 is the CBOR
- * array {@code [2, [bytes of the frame, snapshot of format 1]]}. Until the frame is in use,
- * snapshots have format 1, so members of release 0.3 can take part. Format 3 adds the limits, and
- * format 4 the resets of the time and the outcome of a switch, each once the log has switched its
- * feature on.
+ * array {@code [2, [bytes of the frame, snapshot of format 1]]}. Format 3 adds the limits, and
+ * format 4 the resets of the time and the outcome of a switch. The {@link StoredRules} choose the
+ * format, because a replay must repeat the bytes that were signed. Without any feature, a frame
+ * that is not in use gives format 1.
  */
 public final class Frame {
   private static final int FORMAT = 2;
@@ -36,8 +36,8 @@ public final class Frame {
   boolean foundsFirst;
 
   /**
-   * Whether the group may be a new one: no command has succeeded since it began. With {@link
-   * #hasRules}, the timers of its migrations do not count.
+   * Whether the group may be a new one: no command has succeeded since it began. The timers of its
+   * migrations do not count.
    */
   boolean blank;
 
@@ -60,11 +60,8 @@ public final class Frame {
 
   ProcessSet comparing = ProcessSet.none();
 
-  /** Whether the log has switched {@link org.remora.memory.release.Release#LIMITS} on. */
-  boolean hasLimits;
-
-  /** The same for {@link org.remora.memory.release.Release#SERVICE_RULES}. */
-  boolean hasRules;
+  /** The rules for the next entry. */
+  StoredRules rules = StoredRules.NONE;
 
   /** The encoded votes of the {@link org.remora.group.StateLimit}. */
   Value limitVotes = Value.EMPTY;
@@ -131,7 +128,7 @@ public final class Frame {
 
   /** The bytes of a snapshot before the application's state. */
   Value prefix() {
-    if (!begun && !hasShape() && !hasLimits && !hasRules) {
+    if (!begun && !hasShape() && rules == StoredRules.NONE) {
       return Value.EMPTY;
     }
     ValueWriter out =
@@ -147,17 +144,20 @@ public final class Frame {
     time.put(out);
     proposals.put(out);
     Control.put(out.putLong(compared), comparing);
-    if (hasRules) {
-      time.putResets(out.putByte((hasLimits ? LIMITS : 0) | (outcome.isOpen() ? OUTCOME : 0)));
+    int format =
+        rules.resetsTime() ? FORMAT_WITH_RULES : rules.limitsState() ? FORMAT_WITH_LIMITS : FORMAT;
+    if (format == FORMAT_WITH_RULES) {
+      int sections = (rules.limitsState() ? LIMITS : 0) | (outcome.isOpen() ? OUTCOME : 0);
+      time.putResets(out.putByte(sections));
     }
     if (outcome.isOpen()) {
       outcome.put(out);
     }
-    if (hasLimits) {
+    if (rules.limitsState()) {
       size.put(out.putValue(limitVotes).putByte(partial ? 1 : 0));
     }
     return new ValueWriter()
-        .putBytes(header(hasRules ? FORMAT_WITH_RULES : hasLimits ? FORMAT_WITH_LIMITS : FORMAT))
+        .putBytes(header(format))
         .putValue(out.putBytes(events.encode()).toValue())
         .toValue();
   }
@@ -185,16 +185,19 @@ public final class Frame {
       frame.proposals.take(in);
       frame.compared = in.takeLong();
       frame.comparing = Control.takeReplicas(in);
-      frame.hasRules = snapshot.byteAt(1) == FORMAT_WITH_RULES;
-      int sections = frame.hasRules ? in.takeByte() : 0;
-      frame.hasLimits = (sections & LIMITS) != 0 || snapshot.byteAt(1) == FORMAT_WITH_LIMITS;
-      if (frame.hasRules) {
+      int format = snapshot.byteAt(1);
+      int sections = format == FORMAT_WITH_RULES ? in.takeByte() : 0;
+      frame.rules =
+          StoredRules.of(
+              (sections & LIMITS) != 0 || format == FORMAT_WITH_LIMITS,
+              format == FORMAT_WITH_RULES);
+      if (frame.rules.resetsTime()) {
         frame.time.takeResets(in);
       }
       if ((sections & OUTCOME) != 0) {
         frame.outcome.take(in);
       }
-      if (frame.hasLimits) {
+      if (frame.rules.limitsState()) {
         frame.limitVotes = Control.takeCopy(in);
         frame.partial = in.takeByte() == 1;
         frame.size.take(in);

@@ -6,13 +6,11 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.StateLimit;
-import org.remora.group.codec.HiddenOrder;
 import org.remora.group.codec.Shape;
 import org.remora.log.Origin;
 import org.remora.memory.MalformedValueException;
@@ -153,11 +151,6 @@ public final class ServiceCore {
     return state.readBackup(file, mayBeginWithIt);
   }
 
-  /** Whether the members' own commands are taken. A database's replica of release 0.4 has none. */
-  boolean takesControl() {
-    return frame.hasLimits || !program.isInDatabase();
-  }
-
   /** Whether commands are refused. A liar's command could otherwise forestall the founding. */
   boolean awaitsFounding() {
     return frame.foundsFirst && !frame.founded;
@@ -192,14 +185,14 @@ public final class ServiceCore {
     long lastEvent = frame.events.last;
     long failures = commands.failures;
     try {
-      if (Control.is(command) && takesControl()) {
-        result = inAgreedEncoding(() -> control(origin, index, command));
+      if (Control.is(command) && frame.rules.takesControl(program)) {
+        result = frame.rules.encode(() -> control(origin, index, command));
       } else if (changesLimits(origin, index, command) || switchesRulesOn(origin, index, command)) {
         result = Value.EMPTY;
         listener.run();
       } else {
         upgrades.runOwnVersionIfAlone();
-        result = inAgreedEncoding(() -> commands.apply(origin, index, command));
+        result = frame.rules.encode(() -> commands.apply(origin, index, command));
       }
       return result;
     } finally {
@@ -212,20 +205,14 @@ public final class ServiceCore {
     }
   }
 
-  /** Until the log has the rules, results, events and timers have the bytes of release 0.4. */
-  private Value inAgreedEncoding(Supplier<Value> step) {
-    return frame.hasRules ? step.get() : HiddenOrder.ignoredIn(step);
-  }
-
-  /** Until the log has switched the feature on, a vote is refused as release 0.4 refuses it. */
   private boolean changesLimits(Origin origin, long index, Value command) {
     if (command.equals(Control.LIMITS_ON) && origin.equals(Control.LOG)) {
       // A liar can repeat the entry, and must not cause a measurement each time.
-      frame.size.dueAfter = frame.hasLimits ? frame.size.dueAfter : index;
-      frame.hasLimits = true;
+      frame.size.dueAfter = frame.rules.limitsState() ? frame.size.dueAfter : index;
+      frame.rules = frame.rules.withLimits();
       return true;
     }
-    if (frame.hasLimits && limit.apply(origin, command)) {
+    if (frame.rules.limitsState() && limit.apply(origin, command)) {
       frame.limitVotes = limit.prepend(Value.EMPTY);
       return true;
     }
@@ -234,14 +221,14 @@ public final class ServiceCore {
 
   private boolean switchesRulesOn(Origin origin, long index, Value command) {
     boolean does = command.equals(Control.RULES_ON) && origin.equals(Control.LOG);
-    if (does && !frame.hasRules) {
-      frame.hasRules = true;
+    if (does && frame.rules != frame.rules.withServiceRules()) {
+      frame.rules = frame.rules.withServiceRules();
       agreed = Agreed.of(program, frame, voters);
       // The next program may throw other exceptions, so it must not compute older checkpoints.
       wantsSnapshot |= index > 0 && voters.storeExceptions();
     }
     if (does && index == 0 && !frame.founded) {
-      // No member of this log can run an earlier release, and it has had no command.
+      // The log begins with the feature, so it has had no command.
       frame.begun = true;
       frame.blank = true;
       frame.foundsFirst = true;
@@ -267,7 +254,8 @@ public final class ServiceCore {
         case Control.COMPARE -> compare(from, in, index);
         case Control.PART -> result = upgrades.add(in.takeValue(), index);
         default -> {
-          frame.time.add(from, AgreedTime.Report.take(in, frame.hasRules), voters, frame.timers);
+          frame.time.add(
+              from, AgreedTime.Report.take(in, frame.rules.resetsTime()), voters, frame.timers);
           result = commands.fireTimers(index);
         }
       }
@@ -287,9 +275,9 @@ public final class ServiceCore {
   }
 
   private void compare(int from, ValueReader report, long index) {
-    if (frame.hasRules && !report.isAtEnd()) {
+    if (frame.rules.reportsOutcomes() && !report.isAtEnd()) {
       frame.outcome.add(from, report, frame.version, voters);
-    } else if (voters.mayCompare(frame) && frame.position != frame.compared) {
+    } else if (frame.rules.compares(voters) && frame.position != frame.compared) {
       frame.comparing = frame.comparing.union(ProcessSet.of(from));
       // Liars alone must not cause a snapshot after each command.
       if (voters.includeCorrect(frame.comparing.size())) {
@@ -325,9 +313,8 @@ public final class ServiceCore {
   /** As {@link StateMachine#query}. */
   public Value query(Value question) {
     if (!needsState(question)) {
-      int pageBytes = frame.hasRules ? Events.LARGE_PAGE_BYTES : Events.PAGE_BYTES;
       return Events.isQuestion(question)
-          ? frame.events.answer(question, pageBytes, subscribers.events)
+          ? frame.events.answer(question, Events.LARGE_PAGE_BYTES, subscribers.events)
           : Value.EMPTY;
     }
     if (!hasJoined && question.equals(Control.PROBE)) {
@@ -337,7 +324,7 @@ public final class ServiceCore {
     // A newer query may need the migration, and a removed one may read fields that are gone.
     return awaitsMigration() || program.schema().hasRemovals()
         ? queryInLog(question)
-        : inAgreedEncoding(() -> commands.answer(question));
+        : commands.answer(question);
   }
 
   /** As {@link org.remora.crash.log.CheckedMachine#queryInLog}. */
@@ -349,7 +336,7 @@ public final class ServiceCore {
       return frame.events.answer(question, Events.PAGE_BYTES, Collections.emptyNavigableMap());
     }
     agreed.check(question);
-    return inAgreedEncoding(() -> commands.answer(question));
+    return frame.rules.encode(() -> commands.answer(question));
   }
 
   // ---- Snapshots.
@@ -391,7 +378,7 @@ public final class ServiceCore {
     boolean isSame =
         next.version == frame.version
             && next.shape.equals(frame.shape)
-            && next.hasRules == frame.hasRules
+            && next.rules == frame.rules
             && next.founded == frame.founded;
     return isSame ? checkTimers(next, agreed) : readable(next, voters);
   }

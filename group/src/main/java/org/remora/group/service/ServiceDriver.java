@@ -33,9 +33,6 @@ import org.slf4j.LoggerFactory;
 public final class ServiceDriver implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Service.class);
   private static final long PERIOD_MILLIS = 1000;
-  private static final String NEEDS_FEATURE =
-      "a database has versions, a context and restores once all replicas have run together with"
-          + " release 0.5 or later";
 
   /** How long a member waits for others that may be starting at the same time. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -182,22 +179,8 @@ public final class ServiceDriver implements AutoCloseable {
     if (phase == Phase.STOPPED) {
       close(); // It fails the offer.
     }
-    node.execute(() -> {
-      node.clock().after(2 * GRACE_NANOS, () -> failIfTooOld(restored, isLarge));
-      check();
-    });
+    node.execute(this::check);
     return restored;
-  }
-
-  /** The log serves meanwhile, so the caller would wait without learning why. */
-  private void failIfTooOld(CompletableFuture<?> restored, boolean isLarge) {
-    if (!core.takesControl()) {
-      restored.completeExceptionally(new IllegalStateException(NEEDS_FEATURE));
-    } else if (isLarge && !core.frame.hasLimits) {
-      restored.completeExceptionally(
-          new IllegalStateException(
-              "a large backup can be restored once all replicas have run together with release 0.5 or later"));
-    }
   }
 
   private Voter voter() {
@@ -394,14 +377,24 @@ public final class ServiceDriver implements AutoCloseable {
     if (phase != Phase.RUNNING) {
       return;
     }
-    if (core.frame.hasLimits && limited.complete(null)) {
-      activeAt = now(); // The members of a database can vote only from now on.
+    if (awaitsFeatures()) {
+      waitsFor = "the log has not switched its features on yet";
+      return;
+    }
+    if (limited.complete(null)) {
+      activeAt = now(); // The members can vote only from now on.
     }
     send();
     report();
     if (phase == Phase.RUNNING) {
       openGates();
     }
+  }
+
+  /** Until then the member sends nothing and takes no request, so only stored entries precede. */
+  private boolean awaitsFeatures() {
+    return core.frame.rules != StoredRules.CURRENT
+        && log.feature(ReleaseExchange.class).map(ReleaseExchange::isSwitching).orElse(true);
   }
 
   private void send() {
@@ -488,9 +481,6 @@ public final class ServiceDriver implements AutoCloseable {
     Frame frame = core.frame;
     ProposalVotes.Kind wanted = voter == null ? null : voter.wanted();
     boolean needsFounding = !frame.founded && core.program.needsAgreement();
-    if (!core.takesControl() && (needsFounding || (voter != null && voter.isRestoring()))) {
-      return NEEDS_FEATURE;
-    }
     if (core.isRestoring()) {
       return "the group is restoring a backup. If the member that has it is down, start it or"
           + " remove it";
@@ -513,7 +503,7 @@ public final class ServiceDriver implements AutoCloseable {
     boolean isSoon =
         votes.isBusy()
             || needsFounding
-            || (!core.isUsed && (!frame.founded || isSwitchingFeatures()))
+            || (!core.isUsed && !frame.founded)
             || frame.proposals.chosen(core.voters) != null
             || !time.hasTime();
     return isSoon && !isGraceOver()
@@ -521,14 +511,9 @@ public final class ServiceDriver implements AutoCloseable {
         : "";
   }
 
-  /** The first commands of a new group should have the same rules as all later ones. */
-  private boolean isSwitchingFeatures() {
-    return log.feature(ReleaseExchange.class).filter(ReleaseExchange::isSwitching).isPresent();
-  }
-
   private void report() {
     ProcessSet missing = voter == null ? ProcessSet.none() : voter.missing();
-    boolean isDone = core.agreed.isOwn() || !(core.takesControl() || core.program.needsAgreement());
+    boolean isDone = core.agreed.isOwn();
     String now = Supervision.Service.WAITS + version();
     if (!core.upgrades.failure.isEmpty()) {
       now = core.upgrades.failure;

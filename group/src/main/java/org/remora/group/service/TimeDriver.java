@@ -251,12 +251,9 @@ final class TimeDriver {
   CompletableFuture<Boolean> reset() {
     if (reset == null && trouble().isEmpty()) {
       return CompletableFuture.completedFuture(false);
-    } else if (isLearner || !core.frame.hasRules) {
+    } else if (isLearner) {
       return CompletableFuture.failedFuture(
-          new IllegalStateException(
-              isLearner
-                  ? "a learner has no vote on the time"
-                  : "the time can be reset once all replicas have run together with release 0.5 or later"));
+          new IllegalStateException("a learner has no vote on the time"));
     }
     reset = reset == null ? new CompletableFuture<>() : reset;
     resetAt = millis();

@@ -67,7 +67,7 @@ final class Upgrades {
     core.wantsSnapshot = true;
     Proposal chosen = Proposal.decode(whole.content());
     core.frame.outcome.clear();
-    if (core.frame.hasRules
+    if (core.frame.rules.reportsOutcomes()
         && chosen.snapshot().length() == 0
         && chosen.version() != core.frame.version) {
       core.frame.outcome.begin(index, votes);
@@ -75,7 +75,7 @@ final class Upgrades {
     if (!attempt(chosen, false)) {
       return CommandRunner.FAILED;
     }
-    core.frame.size.dueAfter = core.frame.hasLimits ? index : 0;
+    core.frame.size.dueAfter = core.frame.rules.limitsState() ? index : 0;
     return Value.EMPTY;
   }
 

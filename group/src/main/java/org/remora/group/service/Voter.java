@@ -215,9 +215,7 @@ final class Voter {
     wasNew |= !core.isUsed || core.awaitsFounding();
     Frame frame = core.frame;
     if (!frame.begun) {
-      return core.takesControl()
-          ? Control.of(Control.BEGIN, log.process()).putByte(mayBeNew() ? 1 : 0).toValue()
-          : null;
+      return Control.of(Control.BEGIN, log.process()).putByte(mayBeNew() ? 1 : 0).toValue();
     }
     for (int voter : frame.proposals.votes.keySet()) {
       if (!members.contains(voter)) { // It was removed, perhaps during its restore.
@@ -269,16 +267,13 @@ final class Voter {
     return Math.max(1, Math.min(PART_BYTES_MAX, log.commandBytes() - Control.OVERHEAD_BYTES));
   }
 
-  /** Null if the migration fails, or the group cannot take the proposal yet. */
+  /** Null if the migration fails. */
   private @Nullable Offer offer(ProposalVotes.Kind kind) {
     if (offer != null && offer.kind == kind && offer.partBytes == partBytes()) {
       return offer;
     }
     Restore own = restore;
     DataParts data = kind == ProposalVotes.Kind.RESTORE && own != null ? own.data : null;
-    if (data != null && !core.frame.hasLimits) {
-      return null; // No snapshot could say that it has only a part of the data.
-    }
     Proposal proposal =
         kind == ProposalVotes.Kind.SWITCH
             ? Proposal.of(core.program, Value.EMPTY, Value.EMPTY)

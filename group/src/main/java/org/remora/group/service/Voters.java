@@ -86,11 +86,6 @@ public sealed class Voters {
     return claimed;
   }
 
-  /** Whether a {@link Control#COMPARE} counts. */
-  boolean mayCompare(Frame frame) {
-    return frame.hasLimits;
-  }
-
   /** Whether the log's state has the classes of exceptions until {@code service-rules} is on. */
   boolean storeExceptions() {
     return false;
@@ -164,11 +159,6 @@ public sealed class Voters {
 
     @Override
     boolean storeExceptions() {
-      return true;
-    }
-
-    @Override
-    boolean mayCompare(Frame frame) {
       return true;
     }
 

@@ -1,0 +1,110 @@
+package org.remora.group.service;
+
+import java.util.function.Supplier;
+import org.remora.group.codec.HiddenOrder;
+import org.remora.memory.Value;
+import org.remora.memory.release.Release;
+
+/**
+ * The rules under which a typed service applies an entry: the {@linkplain Release#BASE base
+ * features} that its log had switched on before it. A member's new commands find {@link #CURRENT}.
+ * The others are for the entries and snapshots that releases 0.3 to 0.5 have stored, and each
+ * method names one difference. A frame that no log has switched, such as that of a machine without
+ * a member, has {@link #NONE}.
+ *
+ * <p>No offline migration can replace this class. The entries need the user's classes, the newest
+ * ones lie only in the memories, and the checkpoints of a Byzantine log are signed by keys on other
+ * machines. So a replay must give the same results and the same bytes of a snapshot as the first
+ * run. Never change an answer.
+ */
+enum StoredRules {
+  NONE(false, false),
+  LIMITS_ONLY(true, false),
+  SERVICE_RULES_ONLY(false, true),
+  CURRENT(true, true);
+
+  private final boolean limits;
+  private final boolean serviceRules;
+
+  StoredRules(boolean limits, boolean serviceRules) {
+    this.limits = limits;
+    this.serviceRules = serviceRules;
+  }
+
+  static StoredRules of(boolean limits, boolean serviceRules) {
+    if (limits) {
+      return serviceRules ? CURRENT : LIMITS_ONLY;
+    }
+    return serviceRules ? SERVICE_RULES_ONLY : NONE;
+  }
+
+  // ---- The feature 'limits'.
+
+  StoredRules withLimits() {
+    return of(true, serviceRules);
+  }
+
+  /**
+   * Whether the state is measured and limited, and the crash log's kept results are bounded. Else a
+   * vote on the limit is refused, and a snapshot has no section for it.
+   */
+  boolean limitsState() {
+    return limits;
+  }
+
+  /** Whether {@link Control} commands are taken. Else they are refused like unknown commands. */
+  boolean takesControl(Program program) {
+    return limits || !program.isInDatabase();
+  }
+
+  /** Whether a {@link Control#COMPARE} counts. */
+  boolean compares(Voters voters) {
+    return limits || !voters.replicas().isEmpty();
+  }
+
+  // ---- The feature 'service-rules'.
+
+  StoredRules withServiceRules() {
+    return of(limits, true);
+  }
+
+  /** Runs a step that encodes results, events or timers. Without the feature, views are sorted. */
+  Value encode(Supplier<Value> step) {
+    return serviceRules ? step.get() : HiddenOrder.ignoredIn(step);
+  }
+
+  /** Whether the state of a Byzantine log has the class of each exception. */
+  boolean storesExceptions() {
+    return !serviceRules;
+  }
+
+  /** Whether a new field needs a version, and a collection cannot become a sorted one. */
+  boolean checksChangedTypes() {
+    return serviceRules;
+  }
+
+  /** Whether a command fails if its events exceed those that the group keeps. */
+  boolean boundsEvents() {
+    return serviceRules;
+  }
+
+  /** Whether a timer's command is stored without the components that the group lacks. */
+  boolean narrowsTimers() {
+    return serviceRules;
+  }
+
+  /** Whether a group stays open for a backup after a timer of a migration has fired. */
+  boolean undoesTimers() {
+    return serviceRules;
+  }
+
+  /** Whether the reports of clocks, and snapshots, have the resets of the time. */
+  boolean resetsTime() {
+    return serviceRules;
+  }
+
+  /** Whether the replicas report the {@link SwitchOutcome} of a migration. */
+  boolean reportsOutcomes() {
+    return serviceRules;
+  }
+}
