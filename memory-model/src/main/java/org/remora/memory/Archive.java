@@ -351,15 +351,6 @@ public interface Archive extends AutoCloseable {
   default void onSlow(Consumer<String> listener) {}
 
   /**
-   * Gives up the contents, and stores nothing more: the next run finds an empty archive.
-   *
-   * @deprecated The contents may be the only right ones. Use {@link #keepDiverged} and {@link
-   *     #bar}.
-   */
-  @Deprecated
-  void forget();
-
-  /**
    * Waits until everything is written and all jobs have ended, and closes the archive with its
    * {@linkplain #stage staged parts}. If writing fails, {@link #trouble} says so. A snapshot that
    * only repeats stored records may be left out. Thread-safe, but not for a job.

@@ -47,9 +47,5 @@ final class NoArchive implements Archive {
   }
 
   @Override
-  @SuppressWarnings("deprecation") // every archive must still implement it
-  public void forget() {}
-
-  @Override
   public void close() {}
 }

@@ -156,8 +156,7 @@ public class SlowArchive implements Archive {
     return "";
   }
 
-  @Override
-  @SuppressWarnings("deprecation") // every archive must still implement it
+  /** Loses all contents, as a replaced disk does. */
   public void forget() {
     snapshotAt = 0;
     records.clear();

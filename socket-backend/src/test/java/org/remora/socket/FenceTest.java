@@ -12,10 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.remora.memory.LegalChange;
-import org.remora.memory.Permission;
 import org.remora.memory.Region;
-import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.socket.wire.Wire;
 import org.remora.tests.support.Integration;
@@ -77,12 +74,11 @@ final class FenceTest {
       assertThat(write(one, 7, "seven")).isEqualTo(Wire.ACK);
       Files.copy(journal, killed);
     }
-    assertThat(format(journal)).isEqualTo(3);
     assertInEpoch7(journal, policy);
     // After an unclean end the host writes a new journal from its memory. The first start reads the
     // old one, the second the new one.
     host(killed, policy).close();
-    assertThat(format(killed)).isEqualTo(3);
+
     assertInEpoch7(killed, policy);
   }
 
@@ -116,20 +112,13 @@ final class FenceTest {
   }
 
   @Test
-  void withoutAFenceAJournalKeepsItsFormat() throws Exception {
+  void aJournalOfAnEarlierFormatGetsFormat4WhenItIsContinued() throws Exception {
     Path journal = directory.resolve("journal");
-    try (MemoryHost host =
-        MemoryHost.of(1, Endpoint.tcp("127.0.0.1", 0), KEYS)
-            .durable(new Durability(journal, Durability.Policy.NONE))
-            .start()) {
-      host.define(Region.of(1, "plain", 2, 8, Permission.open(3), LegalChange.NEVER));
-      assertThat(format(journal)).as("with the number of the file").isEqualTo(2);
-      RawClient.ready(host, 1, KEYS, new Run(1, 1)).close();
-      assertThat(format(journal)).isEqualTo(2);
-      host.define(FENCED);
-      assertThat(format(journal)).isEqualTo(3);
-      RawClient.ready(host, 1, KEYS, new Run(2, 1)).close();
-      assertThat(format(journal)).isEqualTo(3);
+    host(journal, Durability.Policy.EACH).close();
+    assertThat(format(journal)).isEqualTo(4);
+    Files.write(journal, ByteBuffer.wrap(Files.readAllBytes(journal)).putInt(8, 3).array());
+    try (MemoryHost _ = host(journal, Durability.Policy.EACH)) {
+      assertThat(format(journal)).isEqualTo(4);
     }
   }
 }

@@ -125,7 +125,6 @@ class DisksTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
-  @SuppressWarnings("deprecation")
   void aReplicaWithoutItsDiskIsFaultyUntilALaterCertificateEvenOverRestarts(int replica) {
     List<Fault> faults = new ArrayList<>(DiskScene.kill(200, replica));
     faults.addAll(DiskScene.kill(260, replica));

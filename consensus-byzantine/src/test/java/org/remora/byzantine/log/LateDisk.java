@@ -214,12 +214,6 @@ final class LateDisk implements Archive {
   }
 
   @Override
-  @SuppressWarnings("deprecation") // every archive must still implement it
-  public void forget() {
-    throw new AssertionError("a Byzantine replica never deletes its store");
-  }
-
-  @Override
   public String bar(String why) {
     barred = why;
     return "";

@@ -69,7 +69,7 @@ import org.remora.memory.parts.Rereadable;
  * </pre>
  *
  * <p>A backup ({@link StateFile}) has the layout of a snapshot, and the kind 'b'. In version 2 its
- * first part is the identity of its log, as text.
+ * first part is the identity of its log, as text, which may be empty.
  *
  * <p>The magic is the text {@code RMRARCHV}. N is a record number: the first record of a records
  * file, the last record that a snapshot covers, or the last record before the archive was closed.
@@ -78,8 +78,9 @@ import org.remora.memory.parts.Rereadable;
  * preceding bytes of the file. Each records file has a mask of its own, a number that clients
  * cannot predict.
  *
- * <p>Records files and backups have format version 2; the other files have version 1. A records
- * file of version 1 has no mask, and is read as if the mask were 0.
+ * <p>Records files and backups have format version 2; the other files have version 1. Backups of
+ * version 1, which earlier releases wrote, are still read: users keep them anywhere, so no
+ * migration finds them.
  *
  * <p><b>Leftovers.</b> To create a records file, the archive may overwrite an obsolete one ({@link
  * SpareFiles}). Old records may then remain after the last new record, or in pages whose new
@@ -225,13 +226,9 @@ final class ArchiveFiles {
   }
 
   static ByteBuffer header(Kind kind, long number) {
-    return header(kind, kind.version, number);
-  }
-
-  private static ByteBuffer header(Kind kind, int version, long number) {
     return ByteBuffer.allocate(HEADER_BYTES)
         .putLong(MAGIC)
-        .putInt(version)
+        .putInt(kind.version)
         .putInt(kind.code)
         .putLong(number)
         .flip();
@@ -258,13 +255,18 @@ final class ArchiveFiles {
     try {
       boolean hasMagic = in.readLong() == MAGIC;
       int version = in.readInt();
-      if (hasMagic && (version > kind.version || (version < 1 && kind == Kind.BACKUP))) {
+      int oldest = kind == Kind.RECORDS ? kind.version : 1;
+      // A version below 1 is damage, if the name shows that the file is one of the store.
+      if (hasMagic
+          && (version > kind.version
+              || (version < oldest && (version >= 1 || kind == Kind.BACKUP)))) {
         throw new IOException(
             file
                 + " has format "
                 + version
                 + "; this release reads "
-                + (kind.version == 1 ? "format 1" : "formats 1 to " + kind.version));
+                + (kind.version == oldest ? "format " : "formats " + oldest + " to ")
+                + kind.version);
       }
       if (hasMagic && version >= 1 && in.readInt() == kind.code) {
         return new Header(version, in.readLong());
@@ -329,11 +331,6 @@ final class ArchiveFiles {
     DirectorySync.force(directory);
   }
 
-  static void markForgotten(Path directory) throws IOException {
-    Files.write(directory.resolve(FORGOTTEN), new byte[0]);
-    DirectorySync.force(directory);
-  }
-
   /** The reason why the archive must not be opened, for users; empty if it is not barred. */
   static Optional<String> barred(Path directory) throws IOException {
     Path note = directory.resolve(BARRED);
@@ -354,9 +351,9 @@ final class ArchiveFiles {
   }
 
   /**
-   * Empties an archive that is marked as forgotten, and deletes the mark last. The files are
-   * renamed, unless those of an earlier time are still kept: a process that forgets its state in
-   * each run must not fill the disk.
+   * Empties an archive that is marked as forgotten, and deletes the mark last. Only earlier
+   * releases wrote that mark, for a wrong state, which no start may use. The files are renamed,
+   * unless those of an earlier time are still kept.
    */
   static void clearForgotten(Path directory) throws IOException {
     if (!isForgotten(directory)) {
@@ -416,13 +413,13 @@ final class ArchiveFiles {
     try (DataInputStream in = open(file)) {
       in.mark(RECORDS_HEADER_BYTES);
       Header header = header(file, Kind.RECORDS, in);
-      long at = header != null && header.version == 1 ? HEADER_BYTES : RECORDS_HEADER_BYTES;
+      long at = RECORDS_HEADER_BYTES;
       if (size < at) {
         return new End(file, 0, first, 0);
       }
       in.reset();
       in.skipNBytes(HEADER_BYTES);
-      int mask = at == HEADER_BYTES ? 0 : in.readInt();
+      int mask = in.readInt();
       if (header == null || header.number != first) {
         return new End(file, 0, first, mask);
       }
@@ -449,7 +446,7 @@ final class ArchiveFiles {
   /**
    * Writes a state, as a snapshot or a backup; the stream is flushed, and stays open.
    *
-   * @param log the identity that a backup names; empty for none, which gives version 1
+   * @param log the identity that a backup names; empty for none
    * @param isObsolete asked before each part
    * @return false if it was abandoned because it is obsolete
    */
@@ -464,8 +461,8 @@ final class ArchiveFiles {
     CRC32C crc = new CRC32C();
     DataOutputStream out =
         new DataOutputStream(new CheckedOutputStream(new BufferedOutputStream(to, 1 << 18), crc));
-    out.write(header(kind, log.isEmpty() ? 1 : 2, number).array());
-    if (!log.isEmpty()) {
+    out.write(header(kind, number).array());
+    if (kind != Kind.SNAPSHOT) {
       out.writeInt(log.length());
       out.writeBytes(log);
     }

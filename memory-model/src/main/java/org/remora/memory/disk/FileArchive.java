@@ -650,24 +650,6 @@ public final class FileArchive implements Archive {
   }
 
   @Override
-  @Deprecated
-  public void forget() {
-    records.forget();
-    snapshots.forget();
-    try {
-      // The other threads may still be writing, so the files are removed at the next start.
-      ArchiveFiles.markForgotten(directory);
-    } catch (IOException e) {
-      throw new UncheckedIOException(
-          "the replica's state in "
-              + directory
-              + " is invalid, and marking it for deletion failed: move the directory"
-              + " to a safe place",
-          e);
-    }
-  }
-
-  @Override
   public void close() {
     guard.close();
     FinalWrites.run(snapshots::close);

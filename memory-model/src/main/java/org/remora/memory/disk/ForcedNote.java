@@ -18,7 +18,7 @@ import org.remora.memory.files.BootId;
  * </pre>
  *
  * <p>Only the first version of a run is forced, so after a power failure the number may be too low.
- * It is never too high. Earlier releases ignore the file, because its name begins with a dot.
+ * It is never too high.
  *
  * @param wentDown whether the system has restarted since the note was written
  * @param number the record up to which all were forced

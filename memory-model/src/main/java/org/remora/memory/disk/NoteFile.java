@@ -11,9 +11,7 @@ import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
 
-/**
- * A small file in a replica's store: the format's version, and a note. Earlier releases ignore it.
- */
+/** A small file in a replica's store: the format's version, and a note. */
 enum NoteFile {
   /** For {@link Archive#noteTie}. */
   TIE("tie"),

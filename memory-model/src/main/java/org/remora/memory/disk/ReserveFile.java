@@ -14,8 +14,7 @@ import org.remora.memory.files.LargeFiles;
  * The file {@code .reserve} of a store: room for a snapshot on a disk that others have filled. The
  * snapshot overwrites the file. If it were deleted first, any writer could take its room.
  *
- * <p>Its contents mean nothing. Earlier releases ignore it, because its name begins with a dot.
- * Thread-safe.
+ * <p>Its contents mean nothing. Thread-safe.
  */
 final class ReserveFile {
   private static final int PIECE_BYTES = 256 << 10;

@@ -23,7 +23,7 @@ import org.remora.memory.files.UninterruptibleFile;
  * from catching up.
  *
  * <p>A <em>draft</em> also begins as a snapshot does, and has a name, so that it can become one.
- * The name is that of an unfinished snapshot, which every release deletes at its start.
+ * The name is that of an unfinished snapshot, which the next start deletes.
  *
  * <p>An event loop can run on an application's thread, which may be interrupted. An interrupt would
  * close a {@code FileChannel}, and all parts would be lost. This class therefore does not use a

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
@@ -29,13 +30,21 @@ public final class StateFile {
 
   private final Path file;
   private final ArchiveFiles.Kind kind;
-  private final String log;
+
+  /** Null in format 1, which has no such field. */
+  private final @Nullable String log;
+
   private final long number;
   private final long bytes;
   private final int checksum;
 
   private StateFile(
-      Path file, ArchiveFiles.Kind kind, String log, long number, long bytes, int checksum) {
+      Path file,
+      ArchiveFiles.Kind kind,
+      @Nullable String log,
+      long number,
+      long bytes,
+      int checksum) {
     this.kind = kind;
     this.file = file;
     this.log = log;
@@ -51,8 +60,7 @@ public final class StateFile {
   }
 
   /**
-   * Writes a state that names no log, in the format that earlier releases read. The stream is
-   * flushed, and stays open.
+   * Writes a state that names no log. The stream is flushed, and stays open.
    *
    * @param number the state holds everything up to this entry of the log
    * @param parts the parts of the state, fetched one by one, so that the whole state is never held
@@ -118,7 +126,7 @@ public final class StateFile {
       if (header == null || header.number() < 0 || bytes < BYTES_MIN) {
         throw damaged(file);
       }
-      String log = header.version() == 1 ? "" : readLog(file, in);
+      String log = header.version() == 1 ? null : readLog(file, in);
       ByteBuffer last = ByteBuffer.allocate(Integer.BYTES);
       while (last.hasRemaining()) {
         if (channel.read(last, bytes - last.remaining()) < 0) {
@@ -135,7 +143,7 @@ public final class StateFile {
     int length = in.readInt();
     byte[] name = in.readNBytes(Math.max(0, Math.min(length, IdentityFile.NAME_BYTES_MAX)));
     String log = new String(name, StandardCharsets.ISO_8859_1);
-    if (name.length != length || !IdentityFile.isName(log)) {
+    if (name.length != length || !(log.isEmpty() || IdentityFile.isName(log))) {
       throw damaged(file);
     }
     return log;
@@ -173,7 +181,7 @@ public final class StateFile {
 
   /** The identity of the log that the state was taken from; empty if the file names none. */
   public String log() {
-    return log;
+    return log == null ? "" : log;
   }
 
   /** The state holds everything up to this entry of the log. */
@@ -200,7 +208,7 @@ public final class StateFile {
    */
   public Parts parts() throws IOException {
     Parts parts = new ArchiveFiles.Parts(file);
-    if (!log.isEmpty()) {
+    if (log != null) {
       parts.next(); // the identity
     }
     return parts;

@@ -190,7 +190,7 @@ public final class StoreCheck {
       return;
     }
     if (closedAfter >= 0 && closedAfter < last && last == snapshot) {
-      return; // Earlier releases could name the last record although a snapshot reached further.
+      return; // A store of an earlier release may name its last record, not a later snapshot.
     }
     unusable.add(note);
     if (closedAfter < last) {

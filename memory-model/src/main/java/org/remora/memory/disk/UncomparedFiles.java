@@ -17,7 +17,7 @@ import org.remora.memory.files.LargeFiles;
 
 /**
  * Keeps the files of a history that a fetched state has replaced without a comparison. The Nth such
- * history is renamed to {@code skipped.uncompared-N.NAME}, a name that earlier releases ignore.
+ * history is renamed to {@code skipped.uncompared-N.NAME}.
  *
  * <p>The files can be renamed only when the new snapshot is complete. So an empty <em>marker</em>,
  * {@code skipped.uncompared-N.until-L}, is forced first: files that begin at or before record L are

@@ -24,7 +24,7 @@ import org.remora.memory.platform.Platform;
  * </pre>
  *
  * <p>The host keeps the note as {@code FILE.forced}. A member keeps a copy as {@code .memory} in
- * its replica's store. Earlier releases ignore both.
+ * its replica's store.
  *
  * @param incarnation the incarnation of the contents. The note says nothing about any other
  * @param file the number of the journal's file. It grows whenever the journal is written anew

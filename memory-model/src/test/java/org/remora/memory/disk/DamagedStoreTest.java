@@ -254,7 +254,6 @@ class DamagedStoreTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
   void theFirstForgottenStateIsKeptAndNoLaterOne() throws IOException {
     Map<String, Value> first = files();
     for (int run = 0; run < 3; run++) {
@@ -266,8 +265,10 @@ class DamagedStoreTest {
           archive.hurry();
           Await.await("the records").until(() -> archive.kept() >= 1);
         }
-        archive.forget();
       }
+      // As earlier releases left a wrong state.
+      Files.delete(store.resolve(ArchiveFiles.CLOSED));
+      Files.createFile(store.resolve("forgotten"));
     }
     for (String name : List.of(SNAPSHOT, RECORDS, LATER)) {
       assertThat(files()).containsEntry("forgotten." + name, first.get(name));

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -305,23 +304,6 @@ class FileArchiveTest {
     assertThat(found()).containsExactly("1=r1", "2=r2", "last 2");
   }
 
-  /** As builds before format 2 wrote it. */
-  @Test
-  void recordsInFormat1AreRead() throws Exception {
-    ByteBuffer file = ByteBuffer.allocate(1000);
-    file.put("RMRARCHV".getBytes(StandardCharsets.US_ASCII)).putInt(1).putInt('r').putLong(1);
-    for (int i = 1; i <= 3; i++) {
-      putRecord(file, i, Value.of("r" + i), 0);
-    }
-    Path path = folder.resolve("records-0000000000000000001");
-    Files.write(path, Arrays.copyOf(file.array(), file.position()));
-    try (FileArchive archive = FileArchive.open(folder, false)) {
-      assertThat(contents(archive)).containsExactly("1=r1", "2=r2", "3=r3", "last 3");
-      append(archive, 4, 4);
-    }
-    assertThat(found()).containsExactly("1=r1", "2=r2", "3=r3", "4=r4", "last 4");
-  }
-
   /** Puts a record into a file's contents, without the code under test. */
   private static void putRecord(ByteBuffer into, long number, Value record, int mask) {
     ByteBuffer checked =
@@ -557,18 +539,6 @@ class FileArchiveTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
-  void whatIsForgottenIsNotFoundAgain() throws IOException {
-    try (FileArchive archive = FileArchive.open(folder, false)) {
-      contents(archive);
-      append(archive, 1, 2);
-      archive.forget();
-      append(archive, 3, 4);
-    }
-    assertThat(found()).containsExactly("last 0");
-  }
-
-  @Test
   void whatIsNotAnArchiveIsNotTouched() throws IOException {
     Path key = folder.resolve("group.key");
     Files.writeString(key, "00ff");
@@ -595,11 +565,13 @@ class FileArchiveTest {
   void anotherFormatIsNamedAndLeftAlone() throws IOException {
     Path file = folder.resolve("records-0000000000000000001");
     byte[] header = ArchiveFiles.header(ArchiveFiles.Kind.RECORDS, 1).array();
-    header[11] = 3;
-    Files.write(file, header);
-    assertThatThrownBy(() -> FileArchive.open(folder, false))
-        .hasMessageContaining("has format 3; this release reads formats 1 to 2");
-    assertThat(Files.readAllBytes(file)).isEqualTo(header);
+    for (byte format : new byte[] {1, 3}) {
+      header[11] = format;
+      Files.write(file, header);
+      assertThatThrownBy(() -> FileArchive.open(folder, false))
+          .hasMessageContaining("has format " + format + "; this release reads format 2");
+      assertThat(Files.readAllBytes(file)).isEqualTo(header);
+    }
   }
 
   @Test

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,6 +52,19 @@ class StateFileTest {
     assertThat(parts).isEqualTo(PARTS);
     assertThat(state.number()).isEqualTo(1L << 40);
     assertThat(state.bytes()).isEqualTo(written().length);
+  }
+
+  /** The bytes were recorded from release 0.5.0. */
+  @Test
+  void format1IsRead() throws IOException {
+    String recorded =
+        "524d5241524348560000000100000062000000000000000700000000000000046c617374fffffffe446e3846";
+    StateFile state = StateFile.open(file(HexFormat.of().parseHex(recorded)));
+    state.check();
+    assertThat(state.log()).isEmpty();
+    try (StateFile.Parts parts = state.parts()) {
+      assertThat(parts).toIterable().containsExactly(Value.EMPTY, Value.of("last"));
+    }
   }
 
   @Test

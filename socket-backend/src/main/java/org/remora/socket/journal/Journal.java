@@ -77,9 +77,6 @@ public final class Journal {
 
   private static final long INTERVAL_MILLIS = 10;
 
-  /** Copying more would delay the host's stop too long. */
-  private static final long REWRITTEN_BYTES_MAX = 256 << 20;
-
   /** Receives the records that recovery finds. */
   public interface Contents {
     /** Called for each complete record, in the order of the file. */
@@ -542,7 +539,7 @@ public final class Journal {
         compactor.abandon();
         try {
           checkFile();
-          leaveRecycling();
+
           if (failure != null) {
             replace();
           }
@@ -564,17 +561,6 @@ public final class Journal {
           LOG.debug("closing {} failed", file, e); // the descriptors are closed all the same
         }
       }
-    }
-  }
-
-  /** Earlier releases cannot read format 5, and an operator may have to go back to one. */
-  private void leaveRecycling() {
-    try {
-      if (current().isRecycled() && snapshot.bytes() <= REWRITTEN_BYTES_MAX) {
-        replace();
-      }
-    } catch (IOException e) {
-      LOG.warn("{} keeps format 5, which earlier releases refuse: {}", file, e.getMessage());
     }
   }
 

@@ -45,32 +45,23 @@ import org.remora.memory.files.OperatingSystem;
  * incomplete record, and that record lies after the end offset. {@link JournalReader} tells such a
  * record from damage.
  *
- * <p>Format 2 adds {@link Journal#RUN} records to format 1. When a process restarts, the host
- * accepts the new run of that process and rejects the old run from then on. A RUN record stores
- * which run was accepted. A file changes to format 2 with its first such record, so that older
- * releases refuse the file. Otherwise they would forget which runs must be rejected.
+ * <p>A new file has format 4. It changes to format 5 when it begins to overwrite outdated records
+ * ({@link Recycler}). A position is then no offset in the file ({@link SectorMap}), and a region
+ * may be defined more than once.
  *
- * <p>Format 3 adds two types of record for fenced regions ({@code LegalChange.Fenced}). Such a
- * region has a current epoch, and executes only the operations that are tagged with that epoch. A
- * {@link Journal#DEFINE_FENCED} record defines such a region. A {@link Journal#WISH} record stores
- * that a process has asked for a new epoch.
- *
- * <p>Format 4 adds three types of record for memories behind RDMA cards: {@link Journal#ERASE},
- * {@link Journal#INCOMPLETE} and {@link Journal#COMPLETE}.
- *
- * <p>Format 5 overwrites outdated records ({@link Recycler}). A position is then no offset in the
- * file ({@link SectorMap}), and a region may be defined more than once.
+ * <p>Formats 1 to 3, which earlier releases wrote, are format 4 with fewer types of record. So one
+ * reader serves all five, and no migration is needed. Such a file gets format 4 when it is
+ * continued.
  *
  * <p>A journal that forces each write also has <em>force marks</em>. A mark says up to which
  * position the file was on the disk before the mark was written. It shares its write with the next
  * record. It is a RUN record of process −1 and register 1, with that position (8) and the
- * incarnation (8). Clients do not know the incarnation, so their values cannot pass for marks.
- * Earlier releases take a mark for the run of a process that never connects. They copy it to their
- * next file with register 0, and such a copy is ignored.
+ * incarnation (8). Clients do not know the incarnation, so their values cannot pass for marks. A
+ * file of an earlier release may hold a copy of a mark with register 0, which is ignored.
  *
  * <p>The first record has the <em>number of the file</em>, by which a {@code JournalNote} tells an
- * older file from a later one. It is like a mark, but of register 2. Earlier releases drop or
- * ignore it, so a file that they have written has no number.
+ * older file from a later one. It is like a mark, but of register 2. A file of an earlier release
+ * may have no number.
  *
  * <p>Callers must hold the journal's lock, except to force the file.
  */
@@ -81,9 +72,7 @@ public final class JournalFile {
   static final long MAGIC = 0x524d52414a524e4cL; // RMRAJRNL
   static final int FORMAT_AT = 8;
   static final int FORMAT_MIN = 1;
-  private static final int FORMAT_OF_RUNS = 2;
-  private static final int FORMAT_OF_FENCES = 3;
-  private static final int FORMAT_OF_CARDS = 4;
+  private static final int FORMAT_LINEAR = 4;
   static final int FORMAT_OF_RECYCLING = 5;
   static final int FORMAT_MAX = 5;
   static final int NUMBER_AT = 12;
@@ -148,7 +137,6 @@ public final class JournalFile {
   final long fileNumber;
 
   private final Value bootId;
-  private int format;
 
   /** The position for the next force mark; 0 if none is due. */
   private long unmarked;
@@ -165,9 +153,6 @@ public final class JournalFile {
   /** A length that the file has on the disk. */
   private volatile long forcedLength;
 
-  /** The position of the last record that has changed the format in the header; −1 for none. */
-  private volatile long reformattedAt = -1;
-
   /** The forced writes since the file has grown. */
   private final AtomicInteger forces = new AtomicInteger();
 
@@ -179,7 +164,6 @@ public final class JournalFile {
       FileChannel channel,
       Path path,
       Object key,
-      int format,
       long incarnation,
       long fileNumber,
       SectorMap map,
@@ -190,7 +174,7 @@ public final class JournalFile {
     this.channel = channel;
     this.key = key;
     bootId = BootId.current(path);
-    this.format = format;
+
     this.map = map;
     room = end;
     filled = map.isLinear() ? end : channel.size();
@@ -209,20 +193,13 @@ public final class JournalFile {
       boolean forced)
       throws IOException {
     ByteBuffer made = ByteBuffer.allocate(HEADER_BYTES);
-    made.putLong(MAGIC).putInt(FORMAT_MIN).putInt(number).putLong(incarnation);
+    made.putLong(MAGIC).putInt(FORMAT_LINEAR).putInt(number).putLong(incarnation);
     BootId.current(path).putInto(made);
     made.putInt(0).putInt(forced ? 1 : 0).putInt(SEAL_AT, seal(number, incarnation));
     write(channel, made.clear(), 0);
     JournalFile file =
         new JournalFile(
-            channel,
-            path,
-            key,
-            FORMAT_MIN,
-            incarnation,
-            fileNumber,
-            SectorMap.LINEAR,
-            HEADER_BYTES);
+            channel, path, key, incarnation, fileNumber, SectorMap.LINEAR, HEADER_BYTES);
     try {
       file.append(Journal.RUN, MARK_PROCESS, NUMBER_REGISTER, file.withIncarnation(fileNumber));
     } catch (IOException e) {
@@ -265,7 +242,7 @@ public final class JournalFile {
   }
 
   /** Whether the file has format 5. */
-  boolean isRecycled() {
+  private boolean isRecycled() {
     return !map.isLinear();
   }
 
@@ -332,7 +309,7 @@ public final class JournalFile {
     ByteBuffer header = read(channel, 0, HEADER_BYTES).putInt(FORMAT_AT, FORMAT_OF_RECYCLING);
     header.putInt(BASE_AT, Math.toIntExact(first.base / SectorMap.PAGE_BYTES));
     forceWrite(header, 0);
-    format = FORMAT_OF_RECYCLING;
+
     map = first;
   }
 
@@ -342,16 +319,6 @@ public final class JournalFile {
     // On the disk before a freed page is overwritten: the old map still needs it.
     forceWrite(next.encode(), next.base);
     map = next;
-  }
-
-  /** The first format that has records of this type. */
-  private static int formatOf(int type) {
-    return switch (type) {
-      case Journal.RUN -> FORMAT_OF_RUNS;
-      case Journal.DEFINE_FENCED, Journal.WISH -> FORMAT_OF_FENCES;
-      case Journal.ERASE, Journal.INCOMPLETE, Journal.COMPLETE -> FORMAT_OF_CARDS;
-      default -> FORMAT_MIN;
-    };
   }
 
   /** Adds a record. Only if room was made for it is a full disk no cause of failure. */
@@ -379,23 +346,17 @@ public final class JournalFile {
     }
   }
 
-  private void encodeForceMark(ByteBuffer records) throws IOException {
+  private void encodeForceMark(ByteBuffer records) {
     if (unmarked != 0) {
       encode(records, Journal.RUN, MARK_PROCESS, MARK_REGISTER, withIncarnation(unmarked));
       unmarked = 0;
     }
   }
 
-  /** Puts a record into the buffer for the next {@link #add}, and raises the format if needed. */
-  private void encode(ByteBuffer records, int type, int region, int register, Value value)
-      throws IOException {
+  /** Puts a record into the buffer for the next {@link #add}. */
+  private void encode(ByteBuffer records, int type, int region, int register, Value value) {
     int start = records.position();
     long at = position + start;
-    if (formatOf(type) > format) {
-      format = formatOf(type);
-      write(channel, ByteBuffer.allocate(Integer.BYTES).putInt(0, format), FORMAT_AT);
-      reformattedAt = at;
-    }
     int length = recordBytes(value) - PREFIX_BYTES;
     records.putInt(length).putInt(0).put((byte) type).putInt(region).putInt(register);
     value.putInto(records);
@@ -427,7 +388,7 @@ public final class JournalFile {
     SectorMap now = map;
     long offset = now.offset(from);
     long bytes = to > now.runEnd(from) ? Long.MAX_VALUE : now.offset(to - 1) + 1 - offset;
-    if (bytes > BUFFER_BYTES || reformattedAt >= from || OperatingSystem.isMac()) {
+    if (bytes > BUFFER_BYTES || OperatingSystem.isMac()) {
       force();
       return;
     }
@@ -492,8 +453,10 @@ public final class JournalFile {
     }
   }
 
-  /** Writes the boot id and the two flags into the header, and forces them to the disk. */
+  /** Writes the format, the boot id and the two flags into the header, and forces them. */
   void mark(boolean clean, boolean forced) throws IOException {
+    int format = isRecycled() ? FORMAT_OF_RECYCLING : FORMAT_LINEAR;
+    write(channel, ByteBuffer.allocate(Integer.BYTES).putInt(0, format), FORMAT_AT);
     ByteBuffer marks = ByteBuffer.allocate(BootId.BYTES + 2 * Integer.BYTES);
     bootId.putInto(marks);
     marks.putInt(clean ? 1 : 0).putInt(forced ? 1 : 0).flip();

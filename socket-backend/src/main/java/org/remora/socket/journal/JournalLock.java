@@ -14,7 +14,7 @@ import org.remora.memory.files.LockFile;
  *
  * <p>The lock is a {@link LockFile} beside the journal. A lock on the journal would be lost if
  * somebody copied the journal within the host's JVM, because that closes a descriptor of the file.
- * Hosts of earlier releases do not know the lock file, so the journal itself is locked as well.
+ * The journal itself is locked as well, against a host that uses it under another name.
  */
 public final class JournalLock {
   /** The path of the journal, without symbolic links. */
@@ -57,7 +57,7 @@ public final class JournalLock {
     return LockFile.isHeld(lockFileOf(file.toRealPath()));
   }
 
-  /** Whether a host has ever locked a file of this name. Hosts of release 0.1 leave no sign. */
+  /** Whether a host has ever locked a file of this name. A journal of release 0.1 has no sign. */
   public static boolean wasUsed(Path file) throws IOException {
     Path beside = lockFileOf(file.toRealPath());
     return Files.isRegularFile(beside) && Files.size(beside) == 0;

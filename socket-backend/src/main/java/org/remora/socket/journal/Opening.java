@@ -64,7 +64,7 @@ final class Opening {
       }
       JournalLock.lock(channel, lock.file);
       if (key == null || !key.equals(Journal.keyOf(lock.file))) {
-        // A host of an earlier release has replaced the file, and uses the new one.
+        // Another host has replaced the file, and uses the new one.
         throw new IOException(lock.file + " is in use by another memory host");
       }
       return recover(lock, channel, key);
@@ -102,7 +102,7 @@ final class Opening {
     if (copy != null) {
       reader.compare(end, copy);
     }
-    // After an earlier release has run, only the notes know the numbers that were used.
+    // A file of an earlier release may have no number. Then only the notes know the used ones.
     long noted = Math.max(fileNumberIn(JournalNote.beside(file)), fileNumberIn(copy));
     Journal journal =
         new Journal(
@@ -169,14 +169,8 @@ final class Opening {
     }
     JournalFile continued =
         new JournalFile(
-            channel,
-            file,
-            key,
-            reader.format(),
-            reader.incarnation(),
-            reader.fileNumber(),
-            reader.map,
-            end);
+            channel, file, key, reader.incarnation(), reader.fileNumber(), reader.map, end);
+
     try {
       if (reader.isClean()) {
         continued.cutOffUnfilled();

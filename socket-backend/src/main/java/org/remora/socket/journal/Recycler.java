@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * file. There is one recycler for each file. Callers must hold the journal's lock.
  */
 final class Recycler {
-  /** A journal that gets fewer bytes keeps its format. */
+  /** A journal that gets fewer bytes overwrites nothing. */
   private static final long BUSY_BYTES = 4 << 20;
 
   /** The least distance between two checkpoints. */

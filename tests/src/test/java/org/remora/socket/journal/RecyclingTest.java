@@ -172,7 +172,7 @@ final class RecyclingTest {
   }
 
   @Test
-  void theFileStopsGrowingAndIsClosedInAnEarlierFormat() {
+  void theFileStopsGrowingAndIsClosedAsItIs() {
     Trial.run(
         Seeds.SEED,
         trial -> {
@@ -181,7 +181,7 @@ final class RecyclingTest {
           assertThat(Files.size(trial.disk.path(FILE))).isLessThan(20 << 20);
           assertThat(header(trial.disk).getInt(JournalFile.FORMAT_AT)).isEqualTo(5);
           memory.journal.close();
-          assertThat(header(trial.disk).getInt(JournalFile.FORMAT_AT)).isEqualTo(2);
+          assertThat(header(trial.disk).getInt(JournalFile.FORMAT_AT)).isEqualTo(5);
           assertThat(header(trial.disk).getInt(JournalFile.CLEAN_AT)).isOne();
           trial.afterCuts(memory::verify);
         });

@@ -111,12 +111,6 @@ final class SwitchedArchive implements Archive {
   }
 
   @Override
-  @SuppressWarnings("deprecation") // every archive must still implement it
-  public void forget() {
-    real.forget();
-  }
-
-  @Override
   public void close() {
     real.close();
   }

@@ -20,6 +20,7 @@ import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.memory.disk.StoreCheck;
+import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.UninterruptibleFile;
 import org.remora.sim.disk.SimDisk;
 import org.remora.sim.disk.SimDisk.Operation;
@@ -354,10 +355,11 @@ final class StoreScenarios {
     trial.afterCuts(disk -> assertThat(StoreCheck.of(disk.path(STORE)).damage()).isEmpty());
   }
 
-  @SuppressWarnings("deprecation")
+  /** The store has the mark with which earlier releases gave up a wrong state. */
   void forgotten() throws Exception {
     fill();
-    archive.forget();
+    Files.createFile(trial.disk.path(STORE).resolve("forgotten"));
+    DirectorySync.force(trial.disk.path(STORE));
     restart(disk -> assertThat(StoreCheck.of(disk.path(STORE)).last()).isZero());
   }
 
