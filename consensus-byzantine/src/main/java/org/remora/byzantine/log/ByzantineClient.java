@@ -140,7 +140,7 @@ public final class ByzantineClient {
       Connections connections,
       ByzantineLogRules rules) {
     this(log, number, signer, 0, clock, connections, rules);
-    this.seed = new SessionNumbers.Seed(seed.random(), seed.millis(), clock);
+    this.seed = new SessionNumbers.Seed(seed.random());
     hasSession = false;
   }
 
@@ -294,7 +294,7 @@ public final class ByzantineClient {
     return heir == null ? this : heir.latest();
   }
 
-  /** Frees session numbers only if needed, because earlier releases do not know that request. */
+  /** Frees session numbers only if needed, because that ends the client's sessions. */
   private CompletableFuture<Value> free(Rekeyed check) {
     if (check.client == log.administrator()) {
       return CompletableFuture.completedFuture(Value.EMPTY); // This client's key has just ended.
@@ -302,7 +302,6 @@ public final class ByzantineClient {
     rekeyed.add(check);
     numbers.ask(
         check.client,
-        used -> !used.areScarce(),
         used -> {
           rekeyed.remove(check);
           if (used != null && used.areScarce()) {
@@ -489,7 +488,7 @@ public final class ByzantineClient {
             successor, self - log.processes(), signer, session, clock, connections, rules);
     next.last = last;
     next.exchanges.keepsOrder = exchanges.keepsOrder;
-    next.seed = seed == null ? null : seed.on(clock);
+    next.seed = seed == null ? null : seed.next();
     next.hasSession = hasSession;
     heir = next;
     numbers.stop();

@@ -145,10 +145,7 @@ public final class ByzantineLearner implements Log, Backups {
     commandBytes = log.clientBytes() - proofs.keyBytes();
     calls = new Calls(process, this::processEnded, why -> Learner.stopped(text(why)));
     process.execute(() -> {
-      SessionNumbers.Seed own =
-          seed == null
-              ? null
-              : new SessionNumbers.Seed(seed.random(), seed.millis(), process.clock());
+      SessionNumbers.Seed own = seed == null ? null : new SessionNumbers.Seed(seed.random());
       Learner made =
           new Learner(
               log.config(),
@@ -156,7 +153,7 @@ public final class ByzantineLearner implements Log, Backups {
               rules,
               process,
               log.processes() + number,
-              own == null ? session : own.byTime(),
+              seed == null || own == null ? session : own.ticket(seed.millis()),
               log.predecessor().length() > 0,
               connections::ask,
               machine,

@@ -6,7 +6,6 @@ package org.remora.byzantine.log;
  * the same time can get the same number, with a chance of one in a billion.
  *
  * @param random a random number, generated anew for each client object
- * @param millis the time of day. It numbers a session only if replicas of an earlier release cannot
- *     name the highest number. It also decides which of two running learners with one key stops
+ * @param millis the time of day. It only decides which of two running learners with one key stops
  */
 public record SessionSeed(long random, long millis) {}

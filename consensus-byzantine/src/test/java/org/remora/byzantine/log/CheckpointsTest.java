@@ -160,7 +160,8 @@ class CheckpointsTest {
    * gets no entry of it. So only replica 2 can help.
    */
   private boolean replica3CatchesUp(ByzantineLogRules rules) {
-    Set<Kind> unsaid = EnumSet.of(Kind.CHECKPOINT, Kind.STABLE, Kind.HISTORY, Kind.CHUNK);
+    Set<Kind> unsaid =
+        EnumSet.of(Kind.CHECKPOINT, Kind.STABLE, Kind.HISTORY, Kind.CHUNK, Kind.OUTCOMES);
     SimWorld world =
         world(
             log(3),

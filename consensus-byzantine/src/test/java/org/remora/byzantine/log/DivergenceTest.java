@@ -2,6 +2,7 @@ package org.remora.byzantine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -10,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.CheckedScene.Quirky;
 import org.remora.byzantine.log.format.Message;
-import org.remora.byzantine.log.format.Note;
+import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.log.LogStatus.Health;
 import org.remora.memory.Archive.Resolution;
@@ -150,11 +151,14 @@ class DivergenceTest {
     for (long index = -1; index < 9; index++) {
       Value lie = Value.of("a lie");
       var peers = scene.replicas.get(3).core.peers;
-      peers.broadcast(Note.OUTCOMES.with(new ValueWriter().putLong(index).putValue(lie)));
-      peers.broadcast(Note.NEEDS_STATE.with(new ValueWriter().putLong(Long.MAX_VALUE)));
       peers.broadcast(
-          Note.STOPPING.with(
-              new ValueWriter().putByte(1).putLong(index).putValue(lie).putValue(lie)));
+          Message.of(Kind.OUTCOMES, 0, new ValueWriter().putLong(index).putValue(lie).toValue()));
+      peers.broadcast(Message.at(Kind.NEEDS_STATE, Long.MAX_VALUE));
+      peers.broadcast(
+          Message.of(
+              Kind.STOPPING,
+              0,
+              new ValueWriter().putByte(1).putLong(index).putValue(lie).putValue(lie).toValue()));
     }
     scene.pass(1_000);
     assertThat(scene.status(1).health()).isEqualTo(broken ? Health.ENDED : Health.UP);
@@ -164,11 +168,16 @@ class DivergenceTest {
 
   @Test
   void malformedNotesOnlyAccuseTheirSender() {
-    for (Note note : Note.values()) {
-      scene.replicas.get(3).core.peers.broadcast(note.with(new ValueWriter().putInt(-1)));
+    for (Kind kind : EnumSet.range(Kind.OUTCOMES, Kind.RESIGNS)) {
+      scene
+          .replicas
+          .get(3)
+          .core
+          .peers
+          .broadcast(Message.of(kind, 0, new ValueWriter().putInt(-1).toValue()));
     }
     ValueWriter bottom = new ValueWriter().putLong(1).putValue(Value.BOTTOM);
-    scene.replicas.get(3).core.peers.broadcast(Note.OUTCOMES.with(bottom));
+    scene.replicas.get(3).core.peers.broadcast(Message.of(Kind.OUTCOMES, 0, bottom.toValue()));
     assertThat(scene.append("add", 9)).isEqualTo(9);
     assertThat(scene.replicas.get(1).core.peers.findings()).map(Finding::process).containsOnly(3);
   }
@@ -178,7 +187,7 @@ class DivergenceTest {
   void theFirstToStopLeavesItsEvidence(boolean broken) {
     breakIf(broken, BrokenRule.STOP_IN_SILENCE);
     scene.allDiffer();
-    scene.loss = (from, to, message) -> from == 3 && Note.in(message) == Note.OUTCOMES;
+    scene.loss = (from, to, message) -> from == 3 && message.kind() == Kind.OUTCOMES;
     scene.append("ask", 1);
     assertThat(scene.failure(3)).contains("no majority");
     assertThat(scene.failure(1).isEmpty()).isEqualTo(broken);
@@ -371,7 +380,7 @@ class DivergenceTest {
   void aLiarCannotEndTheWaitOfAFollower() {
     scene.append("add", 5);
     allTake(new Resolution.Follow());
-    scene.replicas.get(3).core.peers.broadcast(Note.ENDED.with(new ValueWriter().putLong(4)));
+    scene.replicas.get(3).core.peers.broadcast(Message.at(Kind.ENDED, 4));
     assertThat(scene.status(2).detail()).contains("from entry 6");
   }
 
@@ -405,12 +414,7 @@ class DivergenceTest {
   @Test
   void aLiarFillsTheLogEverMoreRarely() {
     for (int i = 0; i < 64; i++) {
-      scene
-          .replicas
-          .get(3)
-          .core
-          .peers
-          .send(1, Note.NEEDS_STATE.with(new ValueWriter().putLong(999)));
+      scene.replicas.get(3).core.peers.send(1, Message.at(Kind.NEEDS_STATE, 999));
       scene.pass(100);
     }
     assertThat(scene.replicas.get(1).core.executor.lastApplied()).isBetween(8L, 48L);

@@ -9,13 +9,11 @@ import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
-import org.remora.byzantine.log.format.Note;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
-import org.remora.memory.ValueWriter;
 import org.remora.sim.SimWorld;
 
 /**
@@ -52,8 +50,7 @@ class FramingTest {
     long epoch = liar.status.epoch();
     if (liar.status.isActive()) {
       switch (ending) {
-        case RESIGNATION ->
-            liar.peers.broadcast(Note.RESIGNS.with(new ValueWriter().putLong(epoch)));
+        case RESIGNATION -> liar.peers.broadcast(Message.of(Kind.RESIGNS, epoch, Value.EMPTY));
         case TWO_PROPOSALS -> List.of("a", "b").forEach(this::propose);
         case UNKNOWN -> scene.world.process(3).execute(scene.replicas.get(2).core.votes::leave);
       }

@@ -13,7 +13,6 @@ import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
-import org.remora.byzantine.log.format.Note;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Archive;
@@ -102,10 +101,7 @@ final class OutputMonitor {
             violation.accept("two runs of " + self() + " sign in epoch " + message.epoch());
           }
         }
-        case HISTORY, CHUNK -> {
-          if (Note.in(message) == Note.OUTCOMES || Note.in(message) == Note.RESIGNS) {
-            break; // It answers no request.
-          }
+        case HISTORY, CHUNK, STOPPING, WITNESS, NEEDS_STATE, ENDED -> {
           long period = clock().now() / config.pauseNanos();
           answers[to] = period == periods[to] ? answers[to] + 1 : 1;
           periods[to] = period;

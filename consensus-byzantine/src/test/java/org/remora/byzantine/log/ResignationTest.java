@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.remora.byzantine.log.format.Note;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.rules.Rule;
-import org.remora.memory.ValueWriter;
+import org.remora.memory.Value;
 
 /** An active that stops in good order costs no timeout, and no other replica can end an epoch. */
 class ResignationTest {
@@ -30,7 +31,7 @@ class ResignationTest {
 
   private static long epochAfterNote(ByzantineLogRules rules, int from, long epoch) {
     Scene scene = scene(rules);
-    scene.replica(from).core.peers.broadcast(Note.RESIGNS.with(new ValueWriter().putLong(epoch)));
+    scene.replica(from).core.peers.broadcast(Message.of(Kind.RESIGNS, epoch, Value.EMPTY));
     scene.pass(50);
     return scene.replica(2).core.status.epoch();
   }

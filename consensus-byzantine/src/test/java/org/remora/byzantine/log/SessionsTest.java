@@ -138,13 +138,19 @@ class SessionsTest {
   }
 
   @Test
-  void theTimeServesBesideOneEarlierReleaseAndOneStoppedReplica() {
+  void aLiarThatRefusesTheQuestionDoesNotMoveTheNumber() {
     start();
-    Value unknown = Reply.refused("the request is malformed").encode();
-    numbers = (replica, answer) -> replica == 1 ? unknown : replica == 2 ? answer : null;
-    await(client(2, 5).append(Value.of("a")));
-    rekey(6);
-    assertThat(scene.replicas.get(0).core.executor.used(5).session() >> 20).isEqualTo(NOW);
+    fill(2, 100);
+    Value refusal = Reply.refused("the request is malformed").encode();
+    numbers = (replica, answer) -> replica == 1 ? refusal : replica == 2 ? answer : null;
+    CompletableFuture<Value> waiting = client(2, 5).append(Value.of("a"));
+    scene.pass(300);
+    assertThat(waiting).isNotDone();
+    numbers = (replica, answer) -> replica == 1 ? refusal : answer;
+    await(waiting);
+    scene.pass(30);
+    assertThat(scene.replicas.get(0).core.executor.used(5).session())
+        .isBetween(101L, 100 + (1L << 30));
   }
 
   @ParameterizedTest

@@ -148,7 +148,7 @@ class SkippedEpochsTest {
         .isEqualTo(ProcessSet.of(1, 3, 5));
   }
 
-  /** Replica 3 follows the rule of earlier releases. */
+  /** Replica 3 tries every set of actives. */
   @Test
   void aReplicaThatSkipsNothingOnlySlowsTheOthers() {
     ByzantineLog log = ByzantineLog.of(0, 5).withPatienceNanos(TIMEOUT * Clock.DELAY_NANOS);

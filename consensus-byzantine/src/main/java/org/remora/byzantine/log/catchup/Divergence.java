@@ -17,7 +17,8 @@ import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Checkpoint;
-import org.remora.byzantine.log.format.Note;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
@@ -185,7 +186,7 @@ public final class Divergence extends ReplicaPart {
     if (unsentBytes > 0 && !status.isStopped()) {
       ValueWriter body = new ValueWriter(unsentBytes);
       unsent.forEach((index, own) -> body.putLong(index).putValue(own));
-      peers.broadcast(Note.OUTCOMES.with(body));
+      peers.broadcast(Message.of(Kind.OUTCOMES, 0, body.toValue()));
       unsent.clear();
       unsentBytes = 0;
     }
@@ -294,12 +295,13 @@ public final class Divergence extends ReplicaPart {
   }
 
   /**
-   * Another replica has sent a note about outcomes or states.
+   * Another replica has sent a message about outcomes or states.
    *
    * @throws MalformedValueException if its sender lies
    */
-  public void received(int from, Note note, ValueReader body) {
-    if (note == Note.OUTCOMES) {
+  public void received(int from, Message message) {
+    ValueReader body = new ValueReader(message.body());
+    if (message.kind() == Kind.OUTCOMES) {
       for (int i = 0; i < UNSENT_BYTES_MAX / Long.BYTES && !body.isAtEnd(); i++) {
         outcome(from, body.takeLong(), body.takeValue());
       }
@@ -313,7 +315,7 @@ public final class Divergence extends ReplicaPart {
     }
     sides.put(from, new Side(subject, Value.of(hashes.toBytes())));
     claim(from, subject, claim);
-    if (note == Note.STOPPING) {
+    if (message.kind() == Kind.STOPPING) {
       asking.set(from);
     }
     if (verdict != null) {
@@ -333,7 +335,7 @@ public final class Divergence extends ReplicaPart {
           from,
           () -> {
             ValueWriter body = new ValueWriter().putLong(index).putValue(own);
-            peers.send(from, Note.OUTCOMES.with(body));
+            peers.send(from, Message.of(Kind.OUTCOMES, 0, body.toValue()));
             return own.length();
           });
     }
@@ -382,7 +384,8 @@ public final class Divergence extends ReplicaPart {
       limits.serve(
           to,
           () -> {
-            peers.send(to, Note.WITNESS.with(encode(side.subject, own, hashes)));
+            peers.send(
+                to, Message.of(Kind.WITNESS, 0, encode(side.subject, own, hashes).toValue()));
             return own.length() + hashes.length();
           });
     }
@@ -394,7 +397,8 @@ public final class Divergence extends ReplicaPart {
       return;
     }
     sendOutcomes();
-    peers.broadcast(Note.STOPPING.with(encode(found.subject, found.claim, found.fields)));
+    peers.broadcast(
+        Message.of(Kind.STOPPING, 0, encode(found.subject, found.claim, found.fields).toValue()));
     clock.after(nanos, () -> show(found, nanos, rounds - 1));
   }
 

@@ -1,13 +1,12 @@
 package org.remora.byzantine.log.client;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.format.Config;
@@ -32,7 +31,7 @@ public final class SessionNumbers {
   /** A new number exceeds the highest one by a random step of up to this size. */
   private static final long STEP_MAX = 1L << 30;
 
-  /** The bits below the milliseconds in a number that comes from the time. */
+  /** The bits below the milliseconds in the number of a learner's ticket. */
   private static final int TIME_SHIFT = 20;
 
   private static final int DOUBLINGS_MAX = 5;
@@ -44,22 +43,19 @@ public final class SessionNumbers {
   private final Consumer<Reply> rejected;
   private final List<Question> questions = new ArrayList<>();
 
-  /** The random numbers and the time for the sessions of one process; see {@code SessionSeed}. */
+  /** The random numbers for the sessions of one process; see {@code SessionSeed}. */
   public static final class Seed {
     private final long random;
-    private final LongSupplier millis;
     private long uses;
 
-    /** {@code millis} is the time of day now. It advances with the clock. */
-    public Seed(long random, long millis, Clock clock) {
+    /** {@code random} must differ between processes. */
+    public Seed(long random) {
       this.random = random;
-      long since = clock.now();
-      this.millis = () -> millis + (clock.now() - since) / 1_000_000;
     }
 
-    /** This seed for a client that continues on another clock. */
-    public Seed on(Clock clock) {
-      return new Seed(below(Long.MAX_VALUE), millis.getAsLong(), clock);
+    /** The seed for a client that continues this one in another log. */
+    public Seed next() {
+      return new Seed(below(Long.MAX_VALUE));
     }
 
     private long below(long bound) {
@@ -67,9 +63,9 @@ public final class SessionNumbers {
       return Math.floorMod(new ValueReader(hash).takeLong(), bound);
     }
 
-    /** A number as the clients of earlier releases choose it. */
-    public long byTime() {
-      return millis.getAsLong() << TIME_SHIFT | below(1L << TIME_SHIFT);
+    /** The number of a learner's tickets, at this time of day. A later learner has a higher one. */
+    public long ticket(long millis) {
+      return millis << TIME_SHIFT | below(1L << TIME_SHIFT);
     }
   }
 
@@ -93,10 +89,11 @@ public final class SessionNumbers {
     long step = 1 + (rules.holds(Rule.STEPS_AT_RANDOM) ? seed.below(STEP_MAX) : 0);
     ask(
         client,
-        used -> used.base() == 0 && used.session() < seed.byTime(),
         used -> {
           if (used == null) {
-            opened.accept(new UsedNumbers(seed.byTime(), 0));
+            // The request goes out all the same. An administrator that has replaced its own key
+            // gets the result of that change, and any other request is refused.
+            opened.accept(new UsedNumbers(step, 0));
           } else if (used.session() <= Long.MAX_VALUE - step) {
             opened.accept(new UsedNumbers(used.session() + step, used.base()));
           } else {
@@ -109,14 +106,9 @@ public final class SessionNumbers {
         });
   }
 
-  /**
-   * Asks until f + 1 replicas agree. Replicas of earlier releases refuse the question, and all
-   * refuse an unknown key. So {@code answer} gets null if f + 1 replicas refuse, or if after a
-   * pause some refuse and the others of f + 1 name {@code harmless} numbers.
-   */
-  public void ask(
-      int client, Predicate<UsedNumbers> harmless, Consumer<@Nullable UsedNumbers> answer) {
-    Question question = new Question(request(client), harmless, answer);
+  /** Asks until f + 1 replicas agree. {@code answer} gets null if they refuse the key. */
+  public void ask(int client, Consumer<@Nullable UsedNumbers> answer) {
+    Question question = new Question(request(client), answer);
     questions.add(question);
     // Later, because a carrier may answer at once.
     question.timer = clock.after(0, question::send);
@@ -134,7 +126,6 @@ public final class SessionNumbers {
 
   private final class Question {
     private final Value request;
-    private final Predicate<UsedNumbers> harmless;
     private final Consumer<@Nullable UsedNumbers> answer;
     private final int needed = rules.equalNumbers(config.faults());
 
@@ -144,20 +135,12 @@ public final class SessionNumbers {
     private int attempts;
     private Clock.@Nullable Timer timer;
 
-    Question(
-        Value request, Predicate<UsedNumbers> harmless, Consumer<@Nullable UsedNumbers> answer) {
+    Question(Value request, Consumer<@Nullable UsedNumbers> answer) {
       this.request = request;
-      this.harmless = harmless;
       this.answer = answer;
     }
 
     void send() {
-      long refusals = count(reply -> reply.kind() == Reply.Kind.REFUSED);
-      if (refusals > 0 && refusals + count(this::isHarmless) >= needed) {
-        stop();
-        answer.accept(null);
-        return;
-      }
       timer = clock.after(config.turnNanos() << Math.min(attempts++, DOUBLINGS_MAX), this::send);
       for (int replica = 1; replica <= config.processes() && timer != null; replica++) {
         int from = replica;
@@ -167,21 +150,12 @@ public final class SessionNumbers {
       }
     }
 
-    private boolean isHarmless(Reply reply) {
-      UsedNumbers used = UsedNumbers.of(reply);
-      return used != null && harmless.test(used);
-    }
-
-    private long count(Predicate<Reply> which) {
-      return replies.values().stream().filter(which).count();
-    }
-
     private void received(int from, @Nullable Reply reply) {
       if (timer == null || reply == null || reply.kind() == Reply.Kind.LATER) {
         return;
       }
       replies.put(from, reply);
-      if (count(reply::equals) >= needed) {
+      if (Collections.frequency(replies.values(), reply) >= needed) {
         stop();
         if (reply.kind() == Reply.Kind.SUCCEEDED) {
           rejected.accept(reply);

@@ -23,7 +23,6 @@ import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
-import org.remora.byzantine.log.format.Note;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.memory.CertificateWriter;
@@ -52,7 +51,6 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
-import org.remora.memory.ValueReader;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -560,7 +558,7 @@ public final class Core {
     return switch (kind) {
       case PROPOSE -> context.config().entryBytes();
       case INPUT, START, CERTIFIED, WISH -> context.config().reportsBytes();
-      case SIGNED, DECIDED, LATE, WANT, FETCH -> 0;
+      case SIGNED, DECIDED, LATE, WANT, FETCH, NEEDS_STATE, ENDED, RESIGNS -> 0;
       default -> Integer.MAX_VALUE;
     };
   }
@@ -590,7 +588,11 @@ public final class Core {
       case CHECKPOINT -> checkpoints.signed(from, message);
       case STABLE -> checkpoints.shown(from, message.body());
       case FETCH -> answers.serve(from, () -> checkpoints.serve(from, message));
-      case CHUNK -> chunk(from, message);
+      case CHUNK -> transfer.received(from, message);
+      case OUTCOMES, STOPPING, WITNESS -> compare(from, message);
+      case NEEDS_STATE -> lifecycle.needsState(from, message.index());
+      case ENDED -> lifecycle.ended(from, message.index());
+      case RESIGNS -> votes.resigns(from, message.epoch());
       case INPUT, START, PROPOSE, SIGNED -> {
         if (message.epoch() == status.epoch()) {
           epoch.received(from, message);
@@ -601,22 +603,10 @@ public final class Core {
     }
   }
 
-  private void chunk(int from, Message message) {
-    Note note = Note.in(message);
-    if (note == null) {
-      transfer.received(from, message);
-      return;
-    }
+  private void compare(int from, Message message) {
     try {
-      ValueReader body = new ValueReader(message.body());
-      if (note == Note.NEEDS_STATE) {
-        lifecycle.needsState(from, body.takeLong());
-      } else if (note == Note.ENDED) {
-        lifecycle.ended(from, body.takeLong());
-      } else if (note == Note.RESIGNS) {
-        votes.resigns(from, body.takeLong());
-      } else if (from != context.self()) {
-        divergence.received(from, note, body);
+      if (from != context.self()) {
+        divergence.received(from, message);
       }
     } catch (MalformedValueException garbage) {
       peers.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);

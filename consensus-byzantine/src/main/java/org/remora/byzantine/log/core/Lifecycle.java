@@ -11,7 +11,8 @@ import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.disk.OwnState;
 import org.remora.byzantine.log.disk.Rejoining;
 import org.remora.byzantine.log.disk.Replay;
-import org.remora.byzantine.log.format.Note;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
@@ -19,7 +20,6 @@ import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
-import org.remora.memory.ValueWriter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -267,7 +267,7 @@ public final class Lifecycle extends ReplicaPart {
 
   private void askForState() {
     if (status.awaitedState() > 0 && !status.isStopped()) {
-      peers.broadcast(Note.NEEDS_STATE.with(new ValueWriter().putLong(status.awaitedState())));
+      peers.broadcast(Message.at(Kind.NEEDS_STATE, status.awaitedState()));
       core.transfer.begin();
       clock.after(config.patienceNanos(), this::askForState);
     }
@@ -280,7 +280,7 @@ public final class Lifecycle extends ReplicaPart {
         () -> {
           core.checkpoints.show(from);
           if (core.executor.end() > 0) {
-            peers.send(from, Note.ENDED.with(new ValueWriter().putLong(core.executor.end())));
+            peers.send(from, Message.at(Kind.ENDED, core.executor.end()));
           }
           return core.checkpoints.proof().length();
         });
@@ -381,7 +381,7 @@ public final class Lifecycle extends ReplicaPart {
 
   private void resign() {
     if (status.epoch() > 0 && status.isActive()) {
-      peers.broadcast(Note.RESIGNS.with(new ValueWriter().putLong(status.epoch())));
+      peers.broadcast(Message.of(Kind.RESIGNS, status.epoch(), Value.EMPTY));
     }
   }
 

@@ -24,7 +24,7 @@ public record Message(Kind kind, long epoch, long index, Value hash, Value body,
   public enum Kind {
     /**
      * The sender wishes for {@code epoch}. If memories may lie, {@code body} begins with the signed
-     * wishes that it knows. Its complaints follow, which releases up to 0.4 do not read.
+     * wishes that it knows. Its complaints follow.
      */
     WISH(1),
     /** To the leader: the sender's {@link EpochReport} for {@code epoch} is in {@code body}. */
@@ -67,9 +67,21 @@ public record Message(Kind kind, long epoch, long index, Value hash, Value body,
     FETCH(12),
     /**
      * Answers {@link #FETCH}: {@code body} is the chunk; empty if the sender does not keep that
-     * state. With the index 0 it carries a {@link Note}.
+     * state.
      */
-    CHUNK(13);
+    CHUNK(13),
+    /** {@code body} has the outcomes of entries: an index and a value for each. */
+    OUTCOMES(14),
+    /** The sender is about to stop. It shows what differs, and waits for a {@link #WITNESS}. */
+    STOPPING(15),
+    /** Confirms {@link #STOPPING}, and shows the sender's own side. */
+    WITNESS(16),
+    /** The sender waits for a stable checkpoint at {@code index} or after it. */
+    NEEDS_STATE(17),
+    /** Answers {@link #NEEDS_STATE}: entry {@code index} has ended the log. */
+    ENDED(18),
+    /** The sender signs nothing more in {@code epoch}: it stops in good order, or has restarted. */
+    RESIGNS(19);
 
     private final int code;
 
@@ -95,6 +107,11 @@ public record Message(Kind kind, long epoch, long index, Value hash, Value body,
   /** A message with an epoch, a body and a signature only. */
   public static Message of(Kind kind, long epoch, Value body, Value signature) {
     return new Message(kind, epoch, 0, NO_HASH, body, signature);
+  }
+
+  /** A message with an index only. */
+  public static Message at(Kind kind, long index) {
+    return new Message(kind, 0, index, NO_HASH, Value.EMPTY, Value.EMPTY);
   }
 
   /** A message about a history. */

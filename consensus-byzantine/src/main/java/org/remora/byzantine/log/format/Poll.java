@@ -10,7 +10,7 @@ import org.remora.memory.ValueWriter;
  * A learner's question to one replica. The answer is a {@link Reply}.
  *
  * <p>A poll travels like a client's {@link Request}. It begins with the sender 0, which no request
- * has, so a replica of an earlier release refuses it as malformed.
+ * has.
  *
  * @param ticket a {@link Request} with the number 0 and the command {@link #admission}. The learner
  *     signs it once for each replica, so a poll costs no signature
