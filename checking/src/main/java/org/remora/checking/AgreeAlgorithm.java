@@ -29,6 +29,7 @@ import org.remora.memory.Names;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
+import org.remora.memory.Value;
 import org.remora.testing.Input;
 import org.remora.testing.Plan;
 
@@ -479,7 +480,8 @@ public sealed interface AgreeAlgorithm
                   2_000,
                   64_000,
                   patience,
-                  new Instance.Timing(60_000, 10_000_000, 300_000, 100_000_000))));
+                  new Instance.Timing(60_000, 10_000_000, 300_000, 100_000_000)),
+              Value.EMPTY));
     }
 
     private static int number(Plan plan, String setting, int otherwise) {
@@ -497,7 +499,13 @@ public sealed interface AgreeAlgorithm
       return new Byzantine(
           algorithm,
           new ByzantineInstance(
-              instance.number(), instance.processes(), instance.faults(), 64, 128, CARD));
+              instance.number(),
+              instance.processes(),
+              instance.faults(),
+              64,
+              128,
+              CARD,
+              Value.EMPTY));
     }
 
     @Override

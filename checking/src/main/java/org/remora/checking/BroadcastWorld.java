@@ -75,7 +75,8 @@ public final class BroadcastWorld {
         faults,
         8,
         1,
-        new ByzantineInstance.Timing(1, 1, 1, new Instance.Timing(1, 1, 1, 1)));
+        new ByzantineInstance.Timing(1, 1, 1, new Instance.Timing(1, 1, 1, 1)),
+        Value.EMPTY);
   }
 
   /**

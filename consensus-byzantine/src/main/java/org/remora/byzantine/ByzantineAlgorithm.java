@@ -140,30 +140,6 @@ public enum ByzantineAlgorithm {
   }
 
   /**
-   * As {@link #join}, with one rule broken, to test checkers.
-   *
-   * @deprecated Use {@link Mutation#join}.
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // the library does not depend on Error Prone
-  public ByzantineConsensus join(
-      ProcessContext process, Omega omega, ByzantineInstance instance, Mutation mutation) {
-    return mutation.join(this, process, omega, instance);
-  }
-
-  /**
-   * As {@link #join}, for a Byzantine process that follows the algorithm except for a deviation.
-   *
-   * @deprecated Use {@link Deviation#join}.
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // the library does not depend on Error Prone
-  public ByzantineConsensus join(
-      ProcessContext process, Omega omega, ByzantineInstance instance, Deviation deviation) {
-    return deviation.join(this, process, omega, instance);
-  }
-
-  /**
    * Defines an instance's regions at every memory of a machine, and starts a participant at every
    * process.
    *

@@ -40,13 +40,8 @@ public record ByzantineInstance(
   public static final int BROADCASTS_DEFAULT = 4 * 1024;
 
   /**
-   * The offset by which region ids are rotated within those of the instance. Members of an older
-   * version use no offset. Their signatures name neither group nor run, so members of this version
-   * reject them.
-   *
-   * <p>With the offset, every region id has a different writer in the two versions (n ≥ 3), so at
-   * each memory only members of one version can write. A group of both versions stops making
-   * progress, or one version decides, but never both.
+   * The offset by which region ids are rotated within those of the instance. Memories store the
+   * regions under these ids, so it must not change.
    */
   static final int MOVED = 2;
 
@@ -68,12 +63,6 @@ public record ByzantineInstance(
     }
   }
 
-  /** An instance without a run name. */
-  public ByzantineInstance(
-      int number, int processes, int faults, int valueBytes, int broadcastsMax, Timing timing) {
-    this(number, processes, faults, valueBytes, broadcastsMax, timing, Value.EMPTY);
-  }
-
   /** Instance {@code number} for n processes, with the largest f that they tolerate, ⌊(n−1)/2⌋. */
   public static ByzantineInstance of(int number, int processes) {
     return of(number, processes, (processes - 1) / 2);
@@ -82,7 +71,13 @@ public record ByzantineInstance(
   /** Instance {@code number} for n processes of which f may be Byzantine. */
   public static ByzantineInstance of(int number, int processes, int faults) {
     return new ByzantineInstance(
-        number, processes, faults, VALUE_BYTES_DEFAULT, BROADCASTS_DEFAULT, Timing.DEFAULT);
+        number,
+        processes,
+        faults,
+        VALUE_BYTES_DEFAULT,
+        BROADCASTS_DEFAULT,
+        Timing.DEFAULT,
+        Value.EMPTY);
   }
 
   /** This instance with different timing. */

@@ -129,18 +129,6 @@ public enum CrashAlgorithm {
   }
 
   /**
-   * As {@link #join}, with one safety rule broken.
-   *
-   * @deprecated a broken rule is for tests only; use {@link Mutation#join(CrashAlgorithm,
-   *     ProcessContext, Omega, Instance)}
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // the annotation that it suggests is no dependency
-  public Consensus join(ProcessContext process, Omega omega, Instance instance, Mutation mutation) {
-    return mutation.join(this, process, omega, instance);
-  }
-
-  /**
    * Defines an instance's region at every memory of a machine and lets every process take part.
    *
    * @param omegas Ω at processes 1, 2, …

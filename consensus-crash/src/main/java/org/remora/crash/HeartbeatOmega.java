@@ -267,15 +267,9 @@ public final class HeartbeatOmega implements Omega {
       }
     }
 
-    /** Settings for a group to which no process was added. */
-    public Settings(
-        long periodNanos, int scoreMax, int upAt, int downAt, boolean byMessage, long calmNanos) {
-      this(periodNanos, scoreMax, upAt, downAt, byMessage, calmNanos, 0);
-    }
-
-    /** Settings for such a group, with a detector that does not adapt. */
+    /** Settings for a detector that does not adapt, in a group to which no process was added. */
     public Settings(long periodNanos, int scoreMax, int upAt, int downAt, boolean byMessage) {
-      this(periodNanos, scoreMax, upAt, downAt, byMessage, 0);
+      this(periodNanos, scoreMax, upAt, downAt, byMessage, 0, 0);
     }
 
     /** These settings, with another time between two heartbeats, in nanoseconds. */

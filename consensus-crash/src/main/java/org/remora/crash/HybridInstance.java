@@ -180,18 +180,6 @@ public final class HybridInstance {
   }
 
   /**
-   * As {@link #join}, with one safety rule broken.
-   *
-   * @deprecated a broken rule is for tests only; use {@link Mutation#join(HybridInstance,
-   *     ProcessContext)}
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // the annotation that it suggests is no dependency
-  public Consensus join(ProcessContext process, Mutation mutation) {
-    return mutation.join(this, process);
-  }
-
-  /**
    * As {@link #join(ProcessContext)}, for a restarted process that has kept the decision of its
    * earlier run. The process tells the others, which may all have restarted too.
    *

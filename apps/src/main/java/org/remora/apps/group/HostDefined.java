@@ -10,6 +10,7 @@ import org.remora.byzantine.ByzantineInstance;
 import org.remora.group.config.MemorySettings;
 import org.remora.memory.Names;
 import org.remora.memory.Region;
+import org.remora.memory.Value;
 
 /**
  * Builds the regions that a memory host creates itself when it is started with {@code --define}.
@@ -53,7 +54,8 @@ final class HostDefined {
                     0, // does not affect the regions
                     valueBytes,
                     broadcasts,
-                    ByzantineInstance.Timing.DEFAULT)));
+                    ByzantineInstance.Timing.DEFAULT,
+                    Value.EMPTY)));
       }
     } catch (IllegalArgumentException | ArithmeticException e) {
       throw new BadInputException(

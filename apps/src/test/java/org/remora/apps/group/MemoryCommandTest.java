@@ -74,7 +74,13 @@ final class MemoryCommandTest {
             """);
     ByzantineInstance instance =
         new ByzantineInstance(
-            2, 3, 1, 64, ByzantineInstance.BROADCASTS_DEFAULT, ByzantineInstance.Timing.DEFAULT);
+            2,
+            3,
+            1,
+            64,
+            ByzantineInstance.BROADCASTS_DEFAULT,
+            ByzantineInstance.Timing.DEFAULT,
+            Value.EMPTY);
     Hosting hosting = new Hosting(config);
     try (SocketProcess process = hosting.connect()) {
       for (Region region : ByzantineAlgorithm.FAST_AND_ROBUST.regions(instance)) {

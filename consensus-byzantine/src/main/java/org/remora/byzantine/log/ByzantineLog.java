@@ -198,155 +198,6 @@ public record ByzantineLog(
     }
   }
 
-  /** A log from which only whole machines were removed. */
-  public ByzantineLog(
-      int number,
-      int processes,
-      int faults,
-      int ring,
-      int entryBytes,
-      long patienceNanos,
-      Value run,
-      int checkpointEvery,
-      int entriesMax,
-      int checkpointBytes,
-      int chunkBytes,
-      int clients,
-      int administrator,
-      Value predecessor,
-      Value group,
-      int lyingMemories,
-      ProcessSet removed) {
-    this(
-        number,
-        processes,
-        faults,
-        ring,
-        entryBytes,
-        patienceNanos,
-        run,
-        checkpointEvery,
-        entriesMax,
-        checkpointBytes,
-        chunkBytes,
-        clients,
-        administrator,
-        predecessor,
-        group,
-        lyingMemories,
-        removed,
-        removed,
-        List.of());
-  }
-
-  /** A log without removed machines. */
-  public ByzantineLog(
-      int number,
-      int processes,
-      int faults,
-      int ring,
-      int entryBytes,
-      long patienceNanos,
-      Value run,
-      int checkpointEvery,
-      int entriesMax,
-      int checkpointBytes,
-      int chunkBytes,
-      int clients,
-      int administrator,
-      Value predecessor,
-      Value group,
-      int lyingMemories) {
-    this(
-        number,
-        processes,
-        faults,
-        ring,
-        entryBytes,
-        patienceNanos,
-        run,
-        checkpointEvery,
-        entriesMax,
-        checkpointBytes,
-        chunkBytes,
-        clients,
-        administrator,
-        predecessor,
-        group,
-        lyingMemories,
-        ProcessSet.none());
-  }
-
-  /** A log that trusts every memory. */
-  public ByzantineLog(
-      int number,
-      int processes,
-      int faults,
-      int ring,
-      int entryBytes,
-      long patienceNanos,
-      Value run,
-      int checkpointEvery,
-      int entriesMax,
-      int checkpointBytes,
-      int chunkBytes,
-      int clients,
-      int administrator,
-      Value predecessor,
-      Value group) {
-    this(
-        number,
-        processes,
-        faults,
-        ring,
-        entryBytes,
-        patienceNanos,
-        run,
-        checkpointEvery,
-        entriesMax,
-        checkpointBytes,
-        chunkBytes,
-        clients,
-        administrator,
-        predecessor,
-        group,
-        0);
-  }
-
-  /** A log that trusts every memory, and whose region does not name it. */
-  public ByzantineLog(
-      int number,
-      int processes,
-      int faults,
-      int ring,
-      int entryBytes,
-      long patienceNanos,
-      Value run,
-      int checkpointEvery,
-      int entriesMax,
-      int checkpointBytes,
-      int chunkBytes,
-      int clients,
-      int administrator,
-      Value predecessor) {
-    this(
-        number,
-        processes,
-        faults,
-        ring,
-        entryBytes,
-        patienceNanos,
-        run,
-        checkpointEvery,
-        entriesMax,
-        checkpointBytes,
-        chunkBytes,
-        clients,
-        administrator,
-        predecessor,
-        Value.EMPTY);
-  }
-
   /**
    * A log of n replicas, of which ⌊(n−1)/2⌋ may be Byzantine. Defaults: entries of up to 16 KiB, a
    * ring of 64 entries, a timeout of 200 ms, a checkpoint every 1024 entries or 4 MiB.
@@ -366,7 +217,12 @@ public record ByzantineLog(
         CHUNK_BYTES_DEFAULT,
         0,
         0,
-        Value.EMPTY);
+        Value.EMPTY,
+        Value.EMPTY,
+        0,
+        ProcessSet.none(),
+        ProcessSet.none(),
+        List.of());
   }
 
   /**
@@ -693,17 +549,6 @@ public record ByzantineLog(
    */
   public ReplicaBuilder replica(ProcessContext process, StateMachine machine) {
     return new ReplicaBuilder(this, process, machine);
-  }
-
-  /**
-   * Starts a replica that breaks one safety rule. For testing checkers only.
-   *
-   * @deprecated Use {@link BrokenRule#join}.
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // the library does not depend on Error Prone
-  public ByzantineReplica join(ProcessContext process, StateMachine machine, BrokenRule broken) {
-    return broken.join(this, process, machine);
   }
 
   ByzantineReplica join(ProcessContext process, StateMachine machine, ByzantineLogRules rules) {

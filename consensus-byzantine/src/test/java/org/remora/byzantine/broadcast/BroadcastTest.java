@@ -175,7 +175,7 @@ class BroadcastTest {
     final Map<Integer, Map<Long, Value>> delivered = new TreeMap<>();
     private final Map<Integer, Findings> findings = new TreeMap<>();
     private final ByzantineInstance instance =
-        new ByzantineInstance(1, 3, 1, 64, 16, ByzantineInstance.Timing.DEFAULT);
+        new ByzantineInstance(1, 3, 1, 64, 16, ByzantineInstance.Timing.DEFAULT, Value.EMPTY);
     private final int messages;
     private final Mutation mutation;
     private ProcessContext liar;

@@ -114,68 +114,6 @@ public record LogSettings(
     }
   }
 
-  /** Settings with {@link KeptBy#UNSTATED}. */
-  public LogSettings(
-      int number,
-      int ring,
-      int window,
-      int partialEntries,
-      int entryBytes,
-      int queueCommands,
-      int sessionCommands,
-      int sessions,
-      int tailBytes,
-      int chunkBytes,
-      long snapshotBytesMax,
-      Timing timing,
-      int processes) {
-    this(
-        number,
-        ring,
-        window,
-        partialEntries,
-        entryBytes,
-        queueCommands,
-        sessionCommands,
-        sessions,
-        tailBytes,
-        chunkBytes,
-        snapshotBytesMax,
-        timing,
-        processes,
-        KeptBy.UNSTATED);
-  }
-
-  /** Settings with a place for every process of the machine. */
-  public LogSettings(
-      int number,
-      int ring,
-      int window,
-      int partialEntries,
-      int entryBytes,
-      int queueCommands,
-      int sessionCommands,
-      int sessions,
-      int tailBytes,
-      int chunkBytes,
-      long snapshotBytesMax,
-      Timing timing) {
-    this(
-        number,
-        ring,
-        window,
-        partialEntries,
-        entryBytes,
-        queueCommands,
-        sessionCommands,
-        sessions,
-        tailBytes,
-        chunkBytes,
-        snapshotBytesMax,
-        timing,
-        0);
-  }
-
   /**
    * Log {@code number} with a ring of 1,024 entries of up to 64 KiB, a window of 64, snapshots of
    * any size, and the default timing. Replicas with stores should also state {@link #withKeptBy}.
@@ -193,7 +131,9 @@ public record LogSettings(
         16 << 20,
         256 * 1024,
         Long.MAX_VALUE,
-        Timing.DEFAULT);
+        Timing.DEFAULT,
+        0,
+        KeptBy.UNSTATED);
   }
 
   /** These settings with another ring and window. */

@@ -73,119 +73,8 @@ public record ReplicaStatus(
     Objects.requireNonNull(log);
   }
 
-  /** The status of a replica that names no log, and has compared no history. */
-  public ReplicaStatus(
-      int process,
-      boolean leads,
-      int leader,
-      long proposal,
-      long applied,
-      long decided,
-      boolean transferring,
-      boolean cutOff,
-      List<Integer> silentMemories,
-      int sessions,
-      Configuration configuration,
-      List<Long> appliedBy,
-      List<Long> acknowledgedAt,
-      String ended,
-      boolean mayRestartNext,
-      List<Integer> emptiedMemories) {
-    this(
-        process,
-        leads,
-        leader,
-        proposal,
-        applied,
-        decided,
-        transferring,
-        cutOff,
-        silentMemories,
-        sessions,
-        configuration,
-        appliedBy,
-        acknowledgedAt,
-        ended,
-        mayRestartNext,
-        emptiedMemories,
-        "",
-        List.of());
-  }
-
-  /** The status of a replica that has not stopped. */
-  public ReplicaStatus(
-      int process,
-      boolean leads,
-      int leader,
-      long proposal,
-      long applied,
-      long decided,
-      boolean transferring,
-      boolean cutOff,
-      List<Integer> silentMemories,
-      int sessions,
-      Configuration configuration,
-      List<Long> appliedBy,
-      List<Long> acknowledgedAt) {
-    this(
-        process,
-        leads,
-        leader,
-        proposal,
-        applied,
-        decided,
-        transferring,
-        cutOff,
-        silentMemories,
-        sessions,
-        configuration,
-        appliedBy,
-        acknowledgedAt,
-        "",
-        false,
-        List.of());
-  }
-
-  /**
-   * An adapter for earlier programs: a subset of {@link LogStatus.Health}.
-   *
-   * @deprecated {@link LogStatus.Health} has the same words, and is that of both logs
-   */
-  @Deprecated
-  public enum Health {
-    /** There is a leader, and this replica keeps up. */
-    UP,
-    /**
-     * It leads, but some memories do not answer, or have not joined yet: it tolerates fewer
-     * failures.
-     */
-    DEGRADED,
-    /** It is fetching missing entries. */
-    BEHIND,
-    /** It knows of no leader. */
-    NO_LEADER,
-    /** It reaches no majority of the memories, so it can get nothing decided. */
-    CUT_OFF,
-    /** It has stopped, for the reason in {@link ReplicaStatus#ended}. */
-    ENDED;
-
-    /** Whether the replica is likely to answer requests soon. */
-    public boolean serves() {
-      return this == UP || this == DEGRADED;
-    }
-  }
-
-  /**
-   * The summary of this status.
-   *
-   * @deprecated the health of {@link #summary} has the same words, and is that of both logs
-   */
-  @Deprecated
-  public Health health() {
-    return Health.valueOf(logHealth().name());
-  }
-
-  private LogStatus.Health logHealth() {
+  /** The health of the replica, as in {@link #summary}. */
+  public LogStatus.Health health() {
     if (!ended.isEmpty()) {
       return LogStatus.Health.ENDED;
     } else if (cutOff) {
@@ -203,7 +92,7 @@ public record ReplicaStatus(
 
   /** The part of this status that both logs have, with the reason for the health. */
   public LogStatus summary() {
-    LogStatus.Health health = logHealth();
+    LogStatus.Health health = health();
     return new LogStatus(process, leads, leader, proposal, applied, health, detail(health));
   }
 

@@ -139,43 +139,6 @@ public final class ReplicatedLog {
   }
 
   /**
-   * As above, with a rule of safety broken.
-   *
-   * @deprecated a broken rule is for tests only; use {@link LogMutation#join}
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // the annotation that it suggests is no dependency
-  public static Replica join(
-      ProcessContext process,
-      Omega omega,
-      StateMachine machine,
-      LogSettings settings,
-      Configuration begin,
-      ReplicaListener listener,
-      LogMutation mutation) {
-    return mutation.join(process, omega, machine, settings, begin, listener, Archive.NONE);
-  }
-
-  /**
-   * As above, with an archive and a rule of safety broken.
-   *
-   * @deprecated a broken rule is for tests only; use {@link LogMutation#join}
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // the annotation that it suggests is no dependency
-  public static Replica join(
-      ProcessContext process,
-      Omega omega,
-      StateMachine machine,
-      LogSettings settings,
-      Configuration begin,
-      ReplicaListener listener,
-      Archive archive,
-      LogMutation mutation) {
-    return mutation.join(process, omega, machine, settings, begin, listener, archive);
-  }
-
-  /**
    * Defines the region at every memory of a machine and starts a replica on every process.
    *
    * @param omegas Ω at processes 1, 2, …

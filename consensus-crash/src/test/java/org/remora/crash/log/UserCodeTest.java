@@ -107,7 +107,21 @@ class UserCodeTest {
 
   private static LogSettings settings() {
     LogSettings some = LogWorld.quiet(8, 4);
-    return new LogSettings(1, 8, 4, 2, 64, 64, 16, 64, 300, 512, 10_000, some.timing());
+    return new LogSettings(
+        1,
+        8,
+        4,
+        2,
+        64,
+        64,
+        16,
+        64,
+        300,
+        512,
+        10_000,
+        some.timing(),
+        0,
+        LogSettings.KeptBy.UNSTATED);
   }
 
   private void join(int process, ReplicaListener listener) {

@@ -42,7 +42,7 @@ final class ByzantineProgram implements Program {
   }
 
   private static ByzantineInstance instance(int processes) {
-    return new ByzantineInstance(1, processes, (processes - 1) / 2, 64, 512, TIMING);
+    return new ByzantineInstance(1, processes, (processes - 1) / 2, 64, 512, TIMING, Value.EMPTY);
   }
 
   /** What knows the protocols, and what knows none. */

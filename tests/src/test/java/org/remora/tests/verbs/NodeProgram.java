@@ -164,7 +164,13 @@ final class NodeProgram {
         ByzantineAlgorithm algorithm = ByzantineAlgorithm.valueOf(words[0]);
         ByzantineInstance instance =
             new ByzantineInstance(
-                number, node.processes(), (node.processes() - 1) / 2, 64, 64, BYZANTINE_TIMING);
+                number,
+                node.processes(),
+                (node.processes() - 1) / 2,
+                64,
+                64,
+                BYZANTINE_TIMING,
+                Value.EMPTY);
         algorithm.regions(instance).forEach(node::defineEverywhere);
         answer(
             prefix,

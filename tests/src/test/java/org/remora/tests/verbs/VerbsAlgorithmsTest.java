@@ -205,7 +205,8 @@ class VerbsAlgorithmsTest {
 
   /** Few and small registers: all of a region is registered, and so locked into memory. */
   private static ByzantineInstance instance(int processes) {
-    return new ByzantineInstance(1, processes, (processes - 1) / 2, 64, 64, BYZANTINE_TIMING);
+    return new ByzantineInstance(
+        1, processes, (processes - 1) / 2, 64, 64, BYZANTINE_TIMING, Value.EMPTY);
   }
 
   private static IntFunction<Signer> signers(int processes) {

@@ -366,7 +366,8 @@ class LogSnapshotTest {
                 timing.resendNanos(),
                 100 * DELAY,
                 holdBack),
-            usual.processes());
+            usual.processes(),
+            LogSettings.KeptBy.UNSTATED);
     Large machine = new Large(journal.new Recorder(1));
     Replica first = join(world.process(1), 1, machine, settings, Archive.NONE);
     append(first, 1, 100);
