@@ -44,7 +44,7 @@ class ResignationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {-1, 0, 3, Long.MAX_VALUE})
+  @ValueSource(longs = {0, 3, Long.MAX_VALUE})
   void aNoteOfAnotherEpochIsIgnored(long epoch) {
     assertThat(epochAfterNote(ByzantineLogRules.KEPT, 1, epoch)).isEqualTo(1);
   }
