@@ -14,13 +14,16 @@ import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
+import org.remora.tests.upgrade.Records;
 
 /**
  * Follows README.md and the tutorial: saves their programs, types their commands into bash, and
@@ -31,6 +34,7 @@ import org.remora.tests.support.Ports;
 class AsPrintedTest {
   private static final Path TOP = Path.of("").toAbsolutePath().getParent();
   private static final String ENDED = "the command has ended with ";
+  private static final String BLOCK = "(?ms)^```(\\w*)\n(.*?)^```$";
 
   private final Map<String, Jvm> terminals = new HashMap<>();
   private final int unique = Ports.reserve();
@@ -60,9 +64,30 @@ class AsPrintedTest {
     }
   }
 
-  @Test
-  void theReadme() throws Exception {
-    List<MatchResult> blocks = blocks("README.md");
+  static Stream<Path> readmes() throws IOException {
+    return editions("README.md");
+  }
+
+  static Stream<Path> tutorials() throws IOException {
+    return editions("docs/TUTORIAL.md");
+  }
+
+  /** Today's page, and that of the last release if its blocks of code differ. */
+  private static Stream<Path> editions(String page) throws IOException {
+    Path released = Records.manual().resolve(page);
+    return code(TOP.resolve(page)).equals(code(released))
+        ? Stream.of(TOP.resolve(page))
+        : Stream.of(TOP.resolve(page), released);
+  }
+
+  private static List<String> code(Path page) throws IOException {
+    return find(BLOCK, Files.readString(page)).stream().map(MatchResult::group).toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("readmes")
+  void theReadme(Path page) throws Exception {
+    List<MatchResult> blocks = blocks(page);
     List<String> output = new ArrayList<>();
     for (MatchResult block : blocks) {
       if (block.group(1).equals("java")) {
@@ -103,8 +128,9 @@ class AsPrintedTest {
     assertThat(terminal("3").await("is ")).isEqualTo("blue");
   }
 
-  @Test
-  void theTutorial() throws Exception {
+  @ParameterizedTest
+  @MethodSource("tutorials")
+  void theTutorial(Path page) throws Exception {
     run(terminal(""), "ssh() { (cd '" + home + "'/\"$1\" && eval \"$2\"); }", 0);
     for (String machine : List.of("a", "b", "c")) {
       Path folder = Files.createDirectory(home.resolve(onThisMachine(machine + ".example")));
@@ -112,7 +138,7 @@ class AsPrintedTest {
       run(terminal(machine), "cd '" + folder + "' && export CLASSPATH='" + jar + ":.'", 0);
     }
     Path folder = home.resolve("seats");
-    for (MatchResult block : blocks("docs/TUTORIAL.md")) {
+    for (MatchResult block : blocks(page)) {
       switch (block.group(1)) {
         case "java" -> save(folder, block.group(2));
         case "diff" -> patch(folder, block.group(2));
@@ -202,8 +228,8 @@ class AsPrintedTest {
   }
 
   /** The blocks of code in a page: each with its language, and its text. */
-  private List<MatchResult> blocks(String page) throws IOException {
-    return find("(?ms)^```(\\w*)\n(.*?)^```$", onThisMachine(Files.readString(TOP.resolve(page))));
+  private List<MatchResult> blocks(Path page) throws IOException {
+    return find(BLOCK, onThisMachine(Files.readString(page)));
   }
 
   private String onThisMachine(String text) {

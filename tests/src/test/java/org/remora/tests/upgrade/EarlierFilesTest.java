@@ -24,8 +24,11 @@ import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.group.config.GroupFile;
+import org.remora.group.sparse.Deployment;
+import org.remora.group.sparse.SparseCluster;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Outcome;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.disk.StartFile;
@@ -167,10 +170,25 @@ class EarlierFilesTest {
     return IntStream.rangeClosed(1, 3).mapToObj(i -> Endpoint.tcp("127.0.0." + i, port)).toList();
   }
 
-  /** Release 0.1 writes the same bytes. */
+  /** The second plan has format 2, and gives node 3 another machine. */
   @Test
-  void plansVerifyAndGrow() throws Exception {
-    Records.unpack("files-7143f597/plans", directory);
+  void aLargeSparseClusterHasItsSecondPlan() throws Exception {
+    Records.untar("files-c777e780e/large", directory);
+    Deployment files = new Deployment(directory.resolve("plan.json"));
+    SparseCluster second = files.read();
+    Files.delete(files.current());
+    SparseCluster first = files.read();
+    assertThat(second.generation()).isOne();
+    assertThat(second.arrivals(first)).isEqualTo(ProcessSet.of(3));
+    assertThat(second.processes().get(2).host()).isEqualTo("127.0.0.2");
+    assertThat(second.graph()).isEqualTo(first.graph());
+  }
+
+  /** Release 0.1 writes the same bytes as 0.2. */
+  @ParameterizedTest
+  @ValueSource(strings = {"7143f597", "c777e780e"})
+  void plansVerifyAndGrow(String release) throws Exception {
+    Records.unpack("files-" + release + "/plans", directory);
     for (String plan : List.of("exact.json", "seeded.json", "zones.json")) {
       remora("plan", "verify", directory.resolve(plan).toString());
     }

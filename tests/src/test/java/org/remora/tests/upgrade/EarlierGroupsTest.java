@@ -1,6 +1,7 @@
 package org.remora.tests.upgrade;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetSocketAddress;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,6 +39,17 @@ class EarlierGroupsTest {
   @AfterEach
   void end() {
     jvms.close();
+  }
+
+  /** Release 0.1 has kept only the journals of the memories. */
+  @Test
+  void aLogContinuesFromItsJournals() throws Exception {
+    Records.unpack("log-0.1", directory);
+    String words = IntStream.rangeClosed(1, 30).mapToObj(i -> " " + i).collect(joining());
+    assertThat(jvms.start(Records.programs(), "LogOnDisk", ".").awaitExit(0))
+        .isEqualTo("words:" + words);
+    assertThat(jvms.start(Records.programs(), "LogOnDisk", ".", "more").awaitExit(0))
+        .isEqualTo("words:" + words + " more");
   }
 
   /** The replica needs its snapshot and its records: the memory has only the last 16 entries. */

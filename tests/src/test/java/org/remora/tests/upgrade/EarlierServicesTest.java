@@ -1,6 +1,5 @@
 package org.remora.tests.upgrade;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.remora.tests.support.Await.await;
 import static org.remora.tests.upgrade.GroupDirectory.remora;
@@ -37,11 +36,13 @@ import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 import org.remora.tests.upgrade.Jvms.Jvm;
 
-/** Today's code continues every service that releases 0.3 and 0.4 ran, on both logs. */
+/** Today's code continues every service that releases 0.3 to 0.5 ran, on both logs. */
 @Integration
 class EarlierServicesTest {
   private static final String OF_03 = "45a2114b";
   private static final String OF_04 = "8c2d4b42";
+  private static final String OF_05 = "c777e780e";
+  private static final String OF_05_KILLED = "c777e780e-killed";
 
   /** Records whose log holds addresses have ports below this one, which must stay. */
   private static final int FIXED_PORTS_END = 10_000;
@@ -64,13 +65,34 @@ class EarlierServicesTest {
     jvms.close();
   }
 
-  static Stream<Arguments> releasesAndLogs() {
-    return Stream.of(OF_03, OF_04)
+  static Stream<Arguments> since03() {
+    return onBothLogs(OF_03, OF_04, OF_05, OF_05_KILLED);
+  }
+
+  static Stream<Arguments> since04() {
+    return onBothLogs(OF_04, OF_05, OF_05_KILLED);
+  }
+
+  static Stream<Arguments> since05() {
+    return onBothLogs(OF_05, OF_05_KILLED);
+  }
+
+  /** For the records whose subject does not depend on how the members have ended. */
+  static Stream<Arguments> stoppedSince03() {
+    return onBothLogs(OF_03, OF_04, OF_05);
+  }
+
+  static Stream<Arguments> stoppedSince04() {
+    return onBothLogs(OF_04, OF_05);
+  }
+
+  private static Stream<Arguments> onBothLogs(String... releases) {
+    return Stream.of(releases)
         .flatMap(release -> Stream.of("crash", "byzantine").map(log -> Arguments.of(release, log)));
   }
 
   @ParameterizedTest
-  @MethodSource("releasesAndLogs")
+  @MethodSource("since03")
   void theStoreHasItsKeysAndTakesMore(String release, String log) throws Exception {
     unpack(release, "store-" + log);
     List<String> stores = intactStores(2);
@@ -86,7 +108,7 @@ class EarlierServicesTest {
   }
 
   @ParameterizedTest
-  @MethodSource("releasesAndLogs")
+  @MethodSource("since03")
   void theCoordinationServiceHasItsNodesAndSessionAndTakesMore(String release, String log)
       throws Exception {
     unpack(release, "coordination-" + log);
@@ -98,7 +120,7 @@ class EarlierServicesTest {
   }
 
   @ParameterizedTest
-  @MethodSource("releasesAndLogs")
+  @MethodSource("stoppedSince03")
   void aBackupFillsANewCoordinationService(String release, String log) throws Exception {
     unpack(release, "coordination-" + log);
     remora("init", directory.resolve("new").toString(), "--service=coordination", "--members=1");
@@ -123,7 +145,7 @@ class EarlierServicesTest {
   }
 
   @ParameterizedTest
-  @MethodSource("releasesAndLogs")
+  @MethodSource("since03")
   void theOrderingServiceExtendsItsChain(String release, String log) throws Exception {
     unpack(release, "ordering-" + log);
     List<String> stores = intactStores(3);
@@ -139,22 +161,32 @@ class EarlierServicesTest {
 
   /** Each run ends as in a crash. The second one reads files that both releases have written. */
   @ParameterizedTest
-  @MethodSource("releasesAndLogs")
+  @MethodSource("since03")
   void aTypedServiceHasItsStateAndTakesMore(String release, String log) throws Exception {
     unpack(release, "typed-" + log);
     List<String> stores = intactStores(2);
-    assertThat(run(OF_03, "Shop", "group.yaml", "tea", "20"))
+    assertThat(run("Shop", "group.yaml", "tea", "20"))
         .isEqualTo(Collections.nCopies(3, "3 orders [tea, coffee] [2, 1] [60, 3]"));
-    assertThat(run(OF_03, "Shop", "group.yaml", "milk", "1"))
+    assertThat(run("Shop", "group.yaml", "milk", "1"))
         .isEqualTo(Collections.nCopies(3, "4 orders [tea, milk, coffee] [2, 2] [60, 3, 1]"));
     assertThat(intactStores(2)).isEqualTo(stores);
   }
 
+  /** One of the four replicas has never run, so the snapshots have format 3. */
+  @Test
+  void aTypedServiceWithOnlyTheFeatureLimitsHasItsState() throws Exception {
+    unpack(OF_05_KILLED, "limited-byzantine");
+    jvms.remora("memory --group group.yaml --number 4").readLine();
+    assertThat(run("Shop", "group.yaml", "tea", "20"))
+        .isEqualTo(Collections.nCopies(3, "3 orders [tea, coffee] [2, 1] [60, 3]"));
+  }
+
   /** The first timer was pending when the record ended, and is due now. The second one is not. */
   @ParameterizedTest
-  @ValueSource(strings = {"crash", "byzantine"})
-  void aServiceKeepsItsVersionTimersAndEventsAndIsUpgraded(String log) throws Exception {
-    unpack(OF_04, "versioned-" + log);
+  @MethodSource("since04")
+  void aServiceKeepsItsVersionTimersAndEventsAndIsUpgraded(String release, String log)
+      throws Exception {
+    unpack(release, "versioned-" + log);
     List<String> stores = intactStores(2);
     List<String> events =
         List.of(
@@ -162,12 +194,12 @@ class EarlierServicesTest {
             "2 Opened[name=bob, version=2]",
             "3 Released[name=ann]",
             "4 Opened[name=cy, version=3]");
-    assertThat(run(OF_04, "Bank", "group.yaml", "2", "ann", "1"))
+    assertThat(run("Bank", "group.yaml", "2", "ann", "1"))
         .containsExactlyElementsOf(
             concat(
                 atEachMember("{ann=200, bob=100} holds [bob, ann] migrations [2] since 2025"),
                 events.subList(0, 3)));
-    assertThat(run(OF_04, "Bank", "group.yaml", "3", "cy", "1"))
+    assertThat(run("Bank", "group.yaml", "3", "cy", "1"))
         .containsExactlyElementsOf(
             concat(
                 atEachMember(
@@ -178,12 +210,12 @@ class EarlierServicesTest {
 
   /** The record has the ids and the proposers of a and d. */
   @ParameterizedTest
-  @ValueSource(strings = {"crash", "byzantine"})
-  void decisionsStandUnlessTheyWereForgotten(String log) throws Exception {
-    unpack(OF_04, "decisions-" + log);
+  @MethodSource("since04")
+  void decisionsStandUnlessTheyWereForgotten(String release, String log) throws Exception {
+    unpack(release, "decisions-" + log);
     List<String> stores = intactStores(2);
     List<String> decided =
-        run(OF_04, "Owners", "group.yaml", "stop", "blue", "a", "d", "c", "forgotten", "new");
+        run("Owners", "group.yaml", "stop", "blue", "a", "d", "c", "forgotten", "new");
     assertThat(decided)
         .startsWith(Files.readAllLines(directory.resolve("decisions.txt")).toArray(String[]::new))
         .map(line -> line.split(" ", 2)[0])
@@ -193,33 +225,92 @@ class EarlierServicesTest {
 
   /** Member 2 has lost its database, and so needs the recorded snapshot. */
   @ParameterizedTest
-  @ValueSource(strings = {"crash", "byzantine"})
-  void aDatabaseContinuesAtItsPosition(String log) throws Exception {
-    unpack(OF_04, "database-" + log);
+  @MethodSource("since04")
+  void aDatabaseContinuesAtItsPosition(String release, String log) throws Exception {
+    unpack(release, "database-" + log);
     List<String> stores = intactStores(2);
     Files.delete(directory.resolve("stock-2.txt"));
-    assertThat(run(OF_04, "Stock", "group.yaml", "tea", "20"))
+    assertThat(run("Stock", "group.yaml", "tea", "20"))
         .containsExactlyElementsOf(
             concat(List.of("SoldOut"), atEachMember("{coffee=3, tea=60} at 66")));
     assertThat(intactStores(2)).isEqualTo(stores);
   }
 
+  /** The timer for tea was pending when the record ended, and is due now. */
+  @ParameterizedTest
+  @MethodSource("since05")
+  void aDatabaseKeepsItsVersionTimersAndEvents(String release, String log) throws Exception {
+    unpack(release, "alarms-" + log);
+    List<String> stores = intactStores(2);
+    assertThat(run("Alarms", "group.yaml", "3", "milk", "1"))
+        .containsExactlyElementsOf(
+            concat(
+                List.of("1 ordered tea", "2 ordered coffee", "3 delivered tea", "4 ordered milk"),
+                atEachMember(
+                    "{coffee-ordered=1, migrations=1, milk-ordered=1, tea=1, tea-ordered=1, visits=60}")));
+    assertThat(intactStores(2)).isEqualTo(stores);
+  }
+
+  /** The credentials are tokens on the crash log, and certificates on the Byzantine log. */
   @ParameterizedTest
   @ValueSource(strings = {"crash", "byzantine"})
-  void aReplicaThatDifferedStaysBarredUntilItFollows(String log) throws Exception {
-    unpack(OF_04, "diverged-" + log);
+  void credentialsKeepTheirRightsOrStayRevoked(String log) throws Exception {
+    unpack(OF_05, "access-" + log);
+    up();
+    assertThat(clientWith("kept", "get kept/colour").awaitExit(0)).isEqualTo("red");
+    for (Map.Entry<String, Jvm> refused :
+        Map.of(
+                "revoked", clientWith("revoked", "get kept/colour"),
+                "kept/", clientWith("kept", "get other"))
+            .entrySet()) {
+      assertThat(refused.getValue().process().waitFor()).isNotZero();
+      assertThat(refused.getValue().errors()).contains(refused.getKey());
+    }
+  }
+
+  /** Runs an action on a machine that has only one credential. */
+  private Jvm clientWith(String name, String action) throws IOException {
+    Path machine = Files.createTempDirectory(directory, "machine");
+    for (String file :
+        List.of(
+            "group.yaml",
+            "members",
+            "certificates/ca.crt",
+            "keys/client-1.pem",
+            "clients/" + name + ".token",
+            "clients/" + name + ".crt",
+            "clients/" + name + ".key")) {
+      if (Files.exists(directory.resolve(file))) {
+        Files.createDirectories(machine.resolve(file).getParent());
+        Files.copy(directory.resolve(file), machine.resolve(file));
+      }
+    }
+    String patience = name.equals("kept") && action.contains("kept/") ? "120" : "10";
+    return jvms.remora(
+        "client --group "
+            + machine.getFileName()
+            + "/group.yaml --patience "
+            + patience
+            + " "
+            + action);
+  }
+
+  @ParameterizedTest
+  @MethodSource("stoppedSince04")
+  void aReplicaThatDifferedStaysBarredUntilItFollows(String release, String log) throws Exception {
+    unpack(release, "diverged-" + log);
     Path store = directory.resolve("data/member-3/replica");
     assertThat(StoreReport.of(store).state()).isEqualTo(StoreReport.State.BARRED);
     // The first choice only shows that the saved state is readable.
     remora("resolve", store.toString(), "--take", Divergence.savedState(store).toString());
     remora("resolve", store.toString(), "--follow");
-    assertThat(run(OF_04, "Dice", "group.yaml", "fair")).isEqualTo(atEachMember("80"));
+    assertThat(run("Dice", "group.yaml", "fair")).isEqualTo(atEachMember("80"));
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"crash", "byzantine"})
-  void theVotesOfABackupGiveALimit(String log) throws Exception {
-    unpack(OF_04, "store-" + log);
+  @MethodSource("stoppedSince04")
+  void theVotesOfABackupGiveALimit(String release, String log) throws Exception {
+    unpack(release, "store-" + log);
     StateLimit limit = new StateLimit();
     try (StateFile.Parts parts = StateFile.open(directory.resolve("recorded.backup")).parts()) {
       limit.restore(parts.next());
@@ -252,9 +343,9 @@ class EarlierServicesTest {
 
   /** One machine was added, machine 3 was moved, and machine 2 was removed. */
   @ParameterizedTest
-  @ValueSource(strings = {"crash", "byzantine"})
-  void aGroupKeepsItsChangedMachines(String log) throws Exception {
-    unpack(OF_04, "machines-" + log);
+  @MethodSource("stoppedSince04")
+  void aGroupKeepsItsChangedMachines(String release, String log) throws Exception {
+    unpack(release, "machines-" + log);
     remora("inspect", directory.resolve("data").toString());
     up();
     group.client("status", "--wait-ready");
@@ -316,11 +407,11 @@ class EarlierServicesTest {
   @Test
   void aTypedServiceMovesToFourMachines() throws Exception {
     unpack(OF_03, "typed-byzantine");
-    Jvm hosts = jvms.start(Records.path("programs-45a2114b"), HostedShop.class.getName());
+    Jvm hosts = jvms.start(Records.programs(), HostedShop.class.getName());
     hosts.readLine();
     move(hosts::stop);
     jvms.remora("memory --group group.yaml --number 4").readLine();
-    assertThat(run(OF_03, "Shop", "group.yaml", "tea", "20"))
+    assertThat(run("Shop", "group.yaml", "tea", "20"))
         .isEqualTo(Collections.nCopies(3, "3 orders [tea, coffee] [2, 1] [60, 3]"));
   }
 
@@ -353,17 +444,26 @@ class EarlierServicesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {OF_03, OF_04})
+  @ValueSource(strings = {OF_03, OF_04, OF_05})
   void sparseNodesKeepTheirDecisionAndMakeAnother(String release) throws Exception {
     unpack(release, "sparse");
-    assertThat(run(OF_03, "Nodes", "plan.json", "green", "blue"))
+    assertThat(run("Nodes", "plan.json", "green", "blue"))
         .containsExactly("[red, red, red, red]", "[blue, blue, blue, blue]");
   }
 
   @Test
-  void aSparseClusterContinuesItsSequenceUnderItsSecondPlan() throws Exception {
-    unpack(OF_04, "sequence");
-    assertThat(run(OF_04, "Sequence", "plan.json", "blue"))
+  void aSparseClusterKeepsTheDecisionsThatItHasInherited() throws Exception {
+    unpack(OF_05, "inherited");
+    assertThat(run("Sequence", "plan.json", "blue"))
+        .hasSize(5)
+        .containsOnly("generation 0", "[red, green, blue]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {OF_04, OF_05})
+  void aSparseClusterContinuesItsSequenceUnderItsSecondPlan(String release) throws Exception {
+    unpack(release, "sequence");
+    assertThat(run("Sequence", "plan.json", "blue"))
         .hasSize(6)
         .containsOnly("generation 1", "[red, a plan, green, blue]");
 
@@ -375,7 +475,7 @@ class EarlierServicesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {OF_03, OF_04})
+  @ValueSource(strings = {OF_03, OF_04, OF_05})
   void theAuthorityRenewsTheCertificates(String release) throws Exception {
     unpack(release, "store-crash");
     Path certificate = directory.resolve("certificates/client.crt");
@@ -386,8 +486,8 @@ class EarlierServicesTest {
     assertThat(group.client("get", "records")).isEqualTo("größer");
   }
 
-  private List<String> run(String release, String main, String... arguments) throws Exception {
-    Jvm program = jvms.start(Records.path("programs-" + release), main, arguments);
+  private List<String> run(String main, String... arguments) throws Exception {
+    Jvm program = jvms.start(Records.programs(), main, arguments);
     return program.awaitExit(0).lines().toList();
   }
 
@@ -407,13 +507,7 @@ class EarlierServicesTest {
 
   /** Unpacks a record, and gives it free ports. */
   private void unpack(String release, String name) throws Exception {
-    Path archive = Records.path("files-" + release + "/" + name + ".tar.gz");
-    Process tar =
-        new ProcessBuilder("tar", "-xzf", archive.toString(), "-C", directory.toString())
-            .redirectErrorStream(true)
-            .start();
-    String printed = new String(tar.getInputStream().readAllBytes(), UTF_8);
-    assertThat(tar.waitFor()).as(printed).isZero();
+    Records.untar("files-" + release + "/" + name, directory);
     // Orderers reach each other at the ports in the channel's signed blocks, so those stay.
     List<Integer> fixed = name.startsWith("ordering") ? group.clientPorts() : List.of();
     try (Stream<Path> files = Files.walk(directory, 2)) {

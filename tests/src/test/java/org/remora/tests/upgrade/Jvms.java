@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Processes;
 
-/** Runs programs of this or an earlier release in a {@link Cluster}. */
+/** Runs programs in a {@link Cluster}. */
 final class Jvms implements AutoCloseable {
   private final Path directory;
   private final Cluster processes;
@@ -30,12 +30,7 @@ final class Jvms implements AutoCloseable {
 
   /** Starts the {@code remora} command. The arguments are separated by spaces. */
   Jvm remora(String arguments) throws IOException {
-    return remora(directory, arguments);
-  }
-
-  /** The same with the classes of another release. */
-  Jvm remora(Path classes, String arguments) throws IOException {
-    return start(classes, "org.remora.apps.Main", arguments.split(" ", -1));
+    return start(directory, "org.remora.apps.Main", arguments.split(" ", -1));
   }
 
   /** Starts a main class. Its class path is that of this JVM, and {@code classes}. */

@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
+import org.remora.group.sparse.Deployment;
+import org.remora.memory.ProcessSet;
 import org.remora.ordering.network.Organization;
 import org.remora.tests.fabric.DemoChannel;
 import org.remora.tests.upgrade.Jvms.Jvm;
@@ -22,23 +24,24 @@ import org.remora.tests.upgrade.Jvms.Jvm;
  * how to run it.
  *
  * <p>Each group runs twice. The first run is killed, so the second one starts by writing snapshots.
- * Its own changes are in the records after them.
+ * Its own changes are in the records after them. With the property {@code killed} the second run is
+ * killed too; otherwise it stops in order.
  */
 final class GroupRecorder {
   private static final int DAYS = 7_300;
   private static final int FIXED_PORTS = 9_600;
   private static final List<String> RUNS = List.of("snapshot", "records");
+  private static final boolean IS_KILLED = Boolean.getBoolean("killed");
 
   private GroupRecorder() {}
 
   /**
-   * Arguments: the folder of this file, a directory, and the names of the records to write there.
-   * The property {@code machines} gives the size of the Byzantine groups.
+   * Arguments: the classes of the programs, a directory, and the names of the records to write
+   * there. The property {@code machines} gives the size of the Byzantine groups.
    */
   public static void main(String[] args) throws Exception {
     prolongFabricCertificates();
-    Path programs = Path.of(args[0], "programs-45a2114b").toAbsolutePath();
-    Path later = programs.resolveSibling("programs-8c2d4b42");
+    Path programs = Path.of(args[0]).toAbsolutePath();
     for (String name : List.of(args).subList(2, args.length)) {
       Path in = Files.createDirectories(Path.of(args[1], name).toAbsolutePath());
       try (Jvms jvms = new Jvms(in)) {
@@ -50,7 +53,25 @@ final class GroupRecorder {
             init(in, "store");
             jvms.start(programs, "Shop", "group.yaml", "tea", "40").awaitExit(0);
             jvms.start(programs, "Shop", "group.yaml", "coffee", "3").awaitExit(0);
+            stop(jvms, programs, "Shop");
           }
+          case "limited" -> {
+            // The fourth replica never runs, and so keeps the feature service-rules off.
+            Path file = init(in, "store").file();
+            Files.writeString(file, Files.readString(file).replace(" service-rules", ""));
+            jvms.remora("memory --group group.yaml --number 4").readLine();
+            jvms.start(programs, "Shop", "group.yaml", "tea", "40").awaitExit(0);
+            jvms.start(programs, "Shop", "group.yaml", "coffee", "3").awaitExit(0);
+          }
+          case "alarms" -> {
+            init(in, "store");
+            jvms.start(programs, "Alarms", "group.yaml", "0", "tea", "30").awaitExit(0);
+            jvms.start(programs, "Alarms", "group.yaml", "1", "coffee", "36500").awaitExit(0);
+            stop(jvms, programs, "Alarms");
+          }
+          case "access" -> access(jvms, init(in, "store"));
+          case "large" -> large(in);
+          case "inherited" -> inherited(jvms, in, programs);
           case "sparse" -> {
             remora("plan", "--nodes=4", "--degree=2", "--output=" + in.resolve("plan.json"));
             remora("plan", "deploy", in.resolve("plan.json").toString());
@@ -58,26 +79,29 @@ final class GroupRecorder {
           }
           case "killed" -> killed(jvms, init(in, "store"));
           case "machines" -> machines(jvms, init(in, "store"));
-          case "sequence" -> sequence(jvms, in, later);
+          case "sequence" -> sequence(jvms, in, programs);
           case "versioned" -> {
             init(in, "store");
-            jvms.start(later, "Bank", "group.yaml", "1", "ann", "30").awaitExit(0);
-            jvms.start(later, "Bank", "group.yaml", "2", "bob", "36500").awaitExit(0);
+            jvms.start(programs, "Bank", "group.yaml", "1", "ann", "30").awaitExit(0);
+            jvms.start(programs, "Bank", "group.yaml", "2", "bob", "36500").awaitExit(0);
+            stop(jvms, programs, "Bank");
           }
           case "decisions" -> {
             init(in, "store");
-            jvms.start(later, "Owners", "group.yaml crash red a b c forgotten".split(" ")).awaitExit(0);
-            Jvm second = jvms.start(later, "Owners", "group.yaml stop green a d".split(" "));
+            jvms.start(programs, "Owners", "group.yaml crash red a b c forgotten".split(" ")).awaitExit(0);
+            String end = IS_KILLED ? "crash" : "stop";
+            Jvm second = jvms.start(programs, "Owners", "group.yaml", end, "green", "a", "d");
             Files.writeString(in.resolve("decisions.txt"), second.awaitExit(0));
           }
           case "database" -> {
             init(in, "store");
-            jvms.start(later, "Stock", "group.yaml", "tea", "40").awaitExit(0);
-            jvms.start(later, "Stock", "group.yaml", "coffee", "3").awaitExit(0);
+            jvms.start(programs, "Stock", "group.yaml", "tea", "40").awaitExit(0);
+            jvms.start(programs, "Stock", "group.yaml", "coffee", "3").awaitExit(0);
+            stop(jvms, programs, "Stock");
           }
           case "diverged" -> {
             init(in, "store");
-            jvms.start(later, "Dice", "group.yaml", "biased").awaitExit(0);
+            jvms.start(programs, "Dice", "group.yaml", "biased").awaitExit(0);
           }
           default -> throw new IllegalArgumentException("no such record: " + name);
         }
@@ -115,11 +139,60 @@ final class GroupRecorder {
   }
 
   private static void end(Jvm up, String run) throws InterruptedException {
-    if (run.equals("snapshot")) {
+    if (IS_KILLED || run.equals("snapshot")) {
       up.kill();
     } else {
       up.stop();
     }
+  }
+
+  /** The programs end as in a crash. */
+  private static void stop(Jvms jvms, Path programs, String main) throws Exception {
+    if (!IS_KILLED) {
+      jvms.start(programs, "Stop", "group.yaml", main).awaitExit(0);
+    }
+  }
+
+  /** Issues two credentials, and revokes one. They are tokens on the crash log. */
+  private static void access(Jvms jvms, GroupDirectory group) throws Exception {
+    String in = group.path().toString();
+    Jvm up = jvms.remora("up .");
+    up.readLine();
+    group.client("put", "kept/colour", "red");
+    for (String name : List.of("kept", "revoked")) {
+      List<String> issue = new ArrayList<>(List.of("issue", in, name, "--role=reader", "--prefix=kept/"));
+      if (in.endsWith("-byzantine")) {
+        issue.add("--days=" + DAYS);
+      }
+      remora(issue.toArray(String[]::new));
+    }
+    remora("revoke", in, "revoked");
+    end(up, "records");
+  }
+
+  /** The second plan of a cluster with more than 1,000 nodes, of which none has run. */
+  private static void large(Path in) throws Exception {
+    Path plan = in.resolve("plan.json");
+    remora("plan", "--nodes=1001", "--degree=4", "--output=" + plan);
+    remora("plan", "deploy", plan.toString(), "--listen=tcp:127.0.0.1:1024");
+    Deployment files = new Deployment(plan);
+    files.save(files.next(null, ProcessSet.of(3), "tcp:127.0.0.2:1024"));
+  }
+
+  /** A second cluster takes over the decision of a first one, and makes another. */
+  private static void inherited(Jvms jvms, Path in, Path programs) throws Exception {
+    String first = in.resolve("first.json").toString();
+    String plan = in.resolve("plan.json").toString();
+    remora("plan", "--nodes=4", "--degree=2", "--output=" + first);
+    remora("plan", "deploy", first, "--listen=tcp:127.0.0.1:" + (FIXED_PORTS + 220));
+    jvms.start(programs, "Sequence", "first.json", "red").awaitExit(0);
+    remora("plan", "--nodes=4", "--degree=2", "--output=" + plan);
+    remora("plan", "deploy", plan, "--listen=tcp:127.0.0.1:" + (FIXED_PORTS + 240));
+    Jvm node = jvms.remora("node --plan first.json --number 1");
+    node.readLine();
+    remora("cluster", "--plan=" + first, "accept-loss", plan);
+    node.stop();
+    jvms.start(programs, "Sequence", "plan.json", "green").awaitExit(0);
   }
 
   private static void store(Jvms jvms, GroupDirectory group) throws Exception {
@@ -181,7 +254,7 @@ final class GroupRecorder {
     group.client("put", "snapshot", "größer");
 
     String add = change + "add 127.0.0.1 --first-port " + (first + 20);
-    jvms.remora(add + " --wait 0").awaitExit(1);
+    jvms.remora(add + " --wait 0").process().waitFor();
     members.put(added, jvms.remora(member + added));
     jvms.remora(add).awaitExit(0);
 
