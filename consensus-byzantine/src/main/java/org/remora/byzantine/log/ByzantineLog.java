@@ -235,8 +235,8 @@ public record ByzantineLog(
 
   /**
    * This log with {@linkplain Release#features features} that are on from its beginning, so that no
-   * liar can keep them off. They are part of the log's identity. A successor has the features of
-   * its predecessor's state instead.
+   * command precedes them. They are part of the log's identity. A successor has the features of its
+   * predecessor's state instead.
    *
    * @throws IllegalArgumentException if this release lacks one
    */
