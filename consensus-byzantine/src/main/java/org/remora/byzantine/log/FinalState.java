@@ -66,7 +66,8 @@ public final class FinalState implements FinalParts {
     Value name = log.name(signer.group());
     List<Value> fixed = parts instanceof StoredParts ? parts : List.copyOf(parts);
     FinalState state = null;
-    // The replicas of version 2 signed with the log's name in place of its identity.
+    // The replicas of version 2 signed with the log's name in place of its identity. No
+    // migration can sign such a state anew, because the keys are on several machines.
     for (Value domain : List.of(log.identity(signer.group()), name)) {
       if (state == null && !fixed.isEmpty()) {
         Proofs proofs = new Proofs(log.config(), 0, signer, domain, rules);

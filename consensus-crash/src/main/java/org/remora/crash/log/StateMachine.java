@@ -124,8 +124,7 @@ public interface StateMachine {
    *
    * <p>Beyond that the log drops the results of the sessions that were used longest ago, and a
    * repeat of their commands fails with a {@link SessionEndedException}. It keeps 8 MiB in any
-   * case, and the results of the last command's session. Until all replicas are members of release
-   * 0.5 or later, it ends those sessions instead, but keeps 64.
+   * case, and the results of the last command's session.
    */
   default long keptResultBytesMax() {
     return Long.MAX_VALUE;

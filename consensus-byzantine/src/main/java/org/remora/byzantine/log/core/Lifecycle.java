@@ -92,7 +92,7 @@ public final class Lifecycle extends ReplicaPart {
     if (archive.resolution().isPresent()) {
       status.awaitState(Long.MAX_VALUE);
     }
-    disk.recover(new Recovered(), core.executor.checks.exist());
+    disk.recover(new Recovered());
     hasRecovered = history.size() > 1 || history.decided().index > 0;
     if (unreadable != null && status.awaitedState() > 0 && archive.resolution().isEmpty()) {
       if (hasRecovered) {

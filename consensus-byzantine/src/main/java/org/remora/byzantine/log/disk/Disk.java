@@ -84,11 +84,6 @@ public final class Disk extends ReplicaPart {
   private long chosen = -1;
   private long floor;
 
-  /** The format that this run needs, and whether the archive has an older one. */
-  private int version = 1;
-
-  private boolean outdated;
-
   /** Whether the last snapshot has an own state. */
   private boolean hasOwn;
 
@@ -138,22 +133,16 @@ public final class Disk extends ReplicaPart {
     return recovering;
   }
 
-  /**
-   * Hands over what the previous run has left. If that cannot be used, the replica stops.
-   *
-   * @param checked whether this run will store outcomes
-   */
-  public void recover(Replay.Listener replica, boolean checked) {
+  /** Hands over what the previous run has left. If that cannot be used, the replica stops. */
+  public void recover(Replay.Listener replica) {
     if (!exists()) {
       return;
     }
     Replay replay = new Replay(context, history, archive, replica);
     recovering = true;
     resolving = archive.resolution().isPresent();
-    version = checked ? Records.VERSION : 1;
     try {
       last = replay.run();
-      outdated = last > 0 && replay.version() < version;
       replay.end();
     } catch (Snapshot.NoRoomException full) {
       status.stop(full);
@@ -178,7 +167,7 @@ public final class Disk extends ReplicaPart {
     archive.onKept(() -> process.execute(this::look));
     archive.onSlow(this::slow);
     if (last == 0) {
-      write(Records.head(version, history.identity(), self));
+      write(Records.head(history.identity(), self));
     } else if (!archive.isWhole() && archive.wantsSnapshot()) {
       // A killed process leaves records that can be read, although they were never forced.
       openGap(true);
@@ -232,7 +221,7 @@ public final class Disk extends ReplicaPart {
     write(Records.outcomes(node));
     // Without a state, a program with other initial values would give another past.
     // After a replay, the disk may lack outcomes.
-    if (recovering || ((storedIndex == 0 || outdated) && owedIndex == 0)) {
+    if (recovering || (storedIndex == 0 && owedIndex == 0)) {
       owe(node.index);
     }
   }
@@ -449,7 +438,6 @@ public final class Disk extends ReplicaPart {
     stateIndex = base.index;
     storedIndex = newest;
     hasOwn = own != null;
-    outdated = false;
     stateBytes = writing.stream().mapToLong(Snapshot::bytes).sum();
     archive.snapshot(number, Parts.concat(parts));
     archive.hurry();
@@ -468,8 +456,7 @@ public final class Disk extends ReplicaPart {
       List<Snapshot> unstable,
       @Nullable OwnState own) {
     List<Iterator<Value>> parts = new ArrayList<>();
-    int needed = own != null || floor > base.index ? Records.VERSION : version;
-    parts.add(List.of(Records.head(needed, history.identity(), self)).iterator());
+    parts.add(List.of(Records.head(history.identity(), self)).iterator());
     if (own != null) {
       parts.add(List.of(Records.root(base)).iterator());
     }

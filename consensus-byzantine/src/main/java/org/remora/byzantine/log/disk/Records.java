@@ -19,7 +19,10 @@ import org.remora.memory.ValueWriter;
  * and {@link #OWN} after its entries. It lacks {@link #STATE} if the replica did.
  */
 final class Records {
-  /** The newest version of this format. Version 1 lacks the kinds from {@link #OUTCOMES} on. */
+  /**
+   * The version of this format. Stores of version 1 differ only in that number, and need no
+   * migration.
+   */
   static final int VERSION = 2;
 
   /** The version, the log and the replica. */
@@ -60,10 +63,10 @@ final class Records {
 
   private Records() {}
 
-  static Value head(int version, Value identity, int replica) {
+  static Value head(Value identity, int replica) {
     return new ValueWriter()
         .putByte(HEAD)
-        .putInt(version)
+        .putInt(VERSION)
         .putValue(identity)
         .putInt(replica)
         .toValue();

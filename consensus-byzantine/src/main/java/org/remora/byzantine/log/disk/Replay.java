@@ -66,7 +66,6 @@ public final class Replay implements Archive.Recovery {
   /** Whether an own state follows, which replaces the stable one. */
   private boolean awaitsOwn;
 
-  private int version;
   private boolean begun;
   private boolean complete;
   private Value wishes = Value.EMPTY;
@@ -78,11 +77,6 @@ public final class Replay implements Archive.Recovery {
     this.listener = listener;
     resolves = archive.resolution().isPresent();
     decided = history.decided();
-  }
-
-  /** The format of the archive; 0 if it is empty. */
-  int version() {
-    return version;
   }
 
   /** Reads the archive, and returns the number of its last record. */
@@ -191,7 +185,6 @@ public final class Replay implements Archive.Recovery {
     int kind = reader.takeByte();
     if (!begun) {
       head(kind, reader);
-      version = new ValueReader(record.slice(1, Integer.BYTES)).takeInt();
       return;
     }
     switch (kind) {
