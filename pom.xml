@@ -26,6 +26,7 @@
     <module>testing-kit</module>
     <module>checking</module>
     <module>verbs-backend</module>
+    <module>migrate</module>
     <module>group</module>
     <module>bench/harness</module>
     <module>bench/subjects</module>

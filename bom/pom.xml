@@ -35,6 +35,11 @@
       </dependency>
       <dependency>
         <groupId>org.remora</groupId>
+        <artifactId>remora-migrate</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.remora</groupId>
         <artifactId>remora-sim-backend</artifactId>
         <version>${project.version}</version>
       </dependency>

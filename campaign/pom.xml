@@ -74,6 +74,7 @@
                     <include>org.remora:remora-consensus-byzantine</include>
                     <include>org.remora:remora-sim-backend</include>
                     <include>org.remora:remora-socket-backend</include>
+                    <include>org.remora:remora-migrate</include>
                     <include>org.remora:remora-group</include>
                     <include>org.remora:remora-admin</include>
                   </includes>

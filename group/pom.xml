@@ -28,6 +28,11 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <groupId>org.remora</groupId>
+      <artifactId>remora-migrate</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <!-- For groups with a section "byzantine". -->
       <groupId>org.remora</groupId>
       <artifactId>remora-consensus-byzantine</artifactId>
@@ -116,6 +121,7 @@
                     <include>org.remora:remora-consensus-crash</include>
                     <include>org.remora:remora-consensus-byzantine</include>
                     <include>org.remora:remora-socket-backend</include>
+                    <include>org.remora:remora-migrate</include>
                     <include>org.remora:remora-verbs-backend</include>
                     <include>org.remora:remora-topology</include>
                     <include>org.remora:remora-sim-backend</include>

@@ -108,6 +108,7 @@
                     <include>org.remora:remora-consensus-crash</include>
                     <include>org.remora:remora-consensus-byzantine</include>
                     <include>org.remora:remora-socket-backend</include>
+                    <include>org.remora:remora-migrate</include>
                     <include>org.remora:remora-group</include>
                   </includes>
                 </bannedDependencies>

@@ -97,6 +97,7 @@
                     <include>org.remora:remora-memory-model</include>
                     <include>org.remora:remora-consensus-crash</include>
                     <include>org.remora:remora-socket-backend</include>
+                    <include>org.remora:remora-migrate</include>
                     <include>org.remora:remora-group</include>
                   </includes>
                 </bannedDependencies>

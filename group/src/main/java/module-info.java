@@ -18,6 +18,7 @@ module org.remora.group {
   requires java.logging;
   requires static com.fasterxml.jackson.databind; // this and the next are copied into the jar
   requires static com.fasterxml.jackson.dataformat.cbor;
+  requires org.remora.migrate;
   requires org.slf4j;
   requires org.snakeyaml.engine;
 

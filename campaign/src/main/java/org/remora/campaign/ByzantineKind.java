@@ -30,8 +30,8 @@ record ByzantineKind(Layout layout) implements LogKind {
 
   @Override
   public String withSettings(String lines) {
-    return "open-admin: true\nbyzantine:\n  members: keys/members\n  keys: keys\n"
-        + "  run: first\n  administrator: 1\n  signed-notes: true\n"
+    return "byzantine:\n  members: keys/members\n  keys: keys\n"
+        + "  run: first\n  administrator: 1\n"
         + Layout.FEATURES
         + (distrustsMemories() ? "  fit-faults: true\n  lying-memories: " + tolerated() + "\n" : "")
         + lines;

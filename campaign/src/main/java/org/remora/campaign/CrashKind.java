@@ -23,7 +23,7 @@ record CrashKind(Layout layout) implements LogKind {
 
   @Override
   public String withSettings(String lines) {
-    return "kept-by: majority\nopen-admin: true\n" + lines + "id: \"5eeded01\"\n";
+    return "kept-by: majority\n" + lines + "id: \"5eeded01\"\n";
   }
 
   @Override

@@ -284,6 +284,7 @@ public record LogRivals(
   public Explorer explorer(UnaryOperator<Program> around, Property... properties) {
     LogSettings settings =
         LogSettings.of(1)
+            .withKeptBy(LogSettings.KeptBy.LEADER)
             .withRing(ring, window)
             .withPartialEntries(window)
             .withEntryBytes(ENTRY_BYTES)

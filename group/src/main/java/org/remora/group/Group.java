@@ -188,7 +188,10 @@ public interface Group {
     return GroupFile.of(this).learners(replica);
   }
 
-  /** The setting {@code open-admin}: whether a {@link Member} opens its admin port by itself. */
+  /**
+   * Whether a {@link Member} opens its admin port by itself. It does if every replica has an admin
+   * address, unless the file has {@code open-admin: false}.
+   */
   default boolean opensAdmin() {
     return GroupFile.of(this).opensAdmin();
   }

@@ -88,7 +88,7 @@ final class LimitVoter {
   static void start(MemberParts member, long heap) {
     LimitSetting setting = GroupFile.of(member.group).stateLimit();
     if (member.stateLimit == null) {
-      if (setting.isOn()) {
+      if (GroupFile.of(member.group).demandsLimit()) {
         warnOfSetting(
             member,
             "its state machine has no limit. Forward feature(Class) if it is a wrapper, else"

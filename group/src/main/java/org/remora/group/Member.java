@@ -29,11 +29,11 @@ import org.remora.memory.metrics.DiskMetrics;
  * <p>The state machine, listeners, and callbacks on the log's futures run on the member's event
  * loop. A call that would block there throws an {@link IllegalStateException} at once.
  *
- * <p>If the group has {@code open-admin: true}, as from {@code remora init}, a replica also serves
- * its admin port, and follows the changes of a Byzantine group's machines. Each change begins a new
- * log, so {@link #log}, {@link #node} and {@link #group} then return other objects. Typed requests,
- * subscriptions and leaders' tasks go on by themselves. A member with a state machine of bytes
- * fails at such a change instead.
+ * <p>If the group {@linkplain Group#opensAdmin has admin ports}, as from {@code remora init}, a
+ * replica also serves its admin port, and follows the changes of a Byzantine group's machines. Each
+ * change begins a new log, so {@link #log}, {@link #node} and {@link #group} then return other
+ * objects. Typed requests, subscriptions and leaders' tasks go on by themselves. A member with a
+ * state machine of bytes fails at such a change instead.
  */
 public class Member implements AutoCloseable {
   static {
@@ -67,13 +67,13 @@ public class Member implements AutoCloseable {
    * Adds, replaces and removes the machines of the group.
    *
    * @throws UnsupportedOperationException at a learner, and on the Byzantine log unless the group
-   *     has {@code open-admin: true}, or a {@code ServiceHost} runs this member
+   *     {@linkplain Group#opensAdmin has admin ports}, or a {@code ServiceHost} runs this member
    */
   public final Machines machines() {
     Machines machines = parts().machines;
     if (machines == null) {
       throw new UnsupportedOperationException(
-          "a Byzantine group changes its machines only if its replicas have admin ports: set 'open-admin: true', or run them in a ServiceHost");
+          "a Byzantine group changes its machines only if its replicas have admin ports: give each an 'admin' address and do not set 'open-admin: false', or run them in a ServiceHost");
     }
     return machines;
   }

@@ -303,8 +303,8 @@ public final class MemberStarter {
    * Starts the member, and returns without waiting for the others. If it throws, nothing is left
    * running.
    *
-   * <p>With {@code open-admin: true} in the group, the member opens its admin port and follows
-   * changes of machines, if the program has the artifact {@code remora-admin}. At its first start
+   * <p>If the group {@linkplain Group#opensAdmin has admin ports}, the member opens its own and
+   * follows changes of machines. That needs the artifact {@code remora-admin}. At its first start
    * after a change of a Byzantine group's machines, it waits here for the group's state and
    * memories.
    *
@@ -349,7 +349,7 @@ public final class MemberStarter {
             .orElse(null);
     if (provider == null) {
       LOG.warn(
-          "replica {} has no admin port, so 'remora client' cannot reach it: add the artifact remora-admin to this program, or remove 'open-admin' from {}",
+          "replica {} has no admin port, so 'remora client' cannot reach it: add the artifact remora-admin to this program, or set 'open-admin: false' in {}",
           self,
           group);
       return startParts(next.get(), shared);
@@ -441,7 +441,7 @@ public final class MemberStarter {
     if (metrics != null) {
       listeners = metrics.and(listeners);
     }
-    LogSettings settings = group.settings(withMemory);
+    LogSettings settings = group.settings();
     if (forTests && archive instanceof FileArchive) {
       settings = settings.withTransfer(0, settings.chunkBytes());
     }

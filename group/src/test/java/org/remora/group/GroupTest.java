@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.crash.log.LogSettings.KeptBy;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.LimitSetting;
 import org.remora.socket.Endpoint;
 
 class GroupTest {
@@ -111,23 +112,27 @@ class GroupTest {
 
   @ParameterizedTest
   @CsvSource({
-    "a b c, a b c, false, '', MAJORITY",
-    "a b c, C A B, false, '', MAJORITY",
-    "a b c, d e f, true, '', MAJORITY",
-    "a a a, a a a, true, '', MAJORITY",
-    "a a a, a a a, false, '', UNSTATED",
-    "a b c, d e f, false, '', UNSTATED",
-    "a b, a b c, true, '', UNSTATED",
-    "a b c, d e f, false, 'kept-by: majority', MAJORITY",
-    "a b c, a b c, true, 'kept-by: leader', LEADER",
+    "a b c, a b c, '', MAJORITY",
+    "a b c, d e f, '', MAJORITY",
+    "a b, a b c, '', MAJORITY",
+    "a b c, a b c, 'kept-by: leader', LEADER",
   })
-  void wholeMachinesKeepEntriesByAMajority(
-      String replicas, String memories, boolean hostsMemory, String setting, KeptBy expected)
-      throws IOException {
+  void everyLayoutKeepsEntriesByAMajority(
+      String replicas, String memories, String setting, KeptBy expected) throws IOException {
     String text =
         "key-file: group.key\nreplicas:\n%smemories:\n%s%s\n"
             .formatted(entries(replicas, 7200), entries(memories, 7100), setting);
-    assertThat(read(text).settings(hostsMemory).keptBy()).isEqualTo(expected);
+    assertThat(read(text).settings().keptBy()).isEqualTo(expected);
+  }
+
+  @Test
+  void aMissingKeyMeansWhatInitWrites() throws IOException {
+    String text =
+        "key-file: group.key\nmemories: [{listen: 'unix:m'}]\nreplicas: [{listen: 'unix:p'%s}]\n";
+    assertThat(read(text.formatted("")).stateLimit()).isEqualTo(LimitSetting.parse("auto"));
+    assertThat(read(text.formatted("")).opensAdmin()).as("without an address").isFalse();
+    assertThat(read(text.formatted(", admin: 7400")).opensAdmin()).isTrue();
+    assertThat(read(text.formatted(", admin: 7400") + "open-admin: false").opensAdmin()).isFalse();
   }
 
   private static String entries(String hosts, int firstPort) {

@@ -19,7 +19,7 @@ import org.remora.tests.support.Processes;
 @Integration
 class ModulePathTest {
   private static final String NEEDED =
-      ".*/(remora-(admin|group|memory-model|consensus-crash|socket-backend)|jackson-core"
+      ".*/(remora-(admin|group|migrate|memory-model|consensus-crash|socket-backend)|jackson-core"
           + "|micrometer|prometheus|slf4j-api|snakeyaml-engine|jspecify|HdrHistogram)-[^/]*jar";
 
   private static final String PROGRAM =

@@ -93,7 +93,7 @@ final class CoordinationOptions {
       paramLabel = "LIST",
       description =
           "The four-letter commands that are answered, separated by commas, or '*'. By default"
-              + " all; with --require-auth, --config or the group's hide-sessions, none that shows"
+              + " all; with --group, --require-auth or --config, none that shows"
               + " sessions or paths.")
   private @Nullable String fourLetterCommands;
 

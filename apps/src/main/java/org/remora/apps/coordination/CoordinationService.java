@@ -32,7 +32,6 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
-import org.remora.group.config.CoordinationGroup;
 import org.remora.memory.Names;
 import org.remora.socket.Endpoint;
 import org.remora.socket.TlsSecurity;
@@ -68,7 +67,7 @@ public final class CoordinationService implements HostedService {
 
   /** For one start. {@code say} gets lines for the operator. */
   public CoordinationService(CoordinationSettings settings, Consumer<String> say) {
-    this.settings = settings;
+    this.settings = settings.withSessionsHidden(true);
     this.say = say;
   }
 
@@ -99,7 +98,7 @@ public final class CoordinationService implements HostedService {
         (member, port) -> {
           adminOr(learner.admin()).ifPresent(port::listen);
           return CoordinationServer.listen(
-              member.node(), member.log(), state, learner.clients(), settingsIn(group));
+              member.node(), member.log(), state, learner.clients(), settings);
         };
     return ServiceHost.start(group.learner(learner.client()).callerRuns(), learner.name(), this);
   }
@@ -123,10 +122,6 @@ public final class CoordinationService implements HostedService {
       host.close();
       throw e;
     }
-  }
-
-  private CoordinationSettings settingsIn(Group group) {
-    return CoordinationGroup.hidesSessions(group) ? settings.withSessionsHidden(true) : settings;
   }
 
   private Optional<InetSocketAddress> adminOr(@Nullable InetSocketAddress ofFile) {
@@ -204,8 +199,7 @@ public final class CoordinationService implements HostedService {
     Group file = member.group();
     int self = member.number();
     CoordinationSettings own =
-        settingsIn(file)
-            .withReportedStores(file.storeOf(self), withMemory ? file.journalOf(self) : null);
+        settings.withReportedStores(file.storeOf(self), withMemory ? file.journalOf(self) : null);
     if (file.toleratesLies()) {
       return listen(member, file, own);
     }

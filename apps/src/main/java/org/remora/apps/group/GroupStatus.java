@@ -63,7 +63,7 @@ record GroupStatus(
   /** A further sentence for a group that does not answer, if its file may be the cause. */
   static String closedPorts(Group group) {
     return BackupAction.isStore(group) && !group.opensAdmin()
-        ? ". A member in your own program answers only with 'open-admin: true'"
+        ? ". A member in your own program does not answer with 'open-admin: false'"
         : "";
   }
 

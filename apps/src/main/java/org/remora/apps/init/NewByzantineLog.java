@@ -95,7 +95,6 @@ record NewByzantineLog(int clients, int lyingMemories) implements NewLog {
     }
     text.append("  run: first # needs a new name whenever the group starts again without data\n");
     text.append("  administrator: 1\n");
-    text.append("  signed-notes: true\n");
     text.append(
         "  features: " + String.join(" ", Release.CURRENT.features()) + " # never change it\n");
     if (group.fitsFaults()) {

@@ -251,12 +251,6 @@ record NewGroup(
       text.append("state-limit: auto # follows the smallest heap; or a size such as 200MiB\n");
     }
     text.append(log.durabilityYaml());
-    if (isStore()) {
-      text.append("open-admin: true # 'remora client' also reaches replicas in your own program\n");
-    }
-    if (isCoordination()) {
-      text.append("hide-sessions: true # false lets anybody run dump, cons, wchc and wchp\n");
-    }
     if (isOverRdma()) {
       text.append("transport: rdma # each 'listen' is on an RDMA card; clients use TCP\n");
       text.append(

@@ -59,7 +59,8 @@ class ByzantineMachinesTest {
         file(),
         Files.readString(file())
             .replace("service: store", "service: sums")
-            .replaceAll("(?m)^(state-limit| +clients):.*\n", ""));
+            .replace("state-limit: auto", "state-limit: off")
+            .replaceAll("(?m)^ +clients:.*\n", ""));
     first = Group.read(file());
   }
 

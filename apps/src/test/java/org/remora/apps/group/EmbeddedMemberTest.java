@@ -209,9 +209,8 @@ class EmbeddedMemberTest {
     return Group.read(file());
   }
 
-  private Group asOfEarlierReleases() throws IOException {
-    return Group.read(
-        Files.writeString(file(), Files.readString(file()).replaceAll("open-admin:.*\n", "")));
+  private Group withoutAdminPorts() throws IOException {
+    return Group.read(Files.writeString(file(), Files.readString(file()) + "open-admin: false\n"));
   }
 
   private List<Replicated<Counter>> startAll(Group group) throws Exception {
@@ -299,9 +298,9 @@ class EmbeddedMemberTest {
   }
 
   @Test
-  void anEarlierGroupFileOpensNoPort() throws Exception {
+  void theGroupFileCanKeepThePortClosed() throws Exception {
     init("--members 1");
-    Group group = asOfEarlierReleases();
+    Group group = withoutAdminPorts();
     Member member = startAll(group).get(0);
     listenAt(group.admin(1).orElseThrow());
     CompletableFuture<?> ended = member.ended();
@@ -333,9 +332,9 @@ class EmbeddedMemberTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aFutureTellsOfAFailure(boolean isEarlier) throws Exception {
+  void aFutureTellsOfAFailure(boolean isClosed) throws Exception {
     Group group = init("--members 1");
-    Replicated<Counter> member = startAll(isEarlier ? asOfEarlierReleases() : group).get(0);
+    Replicated<Counter> member = startAll(isClosed ? withoutAdminPorts() : group).get(0);
     assertThatThrownBy(member.submit(new Break())::get).isInstanceOf(ExecutionException.class);
     assertThatThrownBy(member.ended()::get)
         .hasCauseInstanceOf(ClosedReplicaException.class)
@@ -441,10 +440,9 @@ class EmbeddedMemberTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theCallbackOfAHeldRequestMayCloseTheMember(boolean isEarlier) throws Exception {
+  void theCallbackOfAHeldRequestMayCloseTheMember(boolean isClosed) throws Exception {
     Group group = init("--members 3");
-    Replicated<Counter> alone =
-        (isEarlier ? asOfEarlierReleases() : group).member(1).start(COUNTER);
+    Replicated<Counter> alone = (isClosed ? withoutAdminPorts() : group).member(1).start(COUNTER);
     CompletableFuture<Long> held =
         alone.submit(new Count()).whenComplete((any, why) -> alone.close());
     alone.close();
@@ -452,19 +450,19 @@ class EmbeddedMemberTest {
   }
 
   @Test
-  void theStatusOfAnEarlierGroupNamesTheSettingForItsPorts() throws Exception {
+  void theStatusNamesTheSettingThatClosesThePorts() throws Exception {
     init("--members 1");
-    own(asOfEarlierReleases().member(1).start(COUNTER)).awaitReady(WAIT);
+    own(withoutAdminPorts().member(1).start(COUNTER)).awaitReady(WAIT);
     assertThat(Ran.remora("client --group " + file() + " --patience 1 status").err())
-        .contains("no replica answers", "open-admin: true");
+        .contains("no replica answers", "open-admin: false");
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theStoresOfAProgramGiveNoEmptyBackupOfTheKeyValueStore(boolean isEarlier) throws Exception {
+  void theStoresOfAProgramGiveNoEmptyBackupOfTheKeyValueStore(boolean isClosed) throws Exception {
     Group group = init("--members 1");
     try (Member member =
-        (isEarlier ? asOfEarlierReleases() : group)
+        (isClosed ? withoutAdminPorts() : group)
             .member(1)
             .start(new DigestMachine(new Digest(), List.of()))) {
       member.log().append(Value.of("a command of the program")).get();

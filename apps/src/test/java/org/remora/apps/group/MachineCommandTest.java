@@ -80,7 +80,8 @@ class MachineCommandTest {
         file(),
         Files.readString(file())
             .replace("service: store", "service: sums")
-            .replaceAll("(?m)^(state-limit| +clients):.*\n", ""));
+            .replace("state-limit: auto", "state-limit: off")
+            .replaceAll("(?m)^ +clients:.*\n", ""));
     for (int number = 1; number <= 3; number++) {
       start(number);
     }

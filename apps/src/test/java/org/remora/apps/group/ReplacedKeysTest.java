@@ -31,6 +31,7 @@ import org.remora.admin.SignedClient;
 import org.remora.admin.signed.Follower;
 import org.remora.apps.Ran;
 import org.remora.byzantine.keys.PrivateKey;
+import org.remora.byzantine.log.SignedNote;
 import org.remora.group.Group;
 import org.remora.group.MemberStarter;
 import org.remora.group.Service;
@@ -295,21 +296,20 @@ class ReplacedKeysTest {
         .containsOnly("127.0.0.7");
   }
 
-  /** The replicas' keys alone can make exactly the note that earlier releases made. */
+  /** The replicas' keys alone can make exactly the note that release 0.3 has stored. */
   @Test
   void aNoteNeedsTheAdministratorUnlessItIsStoredAlready() throws Exception {
     init("--members 3");
     GroupFile strict = copy("strict");
-    GroupFile group = edit(file, "signed-notes: true", "signed-notes: false");
-    GroupFile lenient = copy("lenient");
+    GroupFile group = GroupFile.read(file);
     startReplicas();
     Replacement forged = new Replacement(3, PrivateKey.generate().publicKey(), Map.of());
     ByzantineGroup next = ByzantineGroup.of(Successions.after(group, forged));
-    own(SignedClient.of(group, 1, WAIT))
-        .beginHandOver(next.log(), next.verifier().group(), forged.note());
-    Follower deceived = Follower.ofClient(lenient);
-    await("a client without the rule to follow").until(deceived::poll);
-    Value note = Successions.note(lenient).orElseThrow();
+    Value note =
+        own(SignedClient.of(group, 1, WAIT))
+            .beginHandOver(next.log(), next.verifier().group(), forged.note())
+            .thenCompose(SignedNote::from)
+            .get();
     assertThat(Successions.accept(strict, note)).isEmpty();
     assertThat(Follower.ofClient(strict).poll()).isFalse();
 

@@ -47,7 +47,9 @@ public final class FailoverReplica {
   }
 
   private static LogSettings settings(int log) {
-    return LogSettings.of(log).withTiming(LogSettings.Timing.NETWORK);
+    return LogSettings.of(log)
+        .withKeptBy(LogSettings.KeptBy.LEADER)
+        .withTiming(LogSettings.Timing.NETWORK);
   }
 
   /**

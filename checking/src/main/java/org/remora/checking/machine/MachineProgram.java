@@ -50,6 +50,7 @@ final class MachineProgram implements Program {
   /** The ring is small and no entries are kept beside it, so a late replica needs a snapshot. */
   private static final LogSettings CRASH_LOG =
       LogSettings.of(1)
+          .withKeptBy(LogSettings.KeptBy.LEADER)
           .withRing(4, 2)
           .withTransfer(0, 4096)
           .withTiming(

@@ -251,6 +251,7 @@ public record LogPlan(
     try {
       settings =
           LogSettings.of(1)
+              .withKeptBy(LogSettings.KeptBy.LEADER)
               .withRing(Setting.RING.in(plan), Setting.WINDOW.in(plan))
               .withPartialEntries(Setting.PARTIAL.in(plan))
               .withEntryBytes(Setting.ENTRY.in(plan))

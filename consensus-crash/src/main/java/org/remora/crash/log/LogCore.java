@@ -170,7 +170,6 @@ final class LogCore
     if (closed) {
       return; // the state machine threw on what the previous run had left
     }
-    warnOfSingleCopies();
     comparison.start();
     state.keeper().watchDisk(disks::look);
     messenger.onReceive(this::received);
@@ -181,19 +180,6 @@ final class LogCore
     leadership.updateCandidacy();
     recovery.begin(state.keeper().isWhole());
     leadership.advance();
-  }
-
-  private void warnOfSingleCopies() {
-    if (settings().keptBy() == LogSettings.KeptBy.UNSTATED
-        && state.keeper().hasStore()
-        && configuration().replicas().size() > 1) {
-      LOG.warn(
-          "replica {}: while the other replicas are down or behind, only the leader's store has the"
-              + " older entries, and its loss loses answered commands. Set 'kept-by: majority' in"
-              + " the group file to make commands wait instead, or 'kept-by: leader' to accept the"
-              + " risk. Without a group file, use LogSettings.withKeptBy",
-          process.self());
-    }
   }
 
   /** Leaves the call of {@link #start} to an {@link Admission}. May be called on any thread. */

@@ -71,9 +71,7 @@ public record LogSettings(
      * The leader's store alone. One replica is enough to go on. While the others are down or more
      * than a ring behind, the loss of its store loses answered commands.
      */
-    LEADER,
-    /** As {@link #LEADER}, and a replica with a store warns of that risk when it starts. */
-    UNSTATED
+    LEADER
   }
 
   /**
@@ -133,7 +131,7 @@ public record LogSettings(
         Long.MAX_VALUE,
         Timing.DEFAULT,
         0,
-        KeptBy.UNSTATED);
+        KeptBy.MAJORITY);
   }
 
   /** These settings with another ring and window. */

@@ -100,6 +100,7 @@ public final class LogWorld {
   /** Settings whose waits are long, so that nothing happens but what the test does. */
   public static LogSettings quiet(int ring, int window) {
     return LogSettings.of(1)
+        .withKeptBy(LogSettings.KeptBy.LEADER)
         .withRing(ring, window)
         .withEntryBytes(64)
         .withTiming(

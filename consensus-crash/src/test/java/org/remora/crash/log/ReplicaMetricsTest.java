@@ -30,6 +30,7 @@ class ReplicaMetricsTest {
   void tellsHowReplicasAre() {
     LogSettings settings =
         LogSettings.of(1)
+            .withKeptBy(LogSettings.KeptBy.LEADER)
             .withRing(8, 4)
             .withQueues(100, 4, 8)
             .withTiming(

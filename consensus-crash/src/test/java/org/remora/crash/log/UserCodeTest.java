@@ -108,20 +108,7 @@ class UserCodeTest {
   private static LogSettings settings() {
     LogSettings some = LogWorld.quiet(8, 4);
     return new LogSettings(
-        1,
-        8,
-        4,
-        2,
-        64,
-        64,
-        16,
-        64,
-        300,
-        512,
-        10_000,
-        some.timing(),
-        0,
-        LogSettings.KeptBy.UNSTATED);
+        1, 8, 4, 2, 64, 64, 16, 64, 300, 512, 10_000, some.timing(), 0, LogSettings.KeptBy.LEADER);
   }
 
   private void join(int process, ReplicaListener listener) {

@@ -66,7 +66,7 @@ class VotesTest {
 
   private Group writeGroup() throws IOException {
     Files.writeString(directory.resolve("group.key"), "0123456789abcdef".repeat(4));
-    GroupBuilder group = Group.builder().set("open-admin", true).set("key-file", "group.key").directory(directory);
+    GroupBuilder group = Group.builder().set("key-file", "group.key").directory(directory);
     for (int n = 1; n <= 3; n++) {
       group.member(Endpoint.tcp("127.0.0.1", freePort()), Endpoint.tcp("127.0.0.1", freePort()));
       group.admin(n, new InetSocketAddress("127.0.0.1", freePort()));

@@ -60,11 +60,6 @@ public final class ByzantineGroup {
   private final Membership members;
   private final ByzantineLog log;
 
-  /**
-   * Whether a note from another machine needs {@link NoteSignatures}. Earlier releases made none.
-   */
-  final boolean needsSignedNotes;
-
   /** A further key that may sign notes, in hexadecimal; empty for none. */
   final String administratorKey;
 
@@ -138,8 +133,6 @@ public final class ByzantineGroup {
       }
       made = made.withAdministrator(client);
     }
-    needsSignedNotes =
-        settings.has("signed-notes") ? settings.is("signed-notes") : made.lyingMemories() > 0;
     administratorKey = settings.valueOr("administrator-key", "", NoteSignatures::parseKey);
     log =
         predecessor == null

@@ -18,21 +18,18 @@ public enum FileSection {
       command of another service refuses the file.
       directory | none | path, or `none` | Member N keeps its data in `member-N` there. With \
       `none`, nothing is kept on disk.
-      state-limit | `off` | `auto`, `off`, or a size such as `200MiB` or `2GiB` | The size beyond \
-      which the state refuses to grow. `auto`, which `init` writes, follows the smallest heap of \
-      the replicas, up and down, and is at least 1 MiB. With `off` the members only warn.
-      kept-by | `majority` if each machine has a replica and a memory, else `leader` with a warning | \
-      `majority` or `leader` | The stores that must have an entry before the crash log overwrites \
-      it in the memories. With `majority`, commands wait while most replicas are down or behind. \
-      With `leader` one replica is enough, but the loss of its store then loses answered commands.
-      open-admin | `false` | `true` or `false` | Whether a replica in your own program opens its admin port, \
-      and follows changes of machines. `init` writes `true` for the default service. \
-      The program needs `remora-admin`.
+      state-limit | `auto` | `auto`, `off`, or a size such as `200MiB` or `2GiB` | The size beyond \
+      which the state refuses to grow. `auto` follows the smallest heap of the replicas, up and \
+      down, and is at least 1 MiB. With `off` the members only warn.
+      kept-by | `majority` | `majority` or `leader` | The stores that must have an entry before the \
+      crash log overwrites it in the memories. With `majority`, commands wait while most replicas are \
+      down or behind. With `leader` one replica is enough, but the loss of its store then loses \
+      answered commands.
+      open-admin | `true` if each replica has an admin address | `true` or `false` | Whether a \
+      replica in your own program opens its admin port, and follows changes of machines. The \
+      program needs `remora-admin`.
       hold-upgrades | `false` | `true` or `false` | Whether the switch to a new version of your service \
       waits for `remora client upgrade`. Until then the members can go back.
-      hide-sessions | `false` | `true` or `false` | For the coordination service: closes the \
-      [four-letter commands](../coordination/monitor.md#four-letter-commands) that show sessions, \
-      unless `--four-letter-commands` names them. `init` writes `true`.
       key-file | none | path | The shared key: at least 16 random bytes, in hexadecimal. Either \
       this or `tls` is required.
       tls | none | section | Certificates, in place of `key-file`. Only the crash log over RDMA has \
@@ -146,8 +143,6 @@ public enum FileSection {
       Otherwise signatures of the earlier run are valid again.
       administrator | none | a client's number | The client that may change clients and machines. \
       It cannot be added later.
-      signed-notes | `true` if memories may lie | `true` or `false` | The note of a replacement \
-      needs the administrator's signature. `init` writes `true`.
       administrator-key | none | hexadecimal | A further public key that may sign notes, after the \
       loss of `administrator.chain`.
       limit-servers | `false` | `true` or `false` | For the coordination service: no server may \

@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -51,7 +50,6 @@ public final class GroupFile implements Group {
   private final LimitSetting stateLimit;
   private final boolean opensAdmin;
   private final boolean holdsUpgrades;
-  final boolean hidesSessions;
   private final RdmaSection rdma;
   private final Stores stores;
   private final Bindings bindings;
@@ -108,10 +106,9 @@ public final class GroupFile implements Group {
     members = new Configuration(0, firstReplicas, firstMemories);
     log = LogSection.of(top, transport, memories.size(), begun < replicas.size() ? begun : 0);
     rdma = RdmaSection.of(top);
-    stateLimit = top.valueOr("state-limit", LimitSetting.OFF, LimitSetting::parse);
-    opensAdmin = top.is("open-admin");
+    stateLimit = top.valueOr("state-limit", LimitSetting.AUTO, LimitSetting::parse);
+    opensAdmin = top.has("open-admin") ? top.is("open-admin") : ports.hasAllAdmins();
     holdsUpgrades = top.is("hold-upgrades");
-    hidesSessions = top.is("hide-sessions");
     stores =
         new Stores(
             top, isOverRdma() && rdma.answersFromRam(), directory, memoryEntries, replicaEntries);
@@ -183,7 +180,7 @@ public final class GroupFile implements Group {
    * @param option takes precedence over the file; null if it was not given
    */
   public static GroupFile read(Path file, @Nullable Transport option) {
-    YamlMap top = YamlMap.read(file, FileSection.TOP.keys());
+    YamlMap top = YamlMap.readGroup(file);
     GroupFile written =
         new GroupFile(top, option, new Credentials(top, null, false), Stores.directoryIn(top));
     return Successions.follow(MachineListFiles.follow(written, MachineListFiles.beside(written)));
@@ -507,32 +504,7 @@ public final class GroupFile implements Group {
 
   @Override
   public LogSettings settings() {
-    return settings(false);
-  }
-
-  /**
-   * The settings for one member. Unless the file says otherwise, entries are kept by a majority if
-   * each machine has a replica and a memory: such a group needs a majority of its machines anyway.
-   *
-   * @param hostsMemory whether the member runs its memory. The addresses do not show that if all
-   *     have one host, or if a machine has two names
-   */
-  public LogSettings settings(boolean hostsMemory) {
-    List<String> hosts = hosts(members.replicas(), replicas);
-    boolean hasWholeMachines =
-        (hostsMemory && members.replicas().equals(members.memories()))
-            || (Set.copyOf(hosts).size() > 1 && hosts.equals(hosts(members.memories(), memories)));
-    return hasWholeMachines && log.settings().keptBy() == LogSettings.KeptBy.UNSTATED
-        ? log.settings().withKeptBy(LogSettings.KeptBy.MAJORITY)
-        : log.settings();
-  }
-
-  private static List<String> hosts(ProcessSet numbers, List<Endpoint> addresses) {
-    return numbers.stream()
-        .mapToObj(number -> String.valueOf(addresses.get(number - 1).host()))
-        .map(host -> host.toLowerCase(Locale.ROOT))
-        .sorted()
-        .toList();
+    return log.settings();
   }
 
   @Override
@@ -545,9 +517,14 @@ public final class GroupFile implements Group {
     return holdsUpgrades;
   }
 
-  /** The setting {@code state-limit}; off by default. */
+  /** The setting {@code state-limit}. */
   public LimitSetting stateLimit() {
     return stateLimit;
+  }
+
+  /** Whether the file asks for a limit in so many words. */
+  public boolean demandsLimit() {
+    return top.has("state-limit") && stateLimit.isOn();
   }
 
   /** The settings of the failure detector. */

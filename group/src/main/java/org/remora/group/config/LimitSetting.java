@@ -13,7 +13,7 @@ public record LimitSetting(boolean isOn, long bytes) {
   /** The smallest limit. */
   public static final long BYTES_MIN = 1 << 20;
 
-  static final LimitSetting OFF = new LimitSetting(false, 0);
+  static final LimitSetting AUTO = new LimitSetting(true, 0);
 
   private static final Pattern SIZE = Pattern.compile("([1-9][0-9]{0,8}) ?([MG])iB");
 
@@ -25,8 +25,8 @@ public record LimitSetting(boolean isOn, long bytes) {
           true, Long.parseLong(size.group(1)) << (size.group(2).equals("M") ? 20 : 30));
     }
     return switch (text) {
-      case "auto" -> new LimitSetting(true, 0);
-      case "off" -> OFF;
+      case "auto" -> AUTO;
+      case "off" -> new LimitSetting(false, 0);
       default ->
           throw new IllegalArgumentException(
               "must be auto, off, or a size such as 200MiB or 2GiB, not " + text);

@@ -57,7 +57,7 @@ record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats, bool
 
   private static KeptBy keptBy(YamlMap top) {
     if (!top.has("kept-by")) {
-      return KeptBy.UNSTATED;
+      return KeptBy.MAJORITY;
     } else if (top.has("byzantine")) {
       throw top.mistake("kept-by", "only for the crash log");
     }

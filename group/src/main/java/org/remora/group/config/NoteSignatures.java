@@ -13,7 +13,6 @@ import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
-import org.slf4j.LoggerFactory;
 
 /**
  * The administrator's signature on the note of a {@link Replacement}. The signatures of the
@@ -37,7 +36,7 @@ public final class NoteSignatures {
    * Signs the administrator's next key with its present one, and keeps that beside the keys. Call
    * it before the change, because the present key may be deleted afterwards.
    *
-   * @throws GroupException if the group needs signed notes, and the file cannot be written
+   * @throws GroupException if the file cannot be written
    */
   public static void endorse(Group group, PublicKey next) {
     ByzantineGroup keys = ByzantineGroup.of(group);
@@ -46,11 +45,7 @@ public final class NoteSignatures {
     try {
       Successions.write(chainFile(keys), out -> out.write(Value.of(text).toBytes()));
     } catch (IOException e) {
-      String why = "cannot write " + chainFile(keys) + ", which 'signed-notes' needs: " + e;
-      if (keys.needsSignedNotes) {
-        throw new GroupException(why);
-      }
-      LoggerFactory.getLogger(NoteSignatures.class).warn(why);
+      throw new GroupException("cannot write " + chainFile(keys) + ": " + e);
     }
   }
 
@@ -64,7 +59,7 @@ public final class NoteSignatures {
     List<String> lines = new ArrayList<>(replacement.note().lines().toList());
     lines.addAll(
         1,
-        sign(keys, ofNote(keys, replacement), keys.needsSignedNotes).stream()
+        sign(keys, ofNote(keys, replacement)).stream()
             .map(link -> Replacement.SIGNED + link)
             .toList());
     return String.join("\n", lines);
@@ -77,7 +72,7 @@ public final class NoteSignatures {
    */
   public static String signRestore(Group group, String backup) {
     ByzantineGroup keys = ByzantineGroup.of(group);
-    return String.join(",", sign(keys, ofRestore(keys, backup), true));
+    return String.join(",", sign(keys, ofRestore(keys, backup)));
   }
 
   /** Whether a signature is one of {@link #signRestore}. Any input is safe. */
@@ -89,7 +84,7 @@ public final class NoteSignatures {
   /** As {@link #signRestore}, for an order to a service. */
   public static String signOrder(Group group, String order) {
     ByzantineGroup keys = ByzantineGroup.of(group);
-    return String.join(",", sign(keys, ofOrder(keys, order), true));
+    return String.join(",", sign(keys, ofOrder(keys, order)));
   }
 
   /** Whether a signature is one of {@link #signOrder}. Any input is safe. */
@@ -102,7 +97,7 @@ public final class NoteSignatures {
   public static Revocations.Entry revocation(Group group, String id, String name) {
     String signature =
         group.toleratesLies()
-            ? String.join(",", sign(ByzantineGroup.of(group), ofRevocation(id, name), true))
+            ? String.join(",", sign(ByzantineGroup.of(group), ofRevocation(id, name)))
             : "-";
     return new Revocations.Entry(id, name, signature);
   }
@@ -124,7 +119,7 @@ public final class NoteSignatures {
     return keys.log().administrator() > 0 && reachesKnownKey(keys, message, links);
   }
 
-  private static List<String> sign(ByzantineGroup keys, Value message, boolean isChecked) {
+  private static List<String> sign(ByzantineGroup keys, Value message) {
     Signer signer = administrator(keys);
     String link = link(signer, message);
     List<String> links = new ArrayList<>(List.of(link));
@@ -136,7 +131,7 @@ public final class NoteSignatures {
         links.add(link);
       }
     }
-    if (isChecked && !reachesKnownKey(keys, message, links)) {
+    if (!reachesKnownKey(keys, message, links)) {
       throw new GroupException(
           ("the members cannot check the administrator's new key. Copy its file administrator.chain to the keys"
                   + " here. If that is lost, add 'administrator-key: \"%s\"' to 'byzantine' on all machines, and restart them")
@@ -145,13 +140,11 @@ public final class NoteSignatures {
     return links;
   }
 
-  /** Whether a note has the signature that a group demands. Any input is safe. */
+  /** Whether a note has the administrator's signature. Any input is safe. */
   static boolean accepts(ByzantineGroup keys, String note) {
     Optional<Replacement> replacement = Replacement.ofNote(note);
-    if (replacement.isEmpty() || !keys.needsSignedNotes) {
-      return replacement.isPresent();
-    }
-    return reachesKnownKey(keys, ofNote(keys, replacement.get()), links(note));
+    return replacement.isPresent()
+        && reachesKnownKey(keys, ofNote(keys, replacement.get()), links(note));
   }
 
   private static boolean reachesKnownKey(ByzantineGroup keys, Value message, List<String> links) {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,10 @@ final class ReplicaPorts {
                 + service
                 + "' if that is mistyped";
     return ofEachReplica(this::admin, missing);
+  }
+
+  boolean hasAllAdmins() {
+    return IntStream.rangeClosed(1, replicas.size()).allMatch(each -> admin(each).isPresent());
   }
 
   private List<InetSocketAddress> ofEachReplica(

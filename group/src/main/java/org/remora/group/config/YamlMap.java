@@ -14,7 +14,9 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.remora.group.GroupException;
+import org.remora.migrate.GroupFiles;
 import org.remora.socket.Endpoint;
+import org.slf4j.LoggerFactory;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 import org.snakeyaml.engine.v2.common.ScalarStyle;
@@ -80,10 +82,21 @@ public final class YamlMap implements SettingSource {
     return new YamlMap(file, compose(file), known);
   }
 
-  /** As {@link #read}, for a text that a program has made. Errors name no line. */
+  /** As {@link #read}, for a group file of any release. */
+  static YamlMap readGroup(Path file) {
+    return ofGroup(file, compose(file));
+  }
+
+  private static YamlMap ofGroup(Path file, Node root) {
+    GroupFiles.upgrade(
+        root, ignored -> LoggerFactory.getLogger(YamlMap.class).warn("{}: {}", file, ignored));
+    return new YamlMap(file, root, FileSection.TOP.keys());
+  }
+
+  /** As {@link #readGroup}, for a text that a program has made. Errors name no line. */
   static YamlMap parse(String text, FileSystem files) {
     Path file = files.equals(NO_FILE.getFileSystem()) ? NO_FILE : files.getPath(NO_FILE.toString());
-    return new YamlMap(file, compose(file, text), FileSection.TOP.keys());
+    return ofGroup(file, compose(file, text));
   }
 
   /** The root of a file, whatever its keys. */

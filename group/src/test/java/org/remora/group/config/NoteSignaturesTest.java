@@ -30,7 +30,7 @@ class NoteSignaturesTest {
 tls: {stores: .}
 memories: [{listen: "unix:m1"}]
 replicas: [{listen: "unix:p1"}, {listen: "unix:p2"}, {listen: "unix:p3"}]
-byzantine: {members: members, keys: ., administrator: 1, signed-notes: true%s}
+byzantine: {members: members, keys: ., administrator: 1%s}
 """;
     return GroupFile.read(
         Files.writeString(directory.resolve("group.yaml"), text.replace("%s", line)));

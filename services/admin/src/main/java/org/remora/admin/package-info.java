@@ -2,9 +2,8 @@
  * The admin port that every service has, on either log: health, metrics, status, members, resize,
  * backup and recovery after losses, over HTTP.
  *
- * <p>With this artifact on its class path, a member opens the port by itself if its group has
- * {@code open-admin: true}. A service with routes of its own runs in a {@link
- * org.remora.admin.ServiceHost}.
+ * <p>With this artifact on its class path, a member opens the port by itself if its group has admin
+ * addresses. A service with routes of its own runs in a {@link org.remora.admin.ServiceHost}.
  *
  * <ul>
  *   <li>{@link org.remora.admin.AdminServer} serves the port, and {@link

@@ -126,7 +126,8 @@ class LargeTypedStateTest {
     GroupDirectory.remora("init", files.path().toString(), "--byzantine=" + byzantine);
     // The automatic limit leaves more of the heap free than this test does.
     Files.writeString(
-        files.file(), Files.readString(files.file()).replaceAll("state-limit:.*", ""));
+        files.file(),
+        Files.readString(files.file()).replaceAll("state-limit:.*", "state-limit: off"));
     if (!byzantine) {
       // A leader may be silent for 650 ms, and a snapshot on its event loop would take seconds. The
       // default of 130 ms runs out by chance while the restarted JVM takes the shared cores.

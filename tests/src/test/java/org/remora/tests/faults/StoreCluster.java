@@ -108,7 +108,7 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
 
   /** As replica p sees it; 0: as it is. */
   private String group(int p, int firstMemories, int firstReplicas) throws IOException {
-    StringBuilder yaml = new StringBuilder("key-file: key\nmemories:\n");
+    StringBuilder yaml = new StringBuilder("key-file: key\nkept-by: leader\nmemories:\n");
     for (int m = 1; m <= memories; m++) {
       yaml.append("  - listen: unix:").append(way(p, m, "m" + m)).append('\n');
       yaml.append("    spare: ").append(m > firstMemories).append('\n');

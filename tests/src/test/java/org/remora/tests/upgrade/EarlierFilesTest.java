@@ -181,7 +181,7 @@ class EarlierFilesTest {
     assertThat(second.generation()).isOne();
     assertThat(second.arrivals(first)).isEqualTo(ProcessSet.of(3));
     assertThat(second.processes().get(2).host()).isEqualTo("127.0.0.2");
-    assertThat(second.graph()).isEqualTo(first.graph());
+    assertThat(second.graph()).usingRecursiveComparison().isEqualTo(first.graph());
   }
 
   /** Release 0.1 writes the same bytes as 0.2. */

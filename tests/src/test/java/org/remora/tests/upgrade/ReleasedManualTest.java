@@ -25,9 +25,9 @@ import org.remora.tests.support.Integration;
 class ReleasedManualTest {
   @TempDir private Path directory;
 
-  /** The others need Spring Boot and MicroRaft. */
+  /** The others need Curator, MicroRaft and Spring Boot. */
   @ParameterizedTest
-  @ValueSource(strings = {"bank", "database", "locks", "own-algorithm", "replicated-map"})
+  @ValueSource(strings = {"bank", "database", "own-algorithm", "replicated-map"})
   void anExampleCompilesWithItsTests(String example) throws Exception {
     Records.compile(Records.manual().resolve("examples").resolve(example), directory);
   }

@@ -52,6 +52,7 @@ class LogOverRdmaTest extends RemoteLogConformance {
   @Override
   protected LogSettings settings() {
     return LogSettings.of(1)
+        .withKeptBy(LogSettings.KeptBy.LEADER)
         .withRing(64, 16)
         .withEntryBytes(512)
         .withTransfer(8 * 1024, 1024)

@@ -149,6 +149,7 @@ final class NodeProgram {
       case "join" -> {
         LogSettings settings =
             LogSettings.of(number)
+                .withKeptBy(LogSettings.KeptBy.LEADER)
                 .withRing(64, 16)
                 .withEntryBytes(512)
                 .withTransfer(8 * 1024, 1024)

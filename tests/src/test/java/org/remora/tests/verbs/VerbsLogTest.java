@@ -34,6 +34,7 @@ class VerbsLogTest {
 
   private static final LogSettings SETTINGS =
       LogSettings.of(1)
+          .withKeptBy(LogSettings.KeptBy.LEADER)
           .withRing(RING, 16)
           .withEntryBytes(512)
           .withTransfer(8 * 1024, 1024)

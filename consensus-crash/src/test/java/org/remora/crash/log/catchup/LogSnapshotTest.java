@@ -47,6 +47,7 @@ class LogSnapshotTest {
   /** Little is kept for others, so that a replica that joins late needs a snapshot. */
   private static final LogSettings SETTINGS =
       LogSettings.of(1)
+          .withKeptBy(LogSettings.KeptBy.LEADER)
           .withRing(4, 2)
           .withEntryBytes(64)
           .withTransfer(200, 64)
@@ -367,7 +368,7 @@ class LogSnapshotTest {
                 100 * DELAY,
                 holdBack),
             usual.processes(),
-            LogSettings.KeptBy.UNSTATED);
+            LogSettings.KeptBy.LEADER);
     Large machine = new Large(journal.new Recorder(1));
     Replica first = join(world.process(1), 1, machine, settings, Archive.NONE);
     append(first, 1, 100);

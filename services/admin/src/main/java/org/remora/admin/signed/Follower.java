@@ -43,8 +43,7 @@ import org.remora.memory.platform.Platform;
 /**
  * Finds out whether a machine of a Byzantine group was replaced, added or removed, and moves a
  * member or a client on to the successor. It asks at the replicas' {@link #ports}, and believes
- * only what n − f replicas have signed, and the administrator if the group demands that. Not
- * thread-safe.
+ * only what n − f replicas have signed, and the administrator. Not thread-safe.
  *
  * <ul>
  *   <li>A replica moves on once it has the final state on its disk, from its own log or from
