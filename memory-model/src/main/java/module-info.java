@@ -5,7 +5,6 @@ module org.remora.memory {
 
   exports org.remora.memory;
   exports org.remora.memory.disk;
-  exports org.remora.memory.metrics;
   exports org.remora.memory.files to
       org.remora.admin,
       org.remora.apps,
@@ -27,6 +26,17 @@ module org.remora.memory {
   exports org.remora.memory.instances to
       org.remora.byzantine,
       org.remora.crash;
+  exports org.remora.memory.metrics to
+      org.remora.admin,
+      org.remora.apps,
+      org.remora.byzantine,
+      org.remora.coordination,
+      org.remora.crash,
+      org.remora.group,
+      org.remora.ordering,
+      org.remora.socket,
+      org.remora.store,
+      org.remora.verbs;
   exports org.remora.memory.parts to
       org.remora.byzantine,
       org.remora.coordination,

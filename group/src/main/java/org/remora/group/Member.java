@@ -102,11 +102,13 @@ public class Member implements AutoCloseable {
   }
 
   /** The measurements of the replica's store; empty if it has none. */
+  @SuppressWarnings("exports") // only the admin port reads them
   public final Optional<DiskMetrics> storeMetrics() {
     return Optional.ofNullable(parts().resources.store);
   }
 
   /** The measurements of the journal; empty unless this member hosts a memory that has one. */
+  @SuppressWarnings("exports") // only the admin port reads them
   public final Optional<DiskMetrics> journalMetrics() {
     return Optional.ofNullable(parts().resources.journal);
   }

@@ -42,6 +42,7 @@ public interface Host extends AutoCloseable {
   void close();
 
   /** The measurements of the memory's journal; empty if it has none. */
+  @SuppressWarnings("exports") // only the admin port reads them
   default Optional<DiskMetrics> diskMetrics() {
     return Optional.empty();
   }

@@ -166,6 +166,7 @@ public final class MemoryHost implements Host {
   }
 
   @Override
+  @SuppressWarnings("exports") // only the admin port reads them
   public Optional<DiskMetrics> diskMetrics() {
     return Optional.ofNullable(memory.journal).map(journal -> journal.metrics);
   }

@@ -437,6 +437,7 @@ public final class MemoryHost implements Host {
   }
 
   @Override
+  @SuppressWarnings("exports") // only the admin port reads them
   public Optional<DiskMetrics> diskMetrics() {
     return Optional.ofNullable(store).flatMap(MemoryStore::diskMetrics);
   }

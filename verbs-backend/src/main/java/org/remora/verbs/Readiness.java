@@ -19,6 +19,7 @@ import org.remora.verbs.nic.Device;
  * @param lockableBytes how many bytes the process may lock in memory; -1 for no limit; 0 if unknown
  * @param problems the reasons why verbs cannot be used; empty if they can
  */
+@SuppressWarnings("exports") // only the command lists the devices
 public record Readiness(List<Device> devices, long lockableBytes, List<Problem> problems) {
   /** The least that a memory with a few regions and its processes need. */
   private static final long LOCKABLE_ENOUGH = 64L << 20;

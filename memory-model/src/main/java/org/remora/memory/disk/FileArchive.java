@@ -289,6 +289,7 @@ public final class FileArchive implements Archive {
   }
 
   /** The measurements of this archive. */
+  @SuppressWarnings("exports") // only the admin port reads them
   public DiskMetrics metrics() {
     return records.metrics;
   }

@@ -105,6 +105,7 @@ public interface MemoryStore extends AutoCloseable {
   void close();
 
   /** The measurements of this store; empty if it takes none. */
+  @SuppressWarnings("exports") // only the admin port reads them
   default Optional<DiskMetrics> diskMetrics() {
     return Optional.empty();
   }

@@ -243,6 +243,7 @@ public final class ChannelLinks implements AutoCloseable {
    * @return empty, without effect, if the transport is not RDMA
    * @throws IllegalStateException if this method or {@link #start} was called before
    */
+  @SuppressWarnings("exports") // only the processes of this module call it
   public Optional<LinkPoller> polledByLoop(PathOptions path) {
     if (poller != null || thread.getState() != Thread.State.NEW) {
       throw new IllegalStateException("polledByLoop may be called only once, before start");
