@@ -19,6 +19,7 @@ import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
+import org.remora.memory.RegionConflictException;
 import org.remora.memory.Value;
 import org.remora.socket.wire.Frames;
 import org.remora.socket.wire.Handshake;
@@ -511,5 +512,18 @@ final class SocketProcessTest extends SocketScene {
     ended.complete(new IllegalStateException("the end"));
     poller.join(30_000);
     assertThat(poller.isAlive()).isFalse();
+  }
+
+  @Test
+  void onlyAnotherRegionWithTheSameIdIsAConflict() throws Exception {
+    MemoryHost host = open(MemoryHost.of(1, ANYWHERE, KEYS).regionsMax(1).start());
+    host.define(SLOTS);
+    SocketProcess process = process(host.endpoint());
+    Region sameId = Region.of(SLOTS.id(), "other", 1, 8, Permission.open(3), LegalChange.NEVER);
+    assertThatThrownBy(() -> process.defineAt(1, sameId).get(30, TimeUnit.SECONDS))
+        .hasCauseExactlyInstanceOf(RegionConflictException.class);
+    Region tooMany = Region.of(1, "second", 1, 8, Permission.open(3), LegalChange.NEVER);
+    assertThatThrownBy(() -> process.defineAt(1, tooMany).get(30, TimeUnit.SECONDS))
+        .hasCauseExactlyInstanceOf(IllegalArgumentException.class);
   }
 }
